@@ -44,7 +44,7 @@ func newArchives(r prometheus.Registerer) archives {
 }
 
 // SetArchive sets the gauges of the continuous backup of a schedule.
-func (m *Meter) SetArchive(key types.NamespacedName, a Archive) {
+func (m *Metrics) SetArchive(key types.NamespacedName, a Archive) {
 	labels := []string{key.Namespace, key.Name, a.Cluster, a.Cluster}
 	set := func(gauge *prometheus.GaugeVec, exists bool, value float64) {
 		if !exists {
@@ -64,7 +64,7 @@ func (m *Meter) SetArchive(key types.NamespacedName, a Archive) {
 }
 
 // ForgetArchive removes these gauges.
-func (m *Meter) ForgetArchive(key types.NamespacedName) {
+func (m *Metrics) ForgetArchive(key types.NamespacedName) {
 	a := m.archives
 	for _, gauge := range []*prometheus.GaugeVec{a.lag, a.period, a.since, a.gaps, a.lacksSnapshot, a.proofFailed, a.prefixShared} {
 		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "schedule": key.Name})

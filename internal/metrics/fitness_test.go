@@ -29,14 +29,14 @@ etcd_operator_member_slow{cause="SlowDisk",cluster="demo",etcd_cluster="demo",me
 	gone, paused, changed := unfitCluster(), unfitCluster(), degradedCluster()
 	gone.Members, paused.Want, changed.Members[0].Slow = gone.Members[2:], 0, fitness.SlowNetwork
 	for claim, c := range map[string]struct {
-		then func(*metrics.Meter)
+		then func(*metrics.Metrics)
 		left string
 	}{
-		"the members recover":    {then: func(m *metrics.Meter) { m.SetCluster(demo, degradedCluster()) }},
-		"the members are gone":   {then: func(m *metrics.Meter) { m.SetCluster(demo, gone) }},
-		"the cluster is paused":  {then: func(m *metrics.Meter) { m.SetCluster(demo, paused) }},
-		"the cluster is deleted": {then: func(m *metrics.Meter) { m.Forget(demo) }},
-		"the cause changes": {func(m *metrics.Meter) { m.SetCluster(demo, changed) },
+		"the members recover":    {then: func(m *metrics.Metrics) { m.SetCluster(demo, degradedCluster()) }},
+		"the members are gone":   {then: func(m *metrics.Metrics) { m.SetCluster(demo, gone) }},
+		"the cluster is paused":  {then: func(m *metrics.Metrics) { m.SetCluster(demo, paused) }},
+		"the cluster is deleted": {then: func(m *metrics.Metrics) { m.Forget(demo) }},
+		"the cause changes": {func(m *metrics.Metrics) { m.SetCluster(demo, changed) },
 			slow + `{cause="SlowNetwork",cluster="demo",etcd_cluster="demo",member="x",namespace="a"} 1` + "\n"},
 	} {
 		t.Run(claim, func(t *testing.T) {

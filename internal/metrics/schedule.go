@@ -51,7 +51,7 @@ func (s schedules) all() []*prometheus.GaugeVec {
 }
 
 // SetSchedule sets the gauges of a schedule.
-func (m *Meter) SetSchedule(key types.NamespacedName, s Schedule) {
+func (m *Metrics) SetSchedule(key types.NamespacedName, s Schedule) {
 	labels := []string{key.Namespace, key.Name, s.Cluster, s.Cluster}
 	// The gauge of the last verified snapshot exists only if the schedule verifies snapshots. It is 0 until one is verified.
 	switch {
@@ -76,7 +76,7 @@ func (m *Meter) SetSchedule(key types.NamespacedName, s Schedule) {
 }
 
 // ForgetSchedule removes the gauges of a deleted schedule.
-func (m *Meter) ForgetSchedule(key types.NamespacedName) {
+func (m *Metrics) ForgetSchedule(key types.NamespacedName) {
 	for _, gauge := range m.schedules.all() {
 		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "schedule": key.Name})
 	}

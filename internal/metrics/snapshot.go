@@ -36,12 +36,12 @@ func newSnapshots(r prometheus.Registerer) snapshots {
 }
 
 // CountAttempt counts a finished attempt to take a snapshot. result is Complete, or the reason of the failure.
-func (m *Meter) CountAttempt(cluster types.NamespacedName, result string) {
+func (m *Metrics) CountAttempt(cluster types.NamespacedName, result string) {
 	m.snapshots.attempts.WithLabelValues(valuesOf(cluster, result)...).Inc()
 }
 
 // SetLastSnapshot sets when the newest snapshot of a cluster was complete, with its size, revision and duration.
-func (m *Meter) SetLastSnapshot(cluster types.NamespacedName, at time.Time, bytes, revision int64, took time.Duration) {
+func (m *Metrics) SetLastSnapshot(cluster types.NamespacedName, at time.Time, bytes, revision int64, took time.Duration) {
 	for gauge, value := range map[*prometheus.GaugeVec]float64{
 		m.snapshots.saved: float64(at.Unix()), m.snapshots.bytes: float64(bytes), m.snapshots.revision: float64(revision),
 		m.snapshots.seconds: took.Seconds(),
@@ -51,7 +51,7 @@ func (m *Meter) SetLastSnapshot(cluster types.NamespacedName, at time.Time, byte
 }
 
 // SetLastVerified sets when the newest verified snapshot was complete; a zero time means that there is none.
-func (m *Meter) SetLastVerified(cluster types.NamespacedName, at time.Time) {
+func (m *Metrics) SetLastVerified(cluster types.NamespacedName, at time.Time) {
 	value := 0.0
 	if !at.IsZero() {
 		value = float64(at.Unix())
@@ -60,7 +60,7 @@ func (m *Meter) SetLastVerified(cluster types.NamespacedName, at time.Time) {
 }
 
 // ForgetSnapshots removes the gauges of a cluster without snapshots.
-func (m *Meter) ForgetSnapshots(cluster types.NamespacedName) {
+func (m *Metrics) ForgetSnapshots(cluster types.NamespacedName) {
 	for _, gauge := range []*prometheus.GaugeVec{
 		m.snapshots.saved, m.snapshots.verified, m.snapshots.bytes, m.snapshots.revision, m.snapshots.seconds,
 	} {

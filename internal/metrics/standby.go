@@ -24,7 +24,7 @@ func newStandbys(r prometheus.Registerer) standbys {
 	}
 }
 
-func (m *Meter) setStandby(key types.NamespacedName, s plan.Standby) {
+func (m *Metrics) setStandby(key types.NamespacedName, s plan.Standby) {
 	if !s.Wanted {
 		m.standbys.lag.DeleteLabelValues(valuesOf(key)...)
 		m.standbys.unfit.DeleteLabelValues(valuesOf(key)...)
@@ -35,12 +35,12 @@ func (m *Meter) setStandby(key types.NamespacedName, s plan.Standby) {
 }
 
 // SetTwoPrimaries sets whether the former primary of a promoted cluster runs.
-func (m *Meter) SetTwoPrimaries(key types.NamespacedName, bothRun bool) {
+func (m *Metrics) SetTwoPrimaries(key types.NamespacedName, bothRun bool) {
 	m.standbys.twoPrimaries.WithLabelValues(valuesOf(key)...).Set(oneIf(bothRun))
 }
 
 // ForgetTwoPrimaries removes that series.
-func (m *Meter) ForgetTwoPrimaries(key types.NamespacedName) {
+func (m *Metrics) ForgetTwoPrimaries(key types.NamespacedName) {
 	m.standbys.twoPrimaries.DeleteLabelValues(valuesOf(key)...)
 }
 

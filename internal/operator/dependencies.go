@@ -42,7 +42,7 @@ type Dependencies struct {
 	Clock    clock.Clock
 	Random   io.Reader
 	Recorder events.EventRecorder
-	Meter    *metrics.Meter
+	Metrics  *metrics.Metrics
 
 	Dialer       etcd.Dialer
 	Peers        etcd.PeerReader
@@ -65,7 +65,7 @@ type Process struct {
 	Manager     ctrl.Manager
 	SecretNames cache.Cache    // has the metadata of all Secrets
 	Policies    cache.Informer // reports changes of NetworkPolicies; may be nil
-	Meter       *metrics.Meter
+	Metrics     *metrics.Metrics
 	JoinRules   []egress.Rule
 }
 
@@ -84,7 +84,7 @@ func (p Process) Dependencies() Dependencies {
 		Clock:         now,
 		Random:        rand.Reader,
 		Recorder:      NewRecorder(p.Manager),
-		Meter:         p.Meter,
+		Metrics:       p.Metrics,
 		Dialer:        etcd.NewPool(members, now, idleConnectionTimeout),
 		Peers:         etcd.NewMetrics(members),
 		Certificates:  members,

@@ -81,7 +81,7 @@ func newObserver(s Settings, a Dependencies) *observe.Observer {
 
 func (o *Operator) wireMembers(s Settings, a Dependencies) {
 	o.Cluster = &cluster.Reconciler{
-		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
+		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		Replacements: o.newLine(s.Limits.Replacements, cluster.RunningReplacements),
 		Rollouts:     o.newLine(s.Limits.Rollouts, cluster.RunningRollouts),
@@ -93,7 +93,7 @@ func (o *Operator) wireMembers(s Settings, a Dependencies) {
 		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: a.ReadProgress,
 	}
 	o.Consistency = &consistency.Reconciler{
-		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Period: s.ConsistencyInterval,
+		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Period: s.ConsistencyInterval,
 	}
 	o.Defrag = &defrag.Reconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now}
 	o.DefragPolicy = &defrag.PolicyReconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Now: a.Clock.Now}
@@ -103,7 +103,7 @@ func (o *Operator) wireMembers(s Settings, a Dependencies) {
 func (o *Operator) wireAccess(s Settings, a Dependencies) {
 	o.Certificate = &certificate.Reconciler{
 		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Certificates: a.Certificates,
-		Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Random: a.Random,
+		Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Random: a.Random,
 		ClientURL: observe.ClientURL, ClusterDomain: strings.Trim(s.ClusterDomain, "."), Grace: certificate.DefaultGrace,
 	}
 	o.Authentication = &authentication.Reconciler{
@@ -118,20 +118,20 @@ func (o *Operator) wireAccess(s Settings, a Dependencies) {
 
 func (o *Operator) wireBackups(s Settings, a Dependencies) {
 	o.Snapshot = &snapshot.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Progress: a.ReadProgress,
+		Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Progress: a.ReadProgress,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		Agents: o.newLine(s.Limits.Snapshots, snapshot.RunningAgents),
 	}
-	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, APIReader: a.APIReader, Meter: a.Meter}
+	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, APIReader: a.APIReader, Metrics: a.Metrics}
 	o.Schedule = &schedule.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now,
+		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now,
 	}
 	o.Archive = &schedule.ArchiveReconciler{
 		Reconciler: o.Schedule, Hear: a.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
 	o.Lookout = &splitbrain.Reconciler{
-		Client: a.Client, Recorder: a.Recorder, Meter: a.Meter, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
+		Client: a.Client, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
 	}
 }
 

@@ -228,7 +228,7 @@ func (w *world) startOperator() {
 	w.must(monitor.Start(ctx, newsQueue{hasNews: &w.hasNews}))
 	r := &schedule.Reconciler{
 		Client: w.kube, APIReader: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{},
-		Meter: metrics.New(prometheus.NewRegistry()), Now: time.Now,
+		Metrics: metrics.New(prometheus.NewRegistry()), Now: time.Now,
 	}
 	w.controllers = []reconcile.Reconciler{r, &schedule.ArchiveReconciler{Reconciler: r, Hear: monitor.Hear}}
 	w.dueAt, w.stopOperator = make([]time.Time, len(w.controllers)), stop

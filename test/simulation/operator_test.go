@@ -36,7 +36,7 @@ func (w *world) startOperator() {
 	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "operator"}
 	w.operator = operator.New(settings, w.surroundings())
 	w.operator.Certificate.Grace = grace
-	w.operator.Cluster.Meter = ruleMeter{meter, w}
+	w.operator.Cluster.Metrics = ruleMeter{meter, w}
 	w.workers = map[workerKey]*worker{}
 	w.controllers = map[string]reconcile.Reconciler{}
 	for _, c := range w.operator.Controllers() {
@@ -51,7 +51,7 @@ func (w *world) surroundings() operator.Dependencies {
 	copy(seed[:], fmt.Sprint(w.clock.Now().UnixMilli(), w.objects.writes))
 	deps := operator.Dependencies{
 		Client: w.faults.wrapClient(w.store, w.cache), Cache: fleet{w.cache, w}, APIReader: w.store, SecretNames: w.cache,
-		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Meter: meter,
+		Clock: w.clock, Random: rand.NewChaCha8(seed), Recorder: &events.FakeRecorder{}, Metrics: meter,
 		Dialer: w.dialer, Peers: w.etcd.Peers(), Certificates: w.etcd.CertificateReader(),
 		Locator: func(string) egress.Locator { return w.locate }, ReadFetch: w.readFetch,
 	}
@@ -93,7 +93,7 @@ func (f fleet) List(ctx context.Context, into client.ObjectList, opts ...client.
 
 // ruleMeter tells a world what the planner has decided.
 type ruleMeter struct {
-	cluster.Meter
+	cluster.Metrics
 	w *world
 }
 

@@ -98,7 +98,7 @@ func (r *Reconciler) updateMetrics(s *clusterState, planes []*plane) {
 				at = e.end
 				r.warnOfExpiry(s, string(kind), e)
 			}
-			r.Meter.SetExpiry(key, string(kind), e.kind, at)
+			r.Metrics.SetExpiry(key, string(kind), e.kind, at)
 		}
 	}
 }

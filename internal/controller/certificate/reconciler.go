@@ -37,8 +37,8 @@ const (
 	settledRecheck = 5 * time.Minute
 )
 
-// Meter publishes when certificates expire. All methods are safe for concurrent use.
-type Meter interface {
+// Metrics publishes when certificates expire. All methods are safe for concurrent use.
+type Metrics interface {
 	// SetExpiry sets when the first certificate of a kind (leaf, ca, operator or application) on a plane expires. A zero time means that
 	// there is none.
 	SetExpiry(key types.NamespacedName, plane, kind string, at time.Time)
@@ -54,7 +54,7 @@ type Reconciler struct {
 	// Certificates reads by handshake which certificate a member shows.
 	Certificates etcd.CertificateReader
 	Recorder     events.EventRecorder
-	Meter        Meter
+	Metrics      Metrics
 	Now          func() time.Time
 	Random       io.Reader
 	// ClientURL returns the URL at which clients connect to a member.

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
-// Meter receives the metrics of clusters. All methods are safe for concurrent use.
-type Meter interface {
+// Metrics receives the metrics of clusters. All methods are safe for concurrent use.
+type Metrics interface {
 	// CountStep counts a step with its duration and its error, nil if it succeeded.
 	CountStep(rule, step string, took time.Duration, err error)
 	// CountRefusal counts a decision to wait because an invariant forbids the next step.
@@ -45,7 +45,7 @@ type Reconciler struct {
 	Client   client.Client
 	Observer *observe.Observer
 	Recorder events.EventRecorder
-	Meter    Meter
+	Metrics  Metrics
 	Now      func() time.Time
 
 	OperatorImage, EtcdRepository string          // images of the startup check
@@ -76,7 +76,7 @@ type Reconciler struct {
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	state, observed, err := r.Observer.Observe(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
-		r.Meter.Forget(req.NamespacedName)
+		r.Metrics.Forget(req.NamespacedName)
 		r.sightings.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
@@ -125,7 +125,7 @@ func (r *Reconciler) takeStep(
 	}
 	started := r.Now()
 	err := r.recordAndApply(ctx, state, &observed, next.Step)
-	r.Meter.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
+	r.Metrics.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
 	log.FromContext(ctx).Info(next.Message, "rule", next.Rule, "step", plan.StepName(next.Step), "error", err)
 	if err == nil || kube.IsConflict(err) {
 		return r.finishPass(ctx, state, observed, next, err)
@@ -156,7 +156,7 @@ func (r *Reconciler) finishPass(
 		next = plan.AwaitRepair(next, stepErr.Error())
 	}
 	if !next.Refusal.Allowed() {
-		r.Meter.CountRefusal(next.Rule, next.Refusal.Invariant)
+		r.Metrics.CountRefusal(next.Rule, next.Refusal.Invariant)
 	}
 	statusErr := r.updateStatus(ctx, state, observed, next, stepErr)
 	r.updateMetrics(state.Cluster, observed)
@@ -183,9 +183,9 @@ func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluste
 	if (observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured) || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
 		return
 	}
-	r.Meter.SetCluster(client.ObjectKeyFromObject(c), observed)
+	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)
 	failed := c.Status.Rollout != nil && c.Status.Rollout.Failed != nil
-	r.Meter.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
+	r.Metrics.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
 }
 
 func isNothing(s plan.Step) bool { return s == plan.Step(plan.Nothing{}) }

@@ -54,7 +54,7 @@ func newTestReconciler(t *testing.T, cached, live []client.Object) *testReconcil
 		Observer: &observe.Observer{
 			Cached: b.cached, APIReader: b.live, Dialer: etcdfake.New(now).Dialer(), ClientURL: observe.ClientURL, Now: now.Now,
 		},
-		Recorder: events.NewFakeRecorder(100), Meter: metrics.New(prometheus.NewRegistry()), Now: now.Now,
+		Recorder: events.NewFakeRecorder(100), Metrics: metrics.New(prometheus.NewRegistry()), Now: now.Now,
 	}
 	return b
 }

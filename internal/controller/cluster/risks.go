@@ -40,7 +40,7 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 	}
 	for _, check := range doctor.Checks {
 		if check.Severity == doctor.Warning {
-			r.Meter.SetRisk(client.ObjectKeyFromObject(s.Cluster), check.Name, slices.Contains(risks, check.Name))
+			r.Metrics.SetRisk(client.ObjectKeyFromObject(s.Cluster), check.Name, slices.Contains(risks, check.Name))
 		}
 	}
 	s.Cluster.Status.Risks = risks

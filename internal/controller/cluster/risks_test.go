@@ -22,7 +22,7 @@ import (
 
 func TestAnOrdinaryMemoryLimitIsNoRiskButNamesTheWritesThatFit(t *testing.T) {
 	r := &Reconciler{
-		Client: kubetest.NewClientBuilder().Build(), Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
+		Client: kubetest.NewClientBuilder().Build(), Metrics: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
 		Observer: &observe.Observer{},
 	}
 	for limit, want := range map[string]struct{ risk, limited bool }{"128Mi": {true, true}, "512Mi": {false, true}, "16Gi": {}} {
@@ -45,7 +45,7 @@ func TestAnOrdinaryMemoryLimitIsNoRiskButNamesTheWritesThatFit(t *testing.T) {
 func TestFailedListOfServicesEndsNoRisk(t *testing.T) {
 	api, refusal := kubetest.NewClientBuilder().Build(), errors.New("too many requests")
 	r := &Reconciler{
-		Client: api, Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
+		Client: api, Metrics: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return noon },
 		Observer: &observe.Observer{APIReader: kubetest.Intercept(api, func(kubetest.Request, func() error) error { return refusal })},
 	}
 	c := etcdCluster(unchanged)

@@ -25,9 +25,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
-// Meter receives the result of the last comparison of each cluster. A zero time means that there is no result. All methods are safe for
+// Metrics receives the result of the last comparison of each cluster. A zero time means that there is no result. All methods are safe for
 // concurrent use.
-type Meter interface {
+type Metrics interface {
 	SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time)
 }
 
@@ -36,7 +36,7 @@ type Reconciler struct {
 	Client   client.Client
 	Observer *observe.Observer
 	Recorder events.EventRecorder
-	Meter    Meter
+	Metrics  Metrics
 	Now      func() time.Time
 	// Period is the time between regular comparisons of a small database; 0 disables them.
 	Period time.Duration
@@ -61,7 +61,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		if known, err = r.readComparisons(ctx, from, req.NamespacedName, cluster); apierrors.IsNotFound(err) {
 			r.scans.end(req.NamespacedName)
 			r.took.Delete(req.NamespacedName)
-			r.Meter.SetComparison(req.NamespacedName, "", time.Time{})
+			r.Metrics.SetComparison(req.NamespacedName, "", time.Time{})
 			return reconcile.Result{}, nil
 		}
 		if err != nil {
@@ -90,7 +90,7 @@ func (r *Reconciler) readComparisons(
 	if len(last.Groups) > 0 {
 		last.Verdict = v1alpha2.ConsistencyDiverged // the alert has to fire without a majority too
 	}
-	r.Meter.SetComparison(key, consistency.Agreement(last.Verdict), last.CheckedAt.Time)
+	r.Metrics.SetComparison(key, consistency.Agreement(last.Verdict), last.CheckedAt.Time)
 	var members v1alpha2.EtcdMemberList
 	if err := from.List(ctx, &members, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha2.LabelCluster: key.Name}); err != nil {
 		return consistency.Comparisons{}, fmt.Errorf("list EtcdMembers: %w", err)

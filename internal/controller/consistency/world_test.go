@@ -48,7 +48,7 @@ type world struct {
 	fault          func(etcdfake.Call) etcdfake.Fault
 }
 
-// SetComparison makes the world the Meter of the Reconciler. A verdict and its time must be both set or both empty.
+// SetComparison makes the world the Metrics of the Reconciler. A verdict and its time must be both set or both empty.
 func (w *world) SetComparison(_ types.NamespacedName, a consistency.Agreement, at time.Time) {
 	if w.measured = a; at.IsZero() != (a == "") {
 		w.t.Errorf("the Meter received %q at %s", a, at)
@@ -71,7 +71,7 @@ func newWorld(t *testing.T, initialMembers ...string) *world {
 		return etcdfake.Fault{}
 	})
 	w.Reconciler = &Reconciler{
-		Client: w.store, Meter: w, Recorder: w.recorder, Now: w.clock.Now, Period: time.Hour,
+		Client: w.store, Metrics: w, Recorder: w.recorder, Now: w.clock.Now, Period: time.Hour,
 		Observer: &observe.Observer{
 			Cached: w.store, APIReader: w.store, Dialer: w.etcd.Dialer(), ClientURL: observe.ClientURL, Now: w.clock.Now,
 		},

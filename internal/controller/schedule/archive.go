@@ -60,7 +60,7 @@ func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request
 func (r *ArchiveReconciler) forget(key types.NamespacedName) {
 	r.Hear(key, nil)
 	if _, known := r.stores.LoadAndDelete(key); known {
-		r.Meter.ForgetArchive(key)
+		r.Metrics.ForgetArchive(key)
 	}
 }
 

@@ -50,7 +50,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord, archiving *metav1.Condition) {
 	key := client.ObjectKeyFromObject(s.schedule)
 	if !s.archive.Continuous {
-		r.Meter.ForgetArchive(key)
+		r.Metrics.ForgetArchive(key)
 		return
 	}
 	var failingSince time.Time
@@ -63,7 +63,7 @@ func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord
 		PrefixShared: archiving != nil && archiving.Reason == backup.PrefixShared,
 	}
 	m.Lag, m.Expected = s.archive.Lag(failingSince)
-	r.Meter.SetArchive(key, m)
+	r.Metrics.SetArchive(key, m)
 }
 
 // neededKeys returns the public keys of the snapshots, of those that an earlier life of the cluster has left, and of the archive.

@@ -28,7 +28,7 @@ type Reconciler struct {
 	// Names is a cache with the metadata of all Secrets.
 	Names    client.Reader
 	Recorder events.EventRecorder
-	Meter    *metrics.Meter
+	Metrics  *metrics.Metrics
 	Now      func() time.Time
 
 	keys   sync.Map // knownKeys for each schedule
@@ -48,7 +48,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	now := r.Now()
 	s, err := r.readState(ctx, r.Client, req.NamespacedName, now)
 	if apierrors.IsNotFound(err) {
-		r.Meter.ForgetSchedule(req.NamespacedName)
+		r.Metrics.ForgetSchedule(req.NamespacedName)
 		r.keys.Delete(req.NamespacedName)
 		r.claims.Delete(req.NamespacedName)
 		return reconcile.Result{}, nil

@@ -47,7 +47,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 		}
 	}
 	successDue, verifiedDue := s.plan.Due(record)
-	r.Meter.SetSchedule(client.ObjectKeyFromObject(before), metrics.Schedule{
+	r.Metrics.SetSchedule(client.ObjectKeyFromObject(before), metrics.Schedule{
 		Cluster: before.Spec.ClusterRef.Name, Success: record.Success.At, SuccessDue: successDue,
 		Verifies: s.plan.VerificationPeriod > 0, Verified: record.Verified.At, VerifiedDue: verifiedDue,
 		Next: s.plan.NextRun(), Failures: record.Failures, Missed: after.Status.Missed, WithoutKey: len(s.plan.WithoutKey()),

@@ -58,7 +58,7 @@ func newWorld(t *testing.T, spec string, change func(*v1alpha2.EtcdSnapshotSched
 		WithStatusSubresource(&v1alpha2.EtcdSnapshotSchedule{}, &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}).Build()
 	w.Reconciler = &Reconciler{
 		Client:    w.writes.Client(kubetest.Intercept(w.store, w.serve)),
-		APIReader: w.store, Names: w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: func() time.Time { return w.now },
+		APIReader: w.store, Names: w.store, Recorder: w.recorder, Metrics: metrics.New(w.registry), Now: func() time.Time { return w.now },
 	}
 	w.create(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}})
 	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}})

@@ -32,9 +32,9 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup
 	kind := corev1.EventTypeWarning
 	switch {
 	case d.Failed != nil:
-		r.Meter.CountAttempt(clusterKey(after), d.Failed.Reason)
+		r.Metrics.CountAttempt(clusterKey(after), d.Failed.Reason)
 	case over && d.Basis != nil:
-		r.Meter.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
+		r.Metrics.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
 	case began, d.Reason == progress.AwaitingTurn:
 		kind = corev1.EventTypeNormal

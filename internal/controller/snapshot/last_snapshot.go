@@ -22,7 +22,7 @@ type LastSnapshotReconciler struct {
 	Client client.Client
 	// APIReader reads from the API server, and not from the cache.
 	APIReader client.Reader
-	Meter     Meter
+	Metrics   Metrics
 }
 
 // Reconcile finds the newest complete snapshot of a cluster and records it.
@@ -30,7 +30,7 @@ func (r *LastSnapshotReconciler) Reconcile(ctx context.Context, req reconcile.Re
 	cluster := &v1alpha2.EtcdCluster{}
 	if err := r.Client.Get(ctx, req.NamespacedName, cluster); err != nil {
 		if apierrors.IsNotFound(err) {
-			r.Meter.ForgetSnapshots(req.NamespacedName)
+			r.Metrics.ForgetSnapshots(req.NamespacedName)
 		}
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
@@ -101,19 +101,19 @@ func lastSnapshot(s *v1alpha2.EtcdSnapshot) *v1alpha2.LastSnapshot {
 func (r *LastSnapshotReconciler) updateMetrics(c *v1alpha2.EtcdCluster, last, verified *v1alpha2.EtcdSnapshot) {
 	key := client.ObjectKeyFromObject(c)
 	if last == nil {
-		r.Meter.ForgetSnapshots(key)
+		r.Metrics.ForgetSnapshots(key)
 		return
 	}
 	var took time.Duration
 	if last.Status.Artifact.Duration != nil {
 		took = last.Status.Artifact.Duration.Duration
 	}
-	r.Meter.SetLastSnapshot(key, last.Status.CompletedAt.Time, last.Status.Artifact.SizeBytes, last.Status.Artifact.Revision, took)
+	r.Metrics.SetLastSnapshot(key, last.Status.CompletedAt.Time, last.Status.Artifact.SizeBytes, last.Status.Artifact.Revision, took)
 	var at time.Time
 	if verified != nil {
 		at = verified.Status.CompletedAt.Time
 	}
-	r.Meter.SetLastVerified(key, at)
+	r.Metrics.SetLastVerified(key, at)
 }
 
 // updateCluster writes only two fields of the status. Other controllers write the rest, so it reads the object again after a conflict.

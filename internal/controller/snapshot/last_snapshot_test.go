@@ -37,7 +37,7 @@ func (w *world) metric(name, label, value string) float64 {
 // The newest snapshot is the one with the highest revision. Among equal revisions, it is the one that was completed last.
 func TestLastSnapshotIsTheNewestCompleteOne(t *testing.T) {
 	w := worldWithStoredSnapshot(t, nil)
-	r := &LastSnapshotReconciler{Client: w.store, APIReader: w.store, Meter: w.Meter}
+	r := &LastSnapshotReconciler{Client: w.store, APIReader: w.store, Metrics: w.Metrics}
 	demo := types.NamespacedName{Namespace: "ns", Name: "demo"}
 	// add creates a changed copy of the snapshot "now" (revision 42, cluster ID c1) that was completed this many seconds after noon.
 	add := func(name string, seconds int, change func(*v1alpha2.EtcdSnapshot)) {

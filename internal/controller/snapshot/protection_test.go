@@ -27,7 +27,7 @@ func TestProtectedClusterListsWhatItsBackupsAndClientsNeed(t *testing.T) {
 		"persistentvolumeclaims/demo", "secrets/app", "secrets/creds", "secrets/demo-ca", "secrets/demo-keys", "secrets/demo-operator-root",
 		"secrets/peers",
 	}
-	r := &LastSnapshotReconciler{Client: w.store, APIReader: w.store, Meter: w.Meter}
+	r := &LastSnapshotReconciler{Client: w.store, APIReader: w.store, Metrics: w.Metrics}
 	for _, want := range [][]string{all, nil} {
 		c, key := &v1alpha2.EtcdCluster{}, clusterKey(w.snapshot())
 		w.change(c, "demo", func() {

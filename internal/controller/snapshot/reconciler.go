@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
-// Meter keeps the metrics of snapshots. All methods are safe for concurrent use.
-type Meter interface {
+// Metrics keeps the metrics of snapshots. All methods are safe for concurrent use.
+type Metrics interface {
 	// CountAttempt counts an attempt to save that has ended. The result is Complete, or the reason of the failure.
 	CountAttempt(cluster types.NamespacedName, result string)
 	// SetLastSnapshot sets when the newest snapshot of a cluster was complete, and its size, revision and duration.
@@ -37,7 +37,7 @@ type Reconciler struct {
 	// claims of users.
 	APIReader client.Reader
 	Recorder  events.EventRecorder
-	Meter     Meter
+	Metrics   Metrics
 	Now       func() time.Time
 	// Progress queries the agent (the process in a snapshot's Job) at this IP address for its progress.
 	Progress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)

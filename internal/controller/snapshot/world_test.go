@@ -54,7 +54,7 @@ func newWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 	w.registry = prometheus.NewRegistry()
 	w.Reconciler = &Reconciler{
 		Client:    w.writes.Client(kubetest.Intercept(w.store, w.serve)),
-		APIReader: w.store, Recorder: w.recorder, Meter: metrics.New(w.registry), Now: w.clock.Now,
+		APIReader: w.store, Recorder: w.recorder, Metrics: metrics.New(w.registry), Now: w.clock.Now,
 		OperatorImage: "operator:dev", EtcdRepository: "registry.example/etcd",
 	}
 	cluster := &v1alpha2.EtcdCluster{

@@ -42,7 +42,7 @@ const askInterval = 10 * time.Second
 type Reconciler struct {
 	Client   client.Client
 	Recorder events.EventRecorder
-	Meter    *metrics.Meter
+	Metrics  *metrics.Metrics
 	Now      func() time.Time
 	// Ask queries the agent at the address of a Pod. It is nil if Pods cannot be reached.
 	Ask func(ctx context.Context, ip string) (task.FetchState, error)
@@ -74,7 +74,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	c := &v1alpha2.EtcdCluster{}
 	if err := r.Client.Get(ctx, req.NamespacedName, c); err != nil || c.DeletionTimestamp != nil {
-		r.Meter.ForgetTwoPrimaries(req.NamespacedName)
+		r.Metrics.ForgetTwoPrimaries(req.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if c.Status.Promotion == nil || c.Status.ClusterID == "" {
@@ -151,10 +151,10 @@ func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, found
 	conditions := condition.NewWriter(&after.Status.Conditions, c.Generation, r.Now())
 	if found == nil {
 		conditions.Remove(v1alpha2.ConditionTwoPrimaries)
-		r.Meter.ForgetTwoPrimaries(client.ObjectKeyFromObject(c))
+		r.Metrics.ForgetTwoPrimaries(client.ObjectKeyFromObject(c))
 	} else {
 		conditions.Put(*found)
-		r.Meter.SetTwoPrimaries(client.ObjectKeyFromObject(c), found.Status == metav1.ConditionTrue)
+		r.Metrics.SetTwoPrimaries(client.ObjectKeyFromObject(c), found.Status == metav1.ConditionTrue)
 	}
 	if equality.Semantic.DeepEqual(c.Status, after.Status) {
 		return nil

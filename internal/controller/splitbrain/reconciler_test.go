@@ -31,7 +31,7 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	kube := kubetest.NewClientBuilder().WithObjects(c).WithStatusSubresource(c).Build()
 	var state task.LookoutState
 	r := &Reconciler{
-		Client: kube, Recorder: &events.FakeRecorder{}, Meter: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return promotedAt },
+		Client: kube, Recorder: &events.FakeRecorder{}, Metrics: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return promotedAt },
 		Ask: func(context.Context, string) (task.FetchState, error) { return task.FetchState{Lookout: &state}, nil },
 	}
 	pass := func() string {

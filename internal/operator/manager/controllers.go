@@ -17,7 +17,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err != nil {
 		return err
 	}
-	process := operator.Process{Manager: mgr, Meter: metrics.New(ctrlmetrics.Registry)}
+	process := operator.Process{Manager: mgr, Metrics: metrics.New(ctrlmetrics.Registry)}
 	if process.JoinRules, err = joinRules(o.JoinAllow); err != nil {
 		return err
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-// Meter holds the metrics. All methods are safe for concurrent use.
-type Meter struct {
+// Metrics holds the metrics. All methods are safe for concurrent use.
+type Metrics struct {
 	members   *prometheus.GaugeVec
 	available *prometheus.GaugeVec
 	spare     *prometheus.GaugeVec
@@ -43,8 +43,8 @@ func valuesOf(cluster types.NamespacedName, more ...string) []string {
 }
 
 // New creates the metrics and registers them with r. They must not be registered there yet.
-func New(r prometheus.Registerer) *Meter {
-	m := &Meter{
+func New(r prometheus.Registerer) *Metrics {
+	m := &Metrics{
 		schedules: newSchedules(),
 		archives:  newArchives(r),
 		members: prometheus.NewGaugeVec(prometheus.GaugeOpts{
@@ -106,7 +106,7 @@ func New(r prometheus.Registerer) *Meter {
 
 // CountStep counts a step, which is one write to Kubernetes or etcd, and records its duration. rule is the rule of package plan that chose
 // the step. err is nil if the step succeeded.
-func (m *Meter) CountStep(rule, step string, took time.Duration, err error) {
+func (m *Metrics) CountStep(rule, step string, took time.Duration, err error) {
 	result := "ok"
 	if err != nil {
 		result = "error"
@@ -116,12 +116,12 @@ func (m *Meter) CountStep(rule, step string, took time.Duration, err error) {
 }
 
 // CountRefusal counts a decision to wait because an invariant forbids the step that a rule needs.
-func (m *Meter) CountRefusal(rule, invariant string) {
+func (m *Metrics) CountRefusal(rule, invariant string) {
 	m.refusals.WithLabelValues(rule, invariant).Inc()
 }
 
 // SetCluster sets the gauges for the numbers of a cluster's members, for those that are slow or do not serve, and for its availability.
-func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
+func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	if m.setStandby(key, c.Standby); c.Standby.Wanted {
 		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
 	}
@@ -154,7 +154,7 @@ func (m *Meter) SetCluster(key types.NamespacedName, c plan.Cluster) {
 }
 
 // SetRollout sets how many members of a cluster have the settings of the spec, and whether a member failed with them.
-func (m *Meter) SetRollout(key types.NamespacedName, updated int, failed bool) {
+func (m *Metrics) SetRollout(key types.NamespacedName, updated int, failed bool) {
 	m.members.WithLabelValues(valuesOf(key, "updated")...).Set(float64(updated))
 	value := 0.0
 	if failed {
@@ -164,7 +164,7 @@ func (m *Meter) SetRollout(key types.NamespacedName, updated int, failed bool) {
 }
 
 // SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster. The series exists only while the check warns.
-func (m *Meter) SetRisk(key types.NamespacedName, check string, warns bool) {
+func (m *Metrics) SetRisk(key types.NamespacedName, check string, warns bool) {
 	if !warns {
 		m.risks.DeleteLabelValues(valuesOf(key, check)...)
 		return
@@ -173,7 +173,7 @@ func (m *Meter) SetRisk(key types.NamespacedName, check string, warns bool) {
 }
 
 // SetComparison sets the result and the time of the last comparison of data. A zero time removes the gauges.
-func (m *Meter) SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time) {
+func (m *Metrics) SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time) {
 	if at.IsZero() {
 		if m.compared.DeleteLabelValues(valuesOf(key)...) { // a partial match goes through the series of all clusters
 			m.agreement.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name})
@@ -192,7 +192,7 @@ func (m *Meter) SetComparison(key types.NamespacedName, agreement consistency.Ag
 
 // SetExpiry sets the earliest expiry of the certificates of a kind, such as "leaf" or "ca". plane says which connections they secure:
 // "client" or "peer". A zero time removes the gauge.
-func (m *Meter) SetExpiry(key types.NamespacedName, plane, kind string, at time.Time) {
+func (m *Metrics) SetExpiry(key types.NamespacedName, plane, kind string, at time.Time) {
 	if at.IsZero() {
 		m.expires.DeleteLabelValues(valuesOf(key, plane, kind)...)
 		return
@@ -201,7 +201,7 @@ func (m *Meter) SetExpiry(key types.NamespacedName, plane, kind string, at time.
 }
 
 // Forget removes all series of a deleted cluster, except those of its snapshot schedules.
-func (m *Meter) Forget(key types.NamespacedName) {
+func (m *Metrics) Forget(key types.NamespacedName) {
 	of := prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name}
 	m.members.DeletePartialMatch(of)
 	m.available.DeletePartialMatch(of)
