@@ -88,7 +88,7 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 			"not forming a second cluster; restore the status of this EtcdCluster, or save the data of a volume first and start a new cluster from "+
 			"it, as docs/operations/storage.md describes: the volumes may be deleted together with this EtcdCluster", c.volumesWithoutMembers()))
 	case c.Want == 0:
-		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Recheck: progress.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", RequeueAfter: progress.IdleDelay,
 			Message: "paused before the first start; set replicas above 0 to start the cluster"}, true
 	}
 	if c.Restore.Wanted {
@@ -102,7 +102,7 @@ func isPaused(m Member) bool { return m.ShouldPause && m.Recorded && !m.Leaving(
 // resumeUnrecorded resumes a paused cluster whose status was lost. When its members answer, the status is recorded again.
 func resumeUnrecorded(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
-		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Recheck: progress.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", RequeueAfter: progress.IdleDelay,
 			Message: fmt.Sprintf("%d members are paused; set replicas above 0 to resume them", c.count(isPaused))}, true
 	}
 	return resumeMembers(c)

@@ -73,7 +73,7 @@ func awaitStart(c Cluster, m Member) (Decision, bool) {
 		return waitFor("LearnerStarting", message, etcdDelay)
 	}
 	d, ok := askEtcd(Nudge{m.Ref()}, "LearnerStarting", message)
-	d.Recheck = progress.RetryDelay
+	d.RequeueAfter = progress.RetryDelay
 	return d, ok
 }
 

@@ -87,7 +87,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	if n := c.count(isStaying) - len(lost); n != 1 {
 		paused = fmt.Sprintf("%d members are paused and keep their volumes; set replicas above 0 to resume them", n)
 	}
-	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Message: paused, Recheck: progress.IdleDelay}
+	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Message: paused, RequeueAfter: progress.IdleDelay}
 	if len(lost) > 0 {
 		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), memberProblems(lost))
 	}

@@ -87,7 +87,7 @@ func TestNothingWaitsForASpareThatKubernetesRefuses(t *testing.T) {
 	c := clusterOf(t, "a well leader", "b well", "c well")
 	c.Spare.Wanted = true
 	c, goesOn := WithoutStep(c, Next(c), StepFailure{Why: "exceeded quota"})
-	if d := Next(c); !goesOn || d.Status != progress.Ready || d.Recheck > progress.RepairDelay {
+	if d := Next(c); !goesOn || d.Status != progress.Ready || d.RequeueAfter > progress.RepairDelay {
 		t.Errorf("the pass goes on: %t, with %+v", goesOn, d)
 	}
 	if got := SpareReady(c).Message; !strings.Contains(got, "exceeded quota") {

@@ -18,7 +18,7 @@ func violation(w *world, d Decision) string {
 		return "the decision lacks a rule, a reason or a message"
 	case undeclared(d) != "":
 		return undeclared(d)
-	case d.Step == Step(Nothing{}) && d.Recheck <= 0:
+	case d.Step == Step(Nothing{}) && d.RequeueAfter <= 0:
 		return "a decision without a step has no recheck"
 	case d.Step == Step(Nothing{}):
 		return waitViolation(w, d)

@@ -84,6 +84,6 @@ func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 	}
 	d, ok := askEtcd(UpdatePeerURL{m.Ref(), m.ListedPeerURL}, "DroppingHistory",
 		"the database is full; waiting until all members report the space that the dropped history has freed")
-	d.Recheck = progress.RetryDelay
+	d.RequeueAfter = progress.RetryDelay
 	return d, ok
 }

@@ -161,5 +161,5 @@ func compactEarly(c Cluster) (Decision, bool) {
 		u.used>>20, u.quota>>20, h.Planned))
 }
 
-// recheck returns how soon a database with a young record may have grown by much. No watch reports that.
-func (h History) recheck() time.Duration { return max(h.Since/4, progress.RetryDelay) }
+// requeueAfter returns how soon a database with a young record may have grown by much. No watch reports that.
+func (h History) requeueAfter() time.Duration { return max(h.Since/4, progress.RetryDelay) }

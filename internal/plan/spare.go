@@ -32,8 +32,8 @@ type Spare struct {
 
 const (
 	minVotersForSpare = 3
-	// spareRecheck is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
-	spareRecheck = 3 * time.Second
+	// spareRequeue is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
+	spareRequeue = 3 * time.Second
 	// spareSilence is how long a missing voter waits for a spare that has just stopped answering.
 	spareSilence = 10 * time.Second
 	// spareTimeout is how long a spare may be unready, in addition to the time that its database needs at learnerRate.

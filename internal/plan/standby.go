@@ -87,7 +87,7 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, progress.RetryDelay)
 	}
 	promote := fmt.Sprintf("kubectl etcd -n %s promote %s", c.Origin.Namespace, c.Origin.Name)
-	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasonStandby, Recheck: progress.RepairDelay,
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasonStandby, RequeueAfter: progress.RepairDelay,
 		Message: "following the archive; to make the cluster serve: " + promote + laterSettings(c)}, true
 }
 

@@ -327,8 +327,8 @@ type Decision struct {
 	Turn         Turn    // the line in which the cluster needs a turn for this; none if it needs none
 	StepFailed   bool    // it waits because the step of the rule has failed
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
-	// Recheck is how long to wait before the next pass even if nothing changes. Zero means no wait.
-	Recheck time.Duration
+	// RequeueAfter is how long to wait before the next pass even if nothing changes. Zero means no wait.
+	RequeueAfter time.Duration
 
 	// RequestsComparison means that a planned replacement waits for a comparison, even if the message is about another wait.
 	RequestsComparison bool

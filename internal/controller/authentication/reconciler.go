@@ -201,7 +201,7 @@ var errNoVoterAnswers = errors.New("no voting member answers")
 // waitForMembers returns the decision to wait until a member answers.
 func waitForMembers(err error) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: progress.Waiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, Recheck: progress.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Waiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, RequeueAfter: progress.RepairDelay,
 		Message: "cannot read users and roles from etcd: " + err.Error(),
 	}
 }
@@ -209,7 +209,7 @@ func waitForMembers(err error) auth.Decision {
 // waitForPermission returns the decision to wait until a user changes the quota or policy that rejects the operator's own Secret.
 func waitForPermission(err error) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonSecretRefused, Recheck: progress.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonSecretRefused, RequeueAfter: progress.RepairDelay,
 		Message: "Kubernetes rejects the Secret with the operator's credentials for etcd: " + err.Error(),
 	}
 }
@@ -217,7 +217,7 @@ func waitForPermission(err error) auth.Decision {
 // waitForName returns the decision to wait while a Secret of another owner has the name that the operator needs for its own.
 func waitForName(name string) auth.Decision {
 	return auth.Decision{
-		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonNameTaken, Recheck: progress.RepairDelay,
+		Step: auth.Nothing{}, Status: progress.Stalled, Reason: v1alpha2.ReasonNameTaken, RequeueAfter: progress.RepairDelay,
 		Message: "Secret " + name + " exists, but does not belong to this cluster: delete the Secret, or use another name for the cluster",
 	}
 }

@@ -28,7 +28,7 @@ func (r *Reconciler) finishPass(ctx context.Context, s *authState, d auth.Decisi
 	if d.Status == progress.Ready {
 		d.Message = strings.Join(append([]string{d.Message}, s.remarks...), "; ")
 	}
-	return d.Recheck, r.updateStatus(ctx, s, d, acted)
+	return d.RequeueAfter, r.updateStatus(ctx, s, d, acted)
 }
 
 // updateStatus writes status.auth (the operator's record of users, roles and passwords), status.authEnabled and the condition AuthReady,

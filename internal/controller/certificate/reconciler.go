@@ -29,12 +29,12 @@ import (
 const DefaultGrace = 5 * time.Minute
 
 const (
-	// podRecheck is the delay while kubelets update files in Pods, or members restart.
-	podRecheck = time.Second
-	// userRecheck is the delay while a user has to correct something. Changes of the spec and of Secrets also start a pass.
-	userRecheck = 10 * time.Second
-	// settledRecheck is the longest delay between two passes.
-	settledRecheck = 5 * time.Minute
+	// podRequeue is the delay while kubelets update files in Pods, or members restart.
+	podRequeue = time.Second
+	// userRequeue is the delay while a user has to correct something. Changes of the spec and of Secrets also start a pass.
+	userRequeue = 10 * time.Second
+	// settledRequeue is the longest delay between two passes.
+	settledRequeue = 5 * time.Minute
 )
 
 // Metrics publishes when certificates expire. All methods are safe for concurrent use.
@@ -186,33 +186,33 @@ func (r *Reconciler) finishPass(
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	hasProblem := len(problems) > 0
-	return reconcile.Result{RequeueAfter: recheckAfter(planes, hasProblem)}, nil
+	return reconcile.Result{RequeueAfter: requeueAfter(planes, hasProblem)}, nil
 }
 
-// recheckAfter returns the delay until the next pass if no watched object changes.
-func recheckAfter(planes []*plane, hasProblem bool) time.Duration {
-	wait := settledRecheck
+// requeueAfter returns the delay until the next pass if no watched object changes.
+func requeueAfter(planes []*plane, hasProblem bool) time.Duration {
+	wait := settledRequeue
 	if hasProblem {
-		wait = userRecheck
+		wait = userRequeue
 	}
 	for _, p := range planes {
-		wait = min(wait, p.recheckAfter())
+		wait = min(wait, p.requeueAfter())
 	}
 	return wait
 }
 
-func (p *plane) recheckAfter() time.Duration {
-	wait := settledRecheck
+func (p *plane) requeueAfter() time.Duration {
+	wait := settledRequeue
 	switch {
 	case !p.decided, len(p.source.problems) > 0:
-		wait = userRecheck
+		wait = userRequeue
 	case p.decision.Phase != trust.PhaseSettled:
-		wait = max(p.decision.Recheck, podRecheck)
+		wait = max(p.decision.RequeueAfter, podRequeue)
 	}
 	for _, at := range p.dueTimes() {
 		if left := at.Sub(p.now); left > 0 {
 			wait = min(wait, left)
 		}
 	}
-	return max(wait, podRecheck)
+	return max(wait, podRequeue)
 }

@@ -157,7 +157,7 @@ func TestMissingCertManagerIsReportedUntilItIsInstalled(t *testing.T) {
 	m.listError = &meta.NoKindMatchError{GroupKind: cmv1.SchemeGroupVersion.WithKind("Certificate").GroupKind()}
 	m.settle()
 	m.expectCondition("CertManagerNotInstalled", "spec.tls.client.certManager.serverIssuerRef needs cert-manager", "cert-manager.io/v1")
-	if result, err := m.pass(); err != nil || result.RequeueAfter > userRecheck {
+	if result, err := m.pass(); err != nil || result.RequeueAfter > userRequeue {
 		t.Errorf("the next pass is after %s: %v", result.RequeueAfter, err)
 	}
 	if reasons := m.eventReasons(); !slices.Contains(reasons, "CertManagerNotInstalled") {

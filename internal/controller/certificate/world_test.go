@@ -277,7 +277,7 @@ func (w *world) settle() {
 		before := len(w.writes.Log)
 		result, err := w.pass()
 		if err == nil && len(w.writes.Log) == before {
-			if result.RequeueAfter > 0 && result.RequeueAfter < podRecheck {
+			if result.RequeueAfter > 0 && result.RequeueAfter < podRequeue {
 				w.t.Fatalf("a pass without a write is repeated after %s", result.RequeueAfter)
 			}
 			return

@@ -163,7 +163,7 @@ func (r *Reconciler) finishPass(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: max(next.Recheck, progress.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
+	return reconcile.Result{RequeueAfter: max(next.RequeueAfter, progress.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
 }
 
 // priorityOf returns the priority of the next pass. With nil, it depends on how slow this pass was.

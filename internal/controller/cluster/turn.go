@@ -51,7 +51,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 			limitNames[next.Turn], r.line(next.Turn).Places)
 		askAgain = min(askAgain, delay)
 		next = plan.Next(observed)
-		next.Recheck = min(next.Recheck, askAgain)
+		next.RequeueAfter = min(next.RequeueAfter, askAgain)
 	}
 	for t := range limitNames {
 		if observed.NoTurn[t] == "" {

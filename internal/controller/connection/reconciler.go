@@ -19,9 +19,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// conflictRecheck is the delay after a name conflict. The cache holds only the operator's ConfigMaps, so the deletion of a user's ConfigMap
+// conflictRequeue is the delay after a name conflict. The cache holds only the operator's ConfigMaps, so the deletion of a user's ConfigMap
 // does not start a pass.
-const conflictRecheck = 30 * time.Second
+const conflictRequeue = 30 * time.Second
 
 // Reconciler writes the ConfigMap of a cluster, at most once per pass.
 type Reconciler struct {
@@ -53,7 +53,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 					"delete the ConfigMap",
 				s.want.Name)
 		}
-		return reconcile.Result{RequeueAfter: conflictRecheck}, nil
+		return reconcile.Result{RequeueAfter: conflictRequeue}, nil
 	}
 	err = r.write(ctx, s)
 	if apierrors.IsAlreadyExists(err) {

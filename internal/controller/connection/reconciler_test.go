@@ -165,7 +165,7 @@ func TestNameConflictIsReported(t *testing.T) {
 				theirs.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "EtcdCluster", Name: "demo", UID: types.UID(c.ownerUID)}}
 			}
 			kubetest.Must(t, w.store.Create(t.Context(), theirs))
-			if result := w.settle(); result.RequeueAfter != conflictRecheck {
+			if result := w.settle(); result.RequeueAfter != conflictRequeue {
 				t.Errorf("the next pass is after %s", result.RequeueAfter)
 			}
 			w.expectValue("endpoints", "theirs")

@@ -86,7 +86,7 @@ func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (
 	if next.Request != "" {
 		err = r.request(ctx, before, s.members[next.Request])
 	}
-	return defrag.RunRecheck, err
+	return defrag.RunRequeue, err
 }
 
 // requestOf returns the value that identifies an EtcdDefrag in the annotation and in the status of an EtcdMember.

@@ -121,7 +121,7 @@ func (r *PolicyReconciler) runIfDue(
 	key := client.ObjectKey{Namespace: policy.Namespace, Name: policy.Spec.ClusterRef.Name}
 	cluster, err := r.ObserveCluster(ctx, key)
 	if apierrors.IsNotFound(err) {
-		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRecheck, nil
+		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRequeue, nil
 	}
 	if err != nil {
 		return progress.Standing{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
@@ -136,14 +136,14 @@ func (r *PolicyReconciler) runIfDue(
 	}
 	err = r.Client.Create(ctx, created)
 	if kube.IsBlocked(err) {
-		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRecheck, nil
+		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRequeue, nil
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return progress.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
 	}
 	policy.Status.LastScheduleTime = &metav1.Time{Time: due}
 	return progress.Ready.Because(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"),
-		defrag.PolicyRecheck, nil
+		defrag.PolicyRequeue, nil
 }
 
 // stateOf describes a policy for package plan, or returns why its schedule is invalid.

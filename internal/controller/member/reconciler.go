@@ -88,7 +88,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if stepErr != nil {
 		return reconcile.Result{}, stepErr
 	}
-	return reconcile.Result{RequeueAfter: s.recheckAfter(next)}, nil
+	return reconcile.Result{RequeueAfter: s.requeueAfter(next)}, nil
 }
 
 // isStepHeld reports whether the step of this pass was refused or withheld. The status then has to say why.
@@ -152,12 +152,12 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 	return s, provision.Next(s.planObjects()), nil
 }
 
-// recheckAfter returns how long to wait before the next pass. It includes retries for what no watch reports: a Pod that
+// requeueAfter returns how long to wait before the next pass. It includes retries for what no watch reports: a Pod that
 // Kubernetes rejects, a missing node, the deletion of the cluster, Events, a back-off, and labels that Kubernetes refuses to correct.
-func (s *memberState) recheckAfter(next provision.Decision) time.Duration {
+func (s *memberState) requeueAfter(next provision.Decision) time.Duration {
 	switch {
-	case next.Recheck != 0:
-		return next.Recheck
+	case next.RequeueAfter != 0:
+		return next.RequeueAfter
 	case s.podRefused != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
 		return requeue.MaxDelay / 2
 	case s.isPending(), s.backOff.Awaits != provision.NoRepair:

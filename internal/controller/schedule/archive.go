@@ -54,7 +54,7 @@ func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request
 	if err == nil && d.Step == backup.ArchiveStep(backup.Nothing{}) {
 		err = r.publish(ctx, s)
 	}
-	return reconcile.Result{RequeueAfter: max(d.Recheck, progress.CacheDelay)}, client.IgnoreNotFound(err)
+	return reconcile.Result{RequeueAfter: max(d.RequeueAfter, progress.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
 func (r *ArchiveReconciler) forget(key types.NamespacedName) {

@@ -68,7 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		err = r.updateStatus(ctx, s, d)
 		r.recordOrigin(ctx, s)
 	}
-	return reconcile.Result{RequeueAfter: max(d.Recheck, progress.CacheDelay)}, client.IgnoreNotFound(err)
+	return reconcile.Result{RequeueAfter: max(d.RequeueAfter, progress.CacheDelay)}, client.IgnoreNotFound(err)
 }
 
 // missesSnapshot reports whether status.active names a snapshot that was not found. Either it was deleted, or the cache is outdated.
@@ -102,7 +102,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 	}
 	if kube.IsBlocked(err) { // no error, so that the status is still updated and reports the rejection
 		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (the refused step: %s)", about.GetName(), err, d.Message)
-		return backup.ScheduleDecision{Step: backup.Nothing{}, Recheck: requeue.MaxDelay}, nil
+		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: requeue.MaxDelay}, nil
 	}
 	if err != nil {
 		return d, fmt.Errorf("%s (%s): %w", d.Message, about.GetName(), err)

@@ -131,7 +131,7 @@ func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState
 // reason, the conditions stay as they are.
 func (s *snapshotState) waitInstead(reason, message string) backup.SnapshotDecision {
 	d := backup.SnapshotDecision{
-		Step: backup.Nothing{}, Record: s.input.Record, Status: progress.Waiting, Reason: reason, Message: message, Recheck: backup.ObstacleRecheck,
+		Step: backup.Nothing{}, Record: s.input.Record, Status: progress.Waiting, Reason: reason, Message: message, RequeueAfter: backup.ObstacleRequeue,
 	}
 	if d.Record.Phase == "" {
 		d.Record.Phase = backup.SnapshotPending

@@ -63,11 +63,11 @@ type Reconciler struct {
 
 // Reconcile takes the next step, if there is one.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	recheck, err := r.reconcileOnce(ctx, req.NamespacedName)
+	requeueAfter, err := r.reconcileOnce(ctx, req.NamespacedName)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	return reconcile.Result{RequeueAfter: recheck}, nil
+	return reconcile.Result{RequeueAfter: requeueAfter}, nil
 }
 
 // reconcileOnce checks with the cache whether there is anything to do. If so, it decides again with the state from the API server, and
@@ -80,7 +80,7 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 	d := r.decide(ctx, s)
 	s.progress = r.readProgress(ctx, s)
 	if _, noStep := d.Step.(backup.Nothing); noStep && s.alreadyRecorded(d) {
-		return d.Recheck, errors.Join(r.recordOrigin(ctx, s), r.updateStatus(ctx, s, d))
+		return d.RequeueAfter, errors.Join(r.recordOrigin(ctx, s), r.updateStatus(ctx, s, d))
 	}
 	progress := s.progress
 	if s, err = r.readState(ctx, r.APIReader, key); err != nil {
@@ -89,9 +89,9 @@ func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName
 	s.progress = progress
 	d, err = r.applyStep(ctx, s, r.decide(ctx, s))
 	if err != nil || s.isReleased(d) {
-		return d.Recheck, err
+		return d.RequeueAfter, err
 	}
-	return d.Recheck, r.updateStatus(ctx, s, d)
+	return d.RequeueAfter, r.updateStatus(ctx, s, d)
 }
 
 // isReleased reports whether the step removed the finalizer of an EtcdSnapshot that is being deleted, which is then gone.

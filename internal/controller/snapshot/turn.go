@@ -36,7 +36,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	}
 	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.Places)
 	waiting := s.waitInstead(progress.AwaitingTurn, message)
-	waiting.Problem, waiting.Recheck = d.Problem, delay
+	waiting.Problem, waiting.RequeueAfter = d.Problem, delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
 	return waiting
 }

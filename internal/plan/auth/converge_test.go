@@ -102,8 +102,8 @@ func checkAuthDecision(t *testing.T, w authWorld, d Decision) {
 	switch {
 	case d.Rule == "" || d.Reason == "" || d.Message == "":
 		t.Fatalf("the decision does not say why: %+v", d)
-	case rests == (d.Recheck == 0), rests != (d.Status != progress.Progressing):
-		if d.Recheck == 0 || d.Rule != "root" {
+	case rests == (d.RequeueAfter == 0), rests != (d.Status != progress.Progressing):
+		if d.RequeueAfter == 0 || d.Rule != "root" {
 			t.Fatalf("want either a step or a wait: %+v", d)
 		}
 	case strings.ContainsAny(d.Message, "ABX"): // the passwords of the model are A, B and X

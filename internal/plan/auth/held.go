@@ -145,7 +145,7 @@ func reportHeld(a State) (Decision, bool) {
 	if len(texts) == 0 {
 		return Decision{}, false
 	}
-	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "AccessKept", Recheck: progress.IdleDelay, Message: fmt.Sprintf(
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "AccessKept", RequeueAfter: progress.IdleDelay, Message: fmt.Sprintf(
 		"the access of the former primary is kept: %s; update spec.auth and its Secrets, or apply them as they are with: kubectl annotate "+
 			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", progress.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
 }

@@ -98,12 +98,12 @@ type Permission struct {
 
 // Decision is the next step and the reason for it.
 type Decision struct {
-	Step    Step
-	Rule    string // the rule that decided
-	Status  progress.Status
-	Reason  string        // one CamelCase word
-	Message string        // for people; contains neither passwords nor fingerprints
-	Recheck time.Duration // time until the next pass if nothing changes
+	Step         Step
+	Rule         string // the rule that decided
+	Status       progress.Status
+	Reason       string        // one CamelCase word
+	Message      string        // for people; contains neither passwords nor fingerprints
+	RequeueAfter time.Duration // time until the next pass if nothing changes
 }
 
 type authRule struct {
@@ -150,7 +150,7 @@ func Next(a State) Decision {
 	case a.Observed.Enabled:
 		state = "on"
 	}
-	return Decision{Step: Nothing{}, Rule: "steady", Status: progress.Ready, Reason: "AsDesired", Recheck: progress.IdleDelay,
+	return Decision{Step: Nothing{}, Rule: "steady", Status: progress.Ready, Reason: "AsDesired", RequeueAfter: progress.IdleDelay,
 		Message: fmt.Sprintf("authentication is %s; declared users: %d, declared roles: %d", state, len(a.Want.Users), len(a.Want.Roles))}
 }
 
@@ -188,11 +188,11 @@ func (a State) NeedsRole(name string) bool {
 }
 
 func takeAuthStep(s Step, reason, format string, args ...any) (Decision, bool) {
-	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), Recheck: progress.Immediately}, true
+	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), RequeueAfter: progress.Immediately}, true
 }
 
 func authWait(o progress.Status, reason, message string) (Decision, bool) {
-	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, Recheck: progress.RepairDelay}, true
+	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, RequeueAfter: progress.RepairDelay}, true
 }
 
 const plainTextMessage = "authentication is on, but members serve clients without TLS, and the operator sends no password in plain text: "

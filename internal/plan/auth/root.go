@@ -104,7 +104,7 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 	d, ok := authWait(progress.Stalled, "RootWithoutPassword", "root was created without a password, and etcd adds none while authentication "+
 		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
 		", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
-	d.Recheck = progress.IdleDelay
+	d.RequeueAfter = progress.IdleDelay
 	return d, ok
 }
 

@@ -174,10 +174,10 @@ func (StartPruner) archiveStep()   {}
 
 // ArchiveDecision is the next step and the reason for it. Without a step, a rule has no decision.
 type ArchiveDecision struct {
-	Step    ArchiveStep
-	Reason  string // of the Event, empty for none
-	Message string
-	Recheck time.Duration
+	Step         ArchiveStep
+	Reason       string // of the Event, empty for none
+	Message      string
+	RequeueAfter time.Duration
 }
 
 // NextArchive returns the first step that Kubernetes has not refused. Steps that the cluster may be waiting for come first.
@@ -189,7 +189,7 @@ func NextArchive(a Archive) ArchiveDecision {
 			return d
 		}
 	}
-	return ArchiveDecision{Step: Nothing{}, Recheck: a.nextLook()}
+	return ArchiveDecision{Step: Nothing{}, RequeueAfter: a.nextLook()}
 }
 
 // nextLook returns the time until the next pass. A changed answer of an archiver causes one too.

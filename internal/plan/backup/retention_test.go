@@ -216,8 +216,8 @@ func TestNewestSnapshotIsVerifiedOncePerPeriod(t *testing.T) {
 			if d.Step != c.want {
 				t.Errorf("got %#v: %s", d.Step, d.Message)
 			}
-			if d.Step == ScheduleStep(Nothing{}) && d.Recheck < time.Second {
-				t.Errorf("next pass after %s", d.Recheck)
+			if d.Step == ScheduleStep(Nothing{}) && d.RequeueAfter < time.Second {
+				t.Errorf("next pass after %s", d.RequeueAfter)
 			}
 		})
 	}

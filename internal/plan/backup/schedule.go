@@ -159,17 +159,17 @@ func (RemoveFinalizer) scheduleStep()     {}
 
 // ScheduleDecision is the next step and the reason for it.
 type ScheduleDecision struct {
-	Step    ScheduleStep
-	Rule    string
-	Reason  string // of the Event
-	Message string
-	Missed  int64 // runs that this step skips
-	Recheck time.Duration
+	Step         ScheduleStep
+	Rule         string
+	Reason       string // of the Event
+	Message      string
+	Missed       int64 // runs that this step skips
+	RequeueAfter time.Duration
 }
 
 const (
-	// scheduleRecheck is the longest time between two passes: the clock can be set in between.
-	scheduleRecheck = time.Minute
+	// scheduleRequeue is the longest time between two passes: the clock can be set in between.
+	scheduleRequeue = time.Minute
 )
 
 // NextSchedule returns the step of the first rule that has one. A run that is due comes before verification and retention, because it is
@@ -188,7 +188,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 			return d
 		}
 	}
-	return ScheduleDecision{Step: Nothing{}, Rule: "steady", Recheck: s.recheckAfter()}
+	return ScheduleDecision{Step: Nothing{}, Rule: "steady", RequeueAfter: s.requeueAfter()}
 }
 
 // deleteScheduleSnapshots deletes the snapshots of a schedule that is being deleted, with their data, if deletionPolicy is
@@ -197,7 +197,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 	if !s.Deleting {
 		return ScheduleDecision{}, false
 	}
-	rest := ScheduleDecision{Step: Nothing{}, Recheck: scheduleRecheck}
+	rest := ScheduleDecision{Step: Nothing{}, RequeueAfter: scheduleRequeue}
 	if !s.HasFinalizer {
 		return rest, true
 	}
@@ -363,9 +363,9 @@ func (s Schedule) NextRun() time.Time {
 	return next.UTC()
 }
 
-// recheckAfter returns the time until the next run or verification, or scheduleRecheck if that is shorter.
-func (s Schedule) recheckAfter() time.Duration {
-	left := scheduleRecheck
+// requeueAfter returns the time until the next run or verification, or scheduleRequeue if that is shorter.
+func (s Schedule) requeueAfter() time.Duration {
+	left := scheduleRequeue
 	for _, at := range []time.Time{s.NextRun(), s.nextVerification()} {
 		if at.After(s.Now) {
 			left = min(left, at.Sub(s.Now))

@@ -97,20 +97,20 @@ func TestRunIsTakenOrSkipped(t *testing.T) {
 			if d.Step != ScheduleStep(Nothing{}) {
 				return
 			}
-			if d.Recheck < progress.CacheDelay || d.Recheck > scheduleRecheck {
-				t.Errorf("next pass after %s", d.Recheck)
+			if d.RequeueAfter < progress.CacheDelay || d.RequeueAfter > scheduleRequeue {
+				t.Errorf("next pass after %s", d.RequeueAfter)
 			}
 		})
 	}
 }
 
 func TestNextPassIsWhenTheNextRunIsDue(t *testing.T) {
-	if d := NextSchedule(scheduleAt(0.75, nil)); d.Recheck != 15*time.Second {
-		t.Errorf("next pass after %s", d.Recheck)
+	if d := NextSchedule(scheduleAt(0.75, nil)); d.RequeueAfter != 15*time.Second {
+		t.Errorf("next pass after %s", d.RequeueAfter)
 	}
 	s := scheduleAt(0.75, func(s *Schedule) { s.Suspended = true })
-	if d := NextSchedule(s); d.Recheck != scheduleRecheck || !s.NextRun().IsZero() {
-		t.Errorf("suspended: next pass after %s, next run %s", d.Recheck, s.NextRun())
+	if d := NextSchedule(s); d.RequeueAfter != scheduleRequeue || !s.NextRun().IsZero() {
+		t.Errorf("suspended: next pass after %s, next run %s", d.RequeueAfter, s.NextRun())
 	}
 }
 
@@ -151,7 +151,7 @@ func TestScheduleKeepsItsRateAfterAClockJump(t *testing.T) {
 					case ResetRuns:
 						s.LastRecorded = s.Now
 					default:
-						s.Now = s.Now.Add(d.Recheck)
+						s.Now = s.Now.Add(d.RequeueAfter)
 					}
 				}
 				return n

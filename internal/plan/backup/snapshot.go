@@ -9,10 +9,10 @@ import (
 
 // Times for snapshots.
 const (
-	// AgentRecheck is the time between two passes while an agent runs: the process in a Job that saves, deletes or verifies a snapshot.
-	AgentRecheck = 2 * time.Second
-	// ObstacleRecheck is the time between two passes while something is missing.
-	ObstacleRecheck = 3 * time.Second
+	// AgentRequeue is the time between two passes while an agent runs: the process in a Job that saves, deletes or verifies a snapshot.
+	AgentRequeue = 2 * time.Second
+	// ObstacleRequeue is the time between two passes while something is missing.
+	ObstacleRequeue = 3 * time.Second
 
 	firstRetryDelay  = 5 * time.Second // after the first failed attempt; it doubles with each one
 	maxRetryDelay    = time.Minute
@@ -169,8 +169,8 @@ type SnapshotDecision struct {
 	Outcome         VerificationOutcome
 	Verifying       Verifying
 	Problem         Problem
-	// Recheck is the time until the next pass if nothing changes. Zero means that none is needed.
-	Recheck time.Duration
+	// RequeueAfter is the time until the next pass if nothing changes. Zero means that none is needed.
+	RequeueAfter time.Duration
 }
 
 // Verifying is the state of a verification that has no outcome yet. Without a message there is none.
@@ -231,16 +231,16 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 }
 
 // report returns a decision without a step. The record stays as it is, except that an empty phase becomes Pending.
-func (s Snapshot) report(status progress.Status, reason, message string, recheck time.Duration) SnapshotDecision {
+func (s Snapshot) report(status progress.Status, reason, message string, requeueAfter time.Duration) SnapshotDecision {
 	record := s.Record
 	if record.Phase == "" {
 		record.Phase = SnapshotPending
 	}
-	return SnapshotDecision{Step: Nothing{}, Record: record, Status: status, Reason: reason, Message: message, Recheck: recheck}
+	return SnapshotDecision{Step: Nothing{}, Record: record, Status: status, Reason: reason, Message: message, RequeueAfter: requeueAfter}
 }
 
 func (s Snapshot) take(step SnapshotStep) SnapshotDecision {
-	d := s.report(progress.Progressing, "", "", AgentRecheck)
+	d := s.report(progress.Progressing, "", "", AgentRequeue)
 	d.Step = step
 	return d
 }

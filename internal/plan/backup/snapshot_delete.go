@@ -41,7 +41,7 @@ func (s Snapshot) stopFirstRunning(attempts []Attempt, reason, message string) (
 	if i < 0 {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(progress.Progressing, reason, fmt.Sprintf("%s (Job %s)", message, attempts[i].Job), AgentRecheck)
+	d := s.report(progress.Progressing, reason, fmt.Sprintf("%s (Job %s)", message, attempts[i].Job), AgentRequeue)
 	switch t := attempts[i]; {
 	case !t.JobDeleting:
 		d.Step = DeleteJob{t.Job}
@@ -64,7 +64,7 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	case s.NeededBy != "" && (t == nil || t.State != AttemptRunning):
 		return s.report(progress.Waiting, "InUse",
 			fmt.Sprintf("EtcdCluster %s is being restored from the stored data, which is deleted afterwards", s.NeededBy),
-			ObstacleRecheck), true
+			ObstacleRequeue), true
 	case s.canGiveUpDeletion(t):
 		return s.release(cmp.Or(t, &Attempt{State: AttemptFailed, Reason: s.Store.Reason, Message: s.Store.Message})), true
 	case t == nil:
@@ -117,7 +117,7 @@ func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 
 func (s Snapshot) runDelete(number int) SnapshotDecision {
 	if s.Store.Reason != "" {
-		again := ObstacleRecheck
+		again := ObstacleRequeue
 		if s.Now.Sub(s.DeletedAt) > deletionTimeout {
 			again = maxRetryDelay
 		}
@@ -135,7 +135,7 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 // reportDeleting reports only the first attempt. During later ones the message of the previous failure stays, because it says why
 // there is another attempt.
 func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
-	d := s.report(progress.Progressing, "", "", AgentRecheck)
+	d := s.report(progress.Progressing, "", "", AgentRequeue)
 	if t.Number == 1 {
 		d.Reason = "Deleting"
 		d.Message = fmt.Sprintf("deleting the stored data in Job %s", t.Job)
@@ -182,10 +182,10 @@ func releaseClaim(s Snapshot) (SnapshotDecision, bool) {
 		wait := s.waitAfter(&t, failedLogTime)
 		if t.State == AttemptSucceeded || wait <= 0 {
 			d.Step = DeleteJob{t.Job}
-			d.Recheck = AgentRecheck
+			d.RequeueAfter = AgentRequeue
 			return d, true
 		}
-		d.Recheck = max(d.Recheck, wait)
+		d.RequeueAfter = max(d.RequeueAfter, wait)
 	}
-	return d, d.Recheck > 0
+	return d, d.RequeueAfter > 0
 }

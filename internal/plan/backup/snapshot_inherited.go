@@ -15,7 +15,7 @@ func awaitInherited(s Snapshot) (SnapshotDecision, bool) {
 	}
 	t := s.Inherited[0]
 	d := s.report(progress.Progressing, "Saving",
-		fmt.Sprintf("waiting for the end of Job %s, which version 0.5 of the operator has created; then attempt 1 begins", t.Job), AgentRecheck)
+		fmt.Sprintf("waiting for the end of Job %s, which version 0.5 of the operator has created; then attempt 1 begins", t.Job), AgentRequeue)
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
 	}

@@ -69,7 +69,7 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(progress.Progressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRecheck)
+	d := s.report(progress.Progressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRequeue)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
 		d.Message = fmt.Sprintf("%s: attempt %d waits in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
@@ -100,7 +100,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil {
 		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: "Interrupted", Message: "its Job was deleted", Ended: s.Now}
 	}
-	d := s.report(progress.Waiting, t.Reason, "", AgentRecheck)
+	d := s.report(progress.Waiting, t.Reason, "", AgentRequeue)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Ended.IsZero() || t.Ended.After(s.Now) {
 		d.Record.Ended = s.Now
@@ -111,13 +111,13 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	case t.Final, s.Adopts && t.ConcernsStored:
 		d.Status = progress.Stalled
 		d.Record.Phase = SnapshotFailed
-		d.Recheck = 0
+		d.RequeueAfter = 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
 	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.end()):
 		over := s.giveUp(fmt.Sprintf("attempt %d failed: %s", t.Number, t.failure()))
 		d.Status = over.Status
 		d.Record.Phase = over.Record.Phase
-		d.Recheck = 0
+		d.RequeueAfter = 0
 		d.Reason = over.Reason
 		d.Message = over.Message
 	}
@@ -192,5 +192,5 @@ func saveObstacle(s Snapshot) (SnapshotDecision, bool) {
 		return d, true
 	}
 	left := s.end().Sub(s.Now)
-	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRecheck, left)), missing.Reason != ""
+	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRequeue, left)), missing.Reason != ""
 }

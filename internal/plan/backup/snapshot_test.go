@@ -204,10 +204,10 @@ func TestRefusedDeletionsAreRetriedLessAndLessOften(t *testing.T) {
 	attempts := 0
 	for s.Now.Before(noon.Add(24 * time.Hour)) {
 		d := NextSnapshot(s)
-		if d.Recheck > time.Minute {
-			t.Fatalf("next pass after %s, want at most a minute, to notice a deletion of the namespace", d.Recheck)
+		if d.RequeueAfter > time.Minute {
+			t.Fatalf("next pass after %s, want at most a minute, to notice a deletion of the namespace", d.RequeueAfter)
 		}
-		s.Now = s.Now.Add(max(d.Recheck, time.Second))
+		s.Now = s.Now.Add(max(d.RequeueAfter, time.Second))
 		step, retried := d.Step.(RunAgent)
 		switch {
 		case retried:
@@ -321,7 +321,7 @@ func TestRetryDelayDoublesUpToAMinute(t *testing.T) {
 		s := snapshotWithAttempt(Attempt{Job: "j", Number: n, State: AttemptFailed}, SnapshotRecord{
 			Phase: SnapshotStarted, Attempts: n, Ended: after(60),
 		})
-		got = append(got, NextSnapshot(s).Recheck)
+		got = append(got, NextSnapshot(s).RequeueAfter)
 	}
 	want := []time.Duration{5 * time.Second, 10 * time.Second, 20 * time.Second, 40 * time.Second, time.Minute, time.Minute}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -364,10 +364,10 @@ func TestEverySnapshotEnds(t *testing.T) {
 			if random.IntN(4) > 0 { // otherwise it crashes before it writes the status
 				s.Record = d.Record
 			}
-			if done = s.Record.Final() && d.Step == SnapshotStep(Nothing{}) && d.Recheck == 0; done {
+			if done = s.Record.Final() && d.Step == SnapshotStep(Nothing{}) && d.RequeueAfter == 0; done {
 				break
 			}
-			s.Now = s.Now.Add(max(d.Recheck, time.Second))
+			s.Now = s.Now.Add(max(d.RequeueAfter, time.Second))
 			endAttempt(&s, random)
 		}
 		if !done {

@@ -35,7 +35,7 @@ func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
 }
 
 func (s Snapshot) reportVerifying(t *Attempt) SnapshotDecision {
-	d := s.report(progress.Ready, "", "", AgentRecheck)
+	d := s.report(progress.Ready, "", "", AgentRequeue)
 	d.Verifying = Verifying{Message: fmt.Sprintf(verifyingFormat, t.Number)}
 	if t.Message != "" {
 		why := cmp.Or(s.Store.Message, t.Message)
@@ -77,7 +77,7 @@ func (s Snapshot) runVerification(number int) SnapshotDecision {
 }
 
 func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) SnapshotDecision {
-	d := s.report(progress.Ready, "", "", AgentRecheck)
+	d := s.report(progress.Ready, "", "", AgentRequeue)
 	d.Record.AnsweredRequest = s.Request
 	d.Outcome = outcome
 	d.Basis = t

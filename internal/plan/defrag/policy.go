@@ -24,8 +24,8 @@ const (
 	// RetryAfterFailure replaces minInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt keeps a member
 	// from answering.
 	RetryAfterFailure = 24 * time.Hour
-	// PolicyRecheck is how often a policy looks at the databases.
-	PolicyRecheck = 5 * time.Minute
+	// PolicyRequeue is how often a policy looks at the databases.
+	PolicyRequeue = 5 * time.Minute
 )
 
 // OpenWindow returns the scheduled time whose EtcdDefrag may be created now, or zero if there is none. Without a schedule, it returns the
@@ -78,13 +78,13 @@ func (p Policy) UntilNextWindow() time.Duration {
 	case p.Suspended:
 		return 0
 	case p.Next == nil:
-		return PolicyRecheck
+		return PolicyRequeue
 	}
 	next := p.Next(p.Now)
 	if next.IsZero() {
 		return progress.IdleDelay
 	}
-	return min(next.Sub(p.Now), PolicyRecheck)
+	return min(next.Sub(p.Now), PolicyRequeue)
 }
 
 // Lifetime returns how long an ended EtcdDefrag with this time to live stays. A failed one of a policy is the policy's only record of

@@ -84,8 +84,8 @@ type Decision struct {
 	Request string // the member whose turn it is; empty if there is none
 }
 
-// RunRecheck is the time between two passes of an EtcdDefrag if no watch reports a change.
-const RunRecheck = 10 * time.Second
+// RunRequeue is the time between two passes of an EtcdDefrag if no watch reports a change.
+const RunRequeue = 10 * time.Second
 
 const reasonMemberGone = "MemberGone"
 

@@ -16,5 +16,5 @@ func expandClaim(p Objects, r Decision) Decision {
 	if r.Step != Nothing || r.Failure != "" || !p.Wanted || p.Disabled || p.RemovalConfirmed || !p.Volume.canGrow() {
 		return r
 	}
-	return Decision{Step: ExpandVolume, Message: "the volume is smaller than wanted", Recheck: expandRetry}
+	return Decision{Step: ExpandVolume, Message: "the volume is smaller than wanted", RequeueAfter: expandRetry}
 }

@@ -45,8 +45,8 @@ type Decision struct {
 	Step    Step
 	Failure string // why the member cannot run; empty if it can
 	Message string // why the step is taken, what is waited for, or what is wrong; Events quote it after "Created Pod demo-1: "
-	// Recheck is how long to wait before the next pass even if nothing changes. Zero means to wait for a change.
-	Recheck time.Duration
+	// RequeueAfter is how long to wait before the next pass even if nothing changes. Zero means to wait for a change.
+	RequeueAfter time.Duration
 	// StopWithin replaces the grace period of the Pod for DeletePod, unless it is zero.
 	StopWithin time.Duration
 	// IfReplaceable means that DeletePod is only taken if Kubernetes accepts the next Pod.
@@ -70,7 +70,7 @@ func Next(p Objects) Decision {
 	}
 	r = expandClaim(p, r)
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
-		r.Recheck = progress.RepairDelay
+		r.RequeueAfter = progress.RepairDelay
 	}
 	if r.Step == DeletePod && (p.StopsForRecovery || p.ShouldPause || p.RemovalConfirmed) {
 		r.StopWithin = shortGrace
@@ -83,9 +83,9 @@ func chooseMemberStep(p Objects) Decision {
 	case !p.Wanted, p.Disabled:
 		return Decision{}
 	case p.Pod.isOwn() && p.Pod.NodeDead:
-		return Decision{Step: AbandonPod, Message: "the node of the Pod is gone or shut down", Recheck: progress.RepairDelay}
+		return Decision{Step: AbandonPod, Message: "the node of the Pod is gone or shut down", RequeueAfter: progress.RepairDelay}
 	case p.Pod.Orphaned:
-		return Decision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", Recheck: progress.CacheDelay}
+		return Decision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", RequeueAfter: progress.CacheDelay}
 	case p.RemovalConfirmed:
 		return removeParts(p)
 	}
@@ -199,10 +199,10 @@ func restartOutdatedPod(p Objects) Decision {
 	case p.Volume.Deleting && (p.PodOutdated || p.retryReason() != ""):
 		return p.keepLastUser()
 	case p.PodOutdated && p.MissingMounts != "":
-		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), Recheck: progress.RetryDelay}
+		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), RequeueAfter: progress.RetryDelay}
 	case p.PodOutdated:
 		return Decision{
-			Step: RestartPod, Message: "the member has to restart", Recheck: progress.RetryDelay,
+			Step: RestartPod, Message: "the member has to restart", RequeueAfter: progress.RetryDelay,
 		}
 	default:
 		return retryPod(p)

@@ -21,8 +21,8 @@ func TestMemberScenarios(t *testing.T) {
 			step = "Rest"
 		}
 		again := ""
-		if r.Recheck > 0 {
-			again = fmt.Sprintf(" (checks again after %s)", r.Recheck)
+		if r.RequeueAfter > 0 {
+			again = fmt.Sprintf(" (checks again after %s)", r.RequeueAfter)
 		}
 		if r.IfReplaceable {
 			again += " (after a dry run)"
@@ -264,7 +264,7 @@ var memberDecisionClaims = []struct {
 		return r.Step == DeletePod && p.Volume.Deleting && p.Recorded && !p.RemovalConfirmed && !p.Pod.Ended && !p.Pod.Gated && !second
 	}},
 	{"a member that restores a snapshot is checked again, because its Secrets are not watched", func(p Objects, r Decision) bool {
-		return p.Wanted && !p.Disabled && p.Restoring && r.Step == Nothing && r.Recheck == 0
+		return p.Wanted && !p.Disabled && p.Restoring && r.Step == Nothing && r.RequeueAfter == 0
 	}},
 }
 

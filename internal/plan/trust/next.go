@@ -141,7 +141,7 @@ type Decision struct {
 	Status          progress.Status
 	Reason          string
 	Message         string
-	Recheck         time.Duration
+	RequeueAfter    time.Duration
 }
 
 // Next returns the CA bundle and the certificates that members and clients get next, and which members have to restart.

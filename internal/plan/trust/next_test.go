@@ -36,7 +36,7 @@ func TestTrustScenarios(t *testing.T) {
 			does = append(does, "one after the other:")
 		}
 		add("restart", got.Restart)
-		return fmt.Sprintf("%s %s after %s, bundle %s: %s\n%s: %s\n", got.Phase, got.Status, got.Recheck, got.Bundle.Short(),
+		return fmt.Sprintf("%s %s after %s, bundle %s: %s\n%s: %s\n", got.Phase, got.Status, got.RequeueAfter, got.Bundle.Short(),
 			strings.Join(does, "; "), got.Reason, got.Message)
 	})
 }

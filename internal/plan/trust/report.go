@@ -12,9 +12,9 @@ import (
 // explain fills in the phase, status and message of a decision about certificates: how far the change is, and what it waits for.
 func (t Plane) explain(d *Decision) {
 	d.Status = progress.Progressing
-	d.Recheck = progress.RetryDelay
+	d.RequeueAfter = progress.RetryDelay
 	if len(d.Publish)+len(d.Give) > 0 {
-		d.Recheck = progress.Immediately
+		d.RequeueAfter = progress.Immediately
 	}
 	retired := t.retiredCAs(d.Bundle)
 	switch {
@@ -71,7 +71,7 @@ func (t Plane) explainExpired(d *Decision) {
 			len(t.Members), progress.JoinNames(d.Restart))
 	case len(helpless) > 0:
 		d.Status = progress.Stalled
-		d.Recheck = progress.RepairDelay
+		d.RequeueAfter = progress.RepairDelay
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired, and there is no valid one for %s",
 			len(t.Members), progress.JoinNames(helpless))
 	case len(d.Give) > 0:
@@ -99,7 +99,7 @@ func (t Plane) explainRotation(d *Decision) {
 	case len(d.Give) == 0 && len(t.awaitedMembers()) == 0 && left > 0:
 		d.Message = fmt.Sprintf("every member trusts the CAs %s; clients have until %s to trust the new CA %s",
 			d.Bundle.Short(), t.formatTimeIn(left), fresh.Short())
-		d.Recheck = min(left, progress.RepairDelay)
+		d.RequeueAfter = min(left, progress.RepairDelay)
 	default:
 		d.Phase = PhaseLeaves
 		d.Reason = "ReplacingCertificates"
@@ -236,7 +236,7 @@ func (t Plane) reportSettled(d *Decision) {
 	d.Phase = PhaseSettled
 	d.Status = progress.Ready
 	d.Reason = "CertificatesValid"
-	d.Recheck = progress.IdleDelay
+	d.RequeueAfter = progress.IdleDelay
 	var first, renew time.Time
 	for _, m := range t.Members {
 		if l := m.Given.Leaf; first.IsZero() || l.Expires.Before(first) {
@@ -251,7 +251,7 @@ func (t Plane) reportSettled(d *Decision) {
 		d.Message += ", the first of which expires at " + t.formatTimeIn(first.Sub(t.Now))
 	}
 	if left := renew.Sub(t.Now); left > 0 {
-		d.Recheck = min(left, progress.IdleDelay)
+		d.RequeueAfter = min(left, progress.IdleDelay)
 	}
 }
 

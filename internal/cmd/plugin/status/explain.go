@@ -49,7 +49,7 @@ func DecisionOf(d plan.Decision) *Decision {
 	return &Decision{
 		Answer: Answer{d.Status.String(), d.Reason, d.Message},
 		Rule:   d.Rule, RuleDoc: plan.RuleDoc(d.Rule), Step: stepText(d.Step),
-		Refusal: d.Refusal.String(), RecheckSeconds: d.Recheck.Seconds(),
+		Refusal: d.Refusal.String(), RecheckSeconds: d.RequeueAfter.Seconds(),
 	}
 }
 
