@@ -223,7 +223,7 @@ func (f formats) names() {
 		member := resource.MemberName(cluster, sampleUID, 7)
 		object := &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{ClusterName: cluster}}
 		object.Namespace, object.Name = "prod", member
-		f.add("name", cluster, member, resource.ClaimName(member), resource.HeadlessServiceName(cluster), resource.ConnectionName(cluster),
+		f.add("name", cluster, member, resource.PVCName(member), resource.HeadlessServiceName(cluster), resource.ConnectionName(cluster),
 			resource.OperatorRootName(cluster), resource.OperatorClientName(cluster), resource.IssuedClientName(cluster),
 			resource.PeerURL(member, cluster, "prod", true), resource.ClientURLOf(object, false),
 			resource.ClusterToken("prod", cluster, sampleUID), resource.SnapshotLabel(cluster+"-nightly-20261221-020000"))

@@ -167,7 +167,7 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 		if !fs.ValidPath(name) || name == "." {
 			return nil, withReason(task.BadTask, fmt.Errorf("%w: invalid path %q", errTask, at.PVC.SubPath))
 		}
-		return store.Volume{Root: a.Roots.Volume, Claim: at.PVC.ClaimName, Path: name}, nil
+		return store.Volume{Root: a.Roots.Volume, PVC: at.PVC.ClaimName, Path: name}, nil
 	}
 	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither a bucket nor a claim", errTask))
 }

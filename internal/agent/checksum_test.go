@@ -23,7 +23,7 @@ func TestOnlyACompleteSnapshotIsAccepted(t *testing.T) {
 	flipped := bytes.Clone(whole)
 	flipped[len(body)/2] ^= 1
 	for _, tc := range []struct {
-		claim string
+		pvc   string
 		data  []byte
 		whole bool
 	}{
@@ -42,7 +42,7 @@ func TestOnlyACompleteSnapshotIsAccepted(t *testing.T) {
 			"at once": func(r io.Reader) io.Reader { return r }, "byte by byte": iotest.OneByteReader, "in halves": iotest.HalfReader,
 			"with EOF in the same read as the last data": iotest.DataErrReader,
 		} {
-			t.Run(tc.claim+" "+pieces, func(t *testing.T) {
+			t.Run(tc.pvc+" "+pieces, func(t *testing.T) {
 				s := newChecksumReader(reader(bytes.NewReader(tc.data)))
 				got, err := io.ReadAll(s)
 				if tc.whole != (err == nil) || err != nil && !errors.Is(err, errTrailer) {

@@ -43,7 +43,7 @@ func writeDatabase(t *testing.T, file string) []byte {
 // An intact snapshot must pass the check although it cannot be locked on its volume. A damaged one must still be detected there.
 func TestASnapshotOnAFileSystemWithoutLocksIsNotReportedAsDamaged(t *testing.T) {
 	w := newTestAgent(t)
-	at := store.Volume{Root: w.agent.Roots.Volume, Claim: "claim", Path: "nightly.db"}
+	at := store.Volume{Root: w.agent.Roots.Volume, PVC: "claim", Path: "nightly.db"}
 	file := filepath.Join(at.Root, at.Path)
 	data := writeDatabase(t, file)
 	writeWithChecksum := func(data []byte) {

@@ -111,7 +111,7 @@ func TestAMemberCatchesUpBeforeItStreams(t *testing.T) {
 // So the agent tries that member, a, last.
 func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	w, asked := newTestAgent(t), []string{}
-	place := store.Volume{Root: w.agent.Roots.Volume, Claim: "claim", Path: "nightly.db"}
+	place := store.Volume{Root: w.agent.Roots.Volume, PVC: "claim", Path: "nightly.db"}
 	damaged := newHashReader(strings.NewReader("damaged"))
 	if err := place.Write(t.Context(), store.Mark{UID: "uid-1", Member: "a"}, nil, damaged); err != nil {
 		t.Fatal(err)

@@ -80,7 +80,7 @@ func TestASlowStoreStopsNoWrites(t *testing.T) {
 }
 
 // The node of the first attempt has lost its connection to Kubernetes, but continues to work. Meanwhile another node begins the next
-// attempt on the same claim.
+// attempt on the same PVC.
 func TestAnAbandonedAttemptDoesNotDisturbTheNext(t *testing.T) {
 	etcdtest.NeedReal(t)
 	w, m := newTestAgent(t), startEtcd(t, "3.6.16")

@@ -33,7 +33,7 @@ type storeCase struct {
 func TestEveryStoreKeepsTheContract(t *testing.T) {
 	t.Parallel()
 	eachStore(t, func(t *testing.T, s *testStore) {
-		for claim, check := range map[string]func(*storeCase){
+		for pvc, check := range map[string]func(*storeCase){
 			"listings are complete":             (*storeCase).listings,
 			"writes are conditional":            (*storeCase).conditionalWrites,
 			"a broken source stores nothing":    (*storeCase).brokenSource,
@@ -44,9 +44,9 @@ func TestEveryStoreKeepsTheContract(t *testing.T) {
 			"each request uses the last Secret": (*storeCase).changedCredentials,
 			"a missing bucket is not empty":     (*storeCase).missingBucket,
 		} {
-			t.Run(claim, func(t *testing.T) {
+			t.Run(pvc, func(t *testing.T) {
 				c := &storeCase{WithT: NewWithT(t), testStore: s, ctx: t.Context(), login: s.logins[0]}
-				c.open(bucket, "prod ä+%/"+claim)
+				c.open(bucket, "prod ä+%/"+pvc)
 				check(c)
 			})
 		}

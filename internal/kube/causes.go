@@ -11,12 +11,12 @@ type Cause []string
 // The causes that the API server names.
 var (
 	QuotaExceeded = Cause{"exceeded quota"}
-	// ClaimsCounted is part of QuotaExceeded if the quota limits the number of PersistentVolumeClaims.
-	ClaimsCounted = Cause{"persistentvolumeclaims"}
+	// PVCsCounted is part of QuotaExceeded if the quota limits the number of PersistentVolumeClaims.
+	PVCsCounted = Cause{"persistentvolumeclaims"}
 	// ClassCannotExpand means that a StorageClass does not allow expansion.
 	ClassCannotExpand = Cause{"must support resize"}
-	// ClaimCannotShrink is the answer before Kubernetes 1.32 to a lower size in a claim. Such a claim never gets the wanted size.
-	ClaimCannotShrink = Cause{"can not be less than previous value"}
+	// PVCCannotShrink is the answer before Kubernetes 1.32 to a lower size in a PVC. Such a PVC never gets the wanted size.
+	PVCCannotShrink = Cause{"can not be less than previous value"}
 )
 
 // The causes that the scheduler names.

@@ -123,8 +123,8 @@ func (s *State) isThisCluster(id uint64) bool {
 // initial member, the one that etcd derives from its peer URL and the cluster token. It returns 0 if none is known.
 func expectedID(m *Member) uint64 {
 	id := recordedID(m.Object)
-	if id == 0 && m.Claim != nil {
-		id = ParseID(m.Claim.Annotations[v1alpha2.AnnotationMemberID])
+	if id == 0 && m.PVC != nil {
+		id = ParseID(m.PVC.Annotations[v1alpha2.AnnotationMemberID])
 	}
 	if id != 0 || !m.Object.Spec.Bootstrap {
 		return id

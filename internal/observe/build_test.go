@@ -34,7 +34,7 @@ func healthyState() *State {
 			Phase:      corev1.PodRunning,
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}},
-		Claim: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: types.UID("v1")}},
+		PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: types.UID("v1")}},
 		Answer: Answer{Healthy: true, Status: &etcd.Status{
 			ClusterID: 0xc1, MemberID: 0xa1, Leader: 0xa1, RaftIndex: 5000, RaftAppliedIndex: 5000, RaftTerm: 2,
 		}},
@@ -64,10 +64,10 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 			func(s *State) { s.Members[0].Answer.Status.MemberID = 0xbad }, false,
 		},
 		"an answer from another volume does not count": {
-			func(s *State) { s.Members[0].Claim.UID = "v2" }, false,
+			func(s *State) { s.Members[0].PVC.UID = "v2" }, false,
 		},
 		"an answer without a volume does not count": {
-			func(s *State) { s.Members[0].Claim = nil }, false,
+			func(s *State) { s.Members[0].PVC = nil }, false,
 		},
 		"a member that is not recorded yet counts if its list entry matches": {
 			func(s *State) { s.Members[0].Object.Status.Incarnation = nil }, true,
@@ -213,9 +213,9 @@ func TestOverdueTimeCountsFromTheDeletionOfThePodOrElseOfTheVolume(t *testing.T)
 	}{
 		"nothing is being deleted":       {func(*Member) {}, 0},
 		"the Pod does not stop":          {func(m *Member) { m.Pod.DeletionTimestamp = since }, time.Hour},
-		"volume deleted, Pod still runs": {func(m *Member) { m.Claim.DeletionTimestamp = since }, 0},
-		"volume deleted, Pod is gone":    {func(m *Member) { m.Pod, m.Claim.DeletionTimestamp = nil, since }, time.Hour},
-		"neither Pod nor volume remain":  {func(m *Member) { m.Pod, m.Claim = nil, nil }, 0},
+		"volume deleted, Pod still runs": {func(m *Member) { m.PVC.DeletionTimestamp = since }, 0},
+		"volume deleted, Pod is gone":    {func(m *Member) { m.Pod, m.PVC.DeletionTimestamp = nil, since }, time.Hour},
+		"neither Pod nor volume remain":  {func(m *Member) { m.Pod, m.PVC = nil, nil }, 0},
 	} {
 		s := healthyState()
 		tc.change(s.Members[0])

@@ -88,9 +88,9 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 		all.Record = s.recordedFinding(m, now)
 	}
 	switch {
-	case p.RecordedVoter && m.Claim != nil && m.Claim.DeletionTimestamp != nil:
+	case p.RecordedVoter && m.PVC != nil && m.PVC.DeletionTimestamp != nil:
 		all.Volume.Reason = v1alpha2.FailureVolumeTerminating
-		all.Volume.Message = "the PersistentVolumeClaim " + m.Claim.Name + " was deleted, and disappears with the Pod"
+		all.Volume.Message = "the PersistentVolumeClaim " + m.PVC.Name + " was deleted, and disappears with the Pod"
 	case s.isUnrecordedVoter(m, p):
 		all.Volume.Reason = v1alpha2.FailureDataLost
 		all.Volume.Message = "etcd lists it as a voter that has run, but no volume is known to hold its data"
@@ -120,7 +120,7 @@ func isQuotaFull(f *v1alpha2.MemberFailure) bool {
 // lacksRoom reports whether a member could start if another one left. A quota for PersistentVolumeClaims does not count, because the volume
 // of that member is kept for a while (set aside).
 func lacksRoom(f *v1alpha2.MemberFailure) bool {
-	return f.Reason == v1alpha2.FailureUnschedulable || (isQuotaFull(f) && !kube.ClaimsCounted.IsIn(f.Message))
+	return f.Reason == v1alpha2.FailureUnschedulable || (isQuotaFull(f) && !kube.PVCsCounted.IsIn(f.Message))
 }
 
 // isUnrecordedVoter reports whether only etcd's member list says that m votes. This happens when a user applies a
@@ -128,7 +128,7 @@ func lacksRoom(f *v1alpha2.MemberFailure) bool {
 func (s *State) isUnrecordedVoter(m *Member, p *plan.Member) bool {
 	votes := s.Cluster.Status.ClusterID != "" && p.Role == plan.Voter && m.Entry != nil && !p.NeverServed
 	return votes && m.Pod == nil && !p.StartGranted && !p.Recorded &&
-		!resource.IsAdopted(m.Object) && (m.Claim == nil || m.Claim.Annotations[v1alpha2.AnnotationMemberID] == "")
+		!resource.IsAdopted(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
 }
 
 // recordedFinding returns the failure that the member controller recorded.
@@ -193,12 +193,12 @@ func (s *State) setOtherRecords(m *Member, p *plan.Member) {
 	s.setPlace(m, p)
 	f := m.Object.Status.Failure
 	p.NodeOff = f != nil && f.NodeOff
-	p.LacksVolumeQuota = m.Claim == nil && m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && isQuotaFull(f)
-	p.VolumeRecordsVote = isClaimMarked(m)
+	p.LacksVolumeQuota = m.PVC == nil && m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && isQuotaFull(f)
+	p.VolumeRecordsVote = isPVCMarked(m)
 }
 
-func isClaimMarked(m *Member) bool {
-	return m.Claim != nil && m.Claim.Annotations[v1alpha2.AnnotationMemberID] != ""
+func isPVCMarked(m *Member) bool {
+	return m.PVC != nil && m.PVC.Annotations[v1alpha2.AnnotationMemberID] != ""
 }
 
 // setReplacementPolicy sets the limits for replacements, and the replacements of the last hour.
@@ -216,11 +216,11 @@ func (s *State) setReplacementPolicy(c *plan.Cluster, now time.Time) {
 // setVolumes sets volumes without a member, volumes that were set aside, and how long those are kept. Volumes that are
 // being deleted do not count.
 func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
-	for _, claim := range s.Orphans {
-		name := claim.Labels[v1alpha2.LabelMember]
-		if claim.DeletionTimestamp == nil && s.isMemberName(name, claim) {
+	for _, pvc := range s.Orphans {
+		name := pvc.Labels[v1alpha2.LabelMember]
+		if pvc.DeletionTimestamp == nil && s.isMemberName(name, pvc) {
 			c.Orphans = append(c.Orphans, plan.Orphan{
-				Volume: claim.Name, Member: name, Voter: claim.Annotations[v1alpha2.AnnotationMemberID] != "",
+				Volume: pvc.Name, Member: name, Voter: pvc.Annotations[v1alpha2.AnnotationMemberID] != "",
 			})
 		}
 	}
@@ -231,12 +231,12 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 	policy := s.Cluster.Spec.Storage.PersistentVolumeClaimRetentionPolicy
 	c.KeepRemovedVolumes = policy != nil && policy.WhenScaled == v1alpha2.VolumeRetain
 	c.WrongOwners = s.wrongOwners()
-	for _, claim := range s.SetAside {
-		kept := claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || resource.IsCopy(claim)
-		if claim.DeletionTimestamp == nil && !kept {
+	for _, pvc := range s.SetAside {
+		kept := pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideScaledDown || resource.IsCopy(pvc)
+		if pvc.DeletionTimestamp == nil && !kept {
 			c.SetAside = append(c.SetAside, plan.SetAsideVolume{
-				Volume: claim.Name, Since: timeSince(resource.SetAsideAt(claim), now), Empty: claim.Annotations[v1alpha2.AnnotationEmpty] == "true",
-				ComparedSince: claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(claim)) &&
+				Volume: pvc.Name, Since: timeSince(resource.SetAsideAt(pvc), now), Empty: pvc.Annotations[v1alpha2.AnnotationEmpty] == "true",
+				ComparedSince: pvc.Annotations[v1alpha2.AnnotationSetAsideAt] != "" && s.dataAgreedSince(resource.SetAsideAt(pvc)) &&
 					s.dataAgrees(),
 			})
 		}
@@ -245,8 +245,8 @@ func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
 
 // isMemberName reports whether name, from the label of an orphaned volume, is the name that this cluster gives to the member with the
 // volume's ordinal. For volumes from version 0.5 of the operator, any name is accepted.
-func (s *State) isMemberName(name string, claim *corev1.PersistentVolumeClaim) bool {
-	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(claim)) || resource.IsInheritedClaim(claim)
+func (s *State) isMemberName(name string, pvc *corev1.PersistentVolumeClaim) bool {
+	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(pvc)) || resource.IsInheritedPVC(pvc)
 }
 
 // setAlarms sets the alarms that any answering member reports, and whether the members' data agrees.

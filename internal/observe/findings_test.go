@@ -98,7 +98,7 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 		"data of others: replace at once": {withFailure("ForeignData", 0, 0), replaceForData},
 		"missing volume: replace at once": {withFailure("VolumeMissing", 0, 0), replaceForData},
 		"deleted volume: replace": {
-			func(s *State) { s.Members[0].Claim.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.Member{Failure: plan.Failure{Lost: true}},
+			func(s *State) { s.Members[0].PVC.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.Member{Failure: plan.Failure{Lost: true}},
 		},
 		"unreadable data: never replace": {
 			withFailure("DataUnreadable", 60*minute, 9), plan.Member{Damage: plan.DataUnusable, Failure: plan.Failure{RecoversItself: true}},

@@ -77,6 +77,6 @@ func (s *State) setInheritance(m *Member, p *plan.Member) {
 		p.ID = ParseID(m.Object.Status.MemberID)
 	}
 	p.BeingDeleted = p.Inherited && !m.Object.DeletionTimestamp.IsZero()
-	p.VolumeShared = m.Claim == nil || resource.IsClaimShared(s.Cluster, m.Claim) || resource.IsRetained(m.Claim)
-	p.Labelled = (m.Pod == nil || isLabelled(m.Pod)) && (m.Claim == nil || isLabelled(m.Claim))
+	p.VolumeShared = m.PVC == nil || resource.IsPVCShared(s.Cluster, m.PVC) || resource.IsRetained(m.PVC)
+	p.Labelled = (m.Pod == nil || isLabelled(m.Pod)) && (m.PVC == nil || isLabelled(m.PVC))
 }

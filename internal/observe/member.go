@@ -53,7 +53,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 
 func (s *State) presenceOf(m *Member) plan.Presence {
 	switch {
-	case m.Pod == nil && m.Claim == nil:
+	case m.Pod == nil && m.PVC == nil:
 		return plan.PodAndVolumeGone
 	case m.Pod == nil:
 		return plan.PodStopped
@@ -93,8 +93,8 @@ func endOverdueFor(m *Member, now time.Time) time.Duration {
 	switch {
 	case m.Pod != nil && m.Pod.DeletionTimestamp != nil:
 		return timeSince(m.Pod.DeletionTimestamp.Time, now)
-	case m.Pod == nil && m.Claim != nil && m.Claim.DeletionTimestamp != nil:
-		return timeSince(m.Claim.DeletionTimestamp.Time, now)
+	case m.Pod == nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil:
+		return timeSince(m.PVC.DeletionTimestamp.Time, now)
 	}
 	return 0
 }
@@ -111,7 +111,7 @@ func (s *State) hasOutdatedList(m *Member) bool {
 func carriesMemberID(m *Member) bool {
 	marked := func(o metav1.Object) bool { return o.GetAnnotations()[v1alpha2.AnnotationMemberID] != "" }
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	return m.Pod != nil && marked(m.Pod) && (memory || (m.Claim != nil && marked(m.Claim)))
+	return m.Pod != nil && marked(m.Pod) && (memory || (m.PVC != nil && marked(m.PVC)))
 }
 
 // setMembership sets role and ID from etcd's member list, or from the records while the list cannot be read.

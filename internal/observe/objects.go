@@ -34,7 +34,7 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 		func() error { return s.readMembers(ctx, from) },
 		func() error { return s.readPods(ctx, from) },
 		func() error { return s.readArchivePods(ctx, from) },
-		func() error { return s.readClaims(ctx, from) },
+		func() error { return s.readPVCs(ctx, from) },
 		func() error { return s.readObjects(ctx, from, live) },
 		func() error { return s.readDefragRequests(ctx, live) },
 		func() error { return s.readSnapshotsIfNeeded(ctx, from) },
@@ -48,14 +48,14 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
 	s.recoveryPods = ofCluster(s.Cluster, s.recoveryPods)
-	s.successorClaims = ofCluster(s.Cluster, s.successorClaims)
+	s.successorPVCs = ofCluster(s.Cluster, s.successorPVCs)
 	slices.Sort(s.CopiedVolumes)
 	slices.Sort(s.UnusedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
 	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
 	// step only if both observations choose the same volume.
-	for _, claims := range [][]*corev1.PersistentVolumeClaim{s.Orphans, s.SetAside} {
-		slices.SortFunc(claims, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) })
+	for _, pvcs := range [][]*corev1.PersistentVolumeClaim{s.Orphans, s.SetAside} {
+		slices.SortFunc(pvcs, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	return s, nil
 }
@@ -179,9 +179,9 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// readClaims reads the volumes of the cluster. Those without an EtcdMember go to Orphans, where the planner finds the data of members whose
+// readPVCs reads the volumes of the cluster. Those without an EtcdMember go to Orphans, where the planner finds the data of members whose
 // EtcdMember was deleted. A user's clone of a volume has the same labels, but another name, and is left alone.
-func (s *State) readClaims(ctx context.Context, from client.Reader) error {
+func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 	var list corev1.PersistentVolumeClaimList
 	if err := s.listWithHelpers(ctx, from, &list); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 	for i := range list.Items {
 		c := &list.Items[i]
 		if resource.IsSuccessor(c) {
-			s.successorClaims = append(s.successorClaims, c)
+			s.successorPVCs = append(s.successorPVCs, c)
 			continue
 		}
 		member := c.Labels[v1alpha2.LabelMember]
@@ -199,14 +199,14 @@ func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 			s.CopiedVolumes = append(s.CopiedVolumes, c.Name)
 			continue
 		}
-		if !s.isOwnClaim(c) || (owner == nil && !resource.IsClaimOf(member, c)) {
+		if !s.isOwnPVC(c) || (owner == nil && !resource.IsPVCOf(member, c)) {
 			continue
 		}
 		switch {
 		case c.Labels[v1alpha2.LabelSetAside] != "":
 			s.SetAside = append(s.SetAside, c)
 		case m != nil:
-			m.Claim = c
+			m.PVC = c
 		default:
 			s.Orphans = append(s.Orphans, c)
 		}
@@ -214,8 +214,8 @@ func (s *State) readClaims(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// isOwnClaim reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to UnusedVolumes.
-func (s *State) isOwnClaim(c *corev1.PersistentVolumeClaim) bool {
+// isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to UnusedVolumes.
+func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	uid := c.Labels[v1alpha2.LabelClusterUID]
 	if !resource.IsRetained(c) || uid == string(s.Cluster.UID) {
 		return s.isOurs("PersistentVolumeClaim", c)

@@ -44,21 +44,21 @@ func TestVolumesAreSortedByName(t *testing.T) {
 	objects := []client.Object{cluster}
 	for _, name := range []string{"data-a", "data-b", "data-c"} {
 		for _, reason := range []string{"", "DataLost"} {
-			claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 				Namespace: "n", Name: name + reason, Labels: resource.Labels(cluster.Name, cluster.UID, "member"),
 			}}
-			claim.Labels[v1alpha2.LabelMember] = strings.TrimPrefix(claim.Name, "data-")
+			pvc.Labels[v1alpha2.LabelMember] = strings.TrimPrefix(pvc.Name, "data-")
 			if reason != "" {
-				claim.Labels[v1alpha2.LabelSetAside] = reason
+				pvc.Labels[v1alpha2.LabelSetAside] = reason
 			}
-			objects = append(objects, claim)
+			objects = append(objects, pvc)
 		}
 	}
 	reader := kubetest.NewClientBuilder().WithObjects(objects...).WithInterceptorFuncs(interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 			err := c.List(ctx, list, options...)
-			if claims, ok := list.(*corev1.PersistentVolumeClaimList); ok {
-				slices.Reverse(claims.Items)
+			if pvcs, ok := list.(*corev1.PersistentVolumeClaimList); ok {
+				slices.Reverse(pvcs.Items)
 			}
 			return err
 		},
@@ -67,9 +67,9 @@ func TestVolumesAreSortedByName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for list, claims := range map[string][]*corev1.PersistentVolumeClaim{"orphans": s.Orphans, "set aside": s.SetAside} {
-		if len(claims) != 3 || !slices.IsSortedFunc(claims, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) }) {
-			t.Errorf("%s: got %d claims, want 3 sorted by name", list, len(claims))
+	for list, pvcs := range map[string][]*corev1.PersistentVolumeClaim{"orphans": s.Orphans, "set aside": s.SetAside} {
+		if len(pvcs) != 3 || !slices.IsSortedFunc(pvcs, func(a, b *corev1.PersistentVolumeClaim) int { return cmp.Compare(a.Name, b.Name) }) {
+			t.Errorf("%s: got %d claims, want 3 sorted by name", list, len(pvcs))
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 		labels[v1alpha2.LabelMember] = member
 		return metav1.ObjectMeta{Namespace: "n", Name: name, UID: types.UID(name), Labels: labels}
 	}
-	claim := func(name, member, aside string) *corev1.PersistentVolumeClaim {
+	pvc := func(name, member, aside string) *corev1.PersistentVolumeClaim {
 		c := &corev1.PersistentVolumeClaim{ObjectMeta: metadata(name, member)}
 		if aside != "" {
 			c.Labels[v1alpha2.LabelSetAside] = aside
@@ -93,14 +93,14 @@ func TestClonesOfVolumesAreLeftAlone(t *testing.T) {
 	m := &v1alpha2.EtcdMember{ObjectMeta: metadata("c-1", "c-1"), Spec: v1alpha2.EtcdMemberSpec{PeerURL: "http://c-1"}}
 	m.OwnerReferences = []metav1.OwnerReference{{Kind: "EtcdCluster", Name: "c", UID: "u", Controller: new(true)}}
 	reader := kubetest.NewClient(
-		cluster, m, claim("clone", "c-1", ""), claim("data-c-1", "c-1", ""), claim("of-a-voter", "c-1", ""),
-		claim("of-an-orphan", "c-2", ""), claim("of-one-set-aside", "c-3", "DataLost"),
+		cluster, m, pvc("clone", "c-1", ""), pvc("data-c-1", "c-1", ""), pvc("of-a-voter", "c-1", ""),
+		pvc("of-an-orphan", "c-2", ""), pvc("of-one-set-aside", "c-3", "DataLost"),
 	)
 	s, err := readCluster(t.Context(), reader, reader, client.ObjectKeyFromObject(cluster))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.Members) != 1 || s.Members[0].Claim == nil || s.Members[0].Claim.Name != "data-c-1" {
+	if len(s.Members) != 1 || s.Members[0].PVC == nil || s.Members[0].PVC.Name != "data-c-1" {
 		t.Errorf("the member has another volume than its own: %+v", s.Members)
 	}
 	if len(s.Orphans)+len(s.SetAside) > 0 {

@@ -185,9 +185,9 @@ func (s *State) possibleVoters() int {
 
 func wasVoter(m *Member) bool { return m.Object.Status.IsVoter || m.Object.Spec.Bootstrap }
 
-// cannotPause reports whether m loses its data with its Pod: it is in memory, or its claim was deleted.
+// cannotPause reports whether m loses its data with its Pod: it is in memory, or its PVC was deleted.
 func cannotPause(m *Member) bool {
-	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.Claim != nil && m.Claim.DeletionTimestamp != nil)
+	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil)
 }
 
 func (s *State) buildSaving() plan.Saving {

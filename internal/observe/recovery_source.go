@@ -67,8 +67,8 @@ func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.
 		s.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
 	case request.Volumes != nil:
 		for _, name := range request.Volumes {
-			claim, directory, _ := strings.Cut(name, "/")
-			s.addVolume(name, claim, directory)
+			pvc, directory, _ := strings.Cut(name, "/")
+			s.addVolume(name, pvc, directory)
 		}
 	default:
 		s.addPresentData()
@@ -116,15 +116,15 @@ func (s *State) addPresentData() {
 		case !s.hasPresentData(m):
 		case cannotPause(m):
 			s.addSurvivor(m)
-		case m.Claim != nil:
-			s.addVolume(m.Claim.Name, m.Claim.Name, "")
+		case m.PVC != nil:
+			s.addVolume(m.PVC.Name, m.PVC.Name, "")
 		}
 	}
 	hasVoter := slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Voter })
-	for _, claim := range s.Orphans {
-		s.addVolume(claim.Name, claim.Name, "")
+	for _, pvc := range s.Orphans {
+		s.addVolume(pvc.Name, pvc.Name, "")
 	}
-	if origin := resource.DataOrigin(s.Cluster); origin != nil && !hasVoter && slices.Contains(s.SetAside, s.FindClaim(origin.Name)) {
+	if origin := resource.DataOrigin(s.Cluster); origin != nil && !hasVoter && slices.Contains(s.SetAside, s.FindPVC(origin.Name)) {
 		s.addVolume(origin.Name, origin.Name, "")
 	}
 }
@@ -134,7 +134,7 @@ func (s *State) hasPresentData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
 	isAdmitted := m.Object.Spec.InitialCluster != ""
-	hasVolume := m.Claim != nil && m.Claim.Spec.VolumeName != ""
+	hasVolume := m.PVC != nil && m.PVC.Spec.VolumeName != ""
 	mayHaveData := s.hasStarted(m) || (isAdmitted && hasVolume)
 	return mayHaveData && !isNodeOff && !isRemoved(m.Object)
 }
@@ -142,7 +142,7 @@ func (s *State) hasPresentData(m *Member) bool {
 // hasStarted does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
 func (s *State) hasStarted(m *Member) bool {
 	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
-	isAgreed := m.Claim != nil && s.agreedData().Name == m.Claim.Name // the recovery deletes the Pod
+	isAgreed := m.PVC != nil && s.agreedData().Name == m.PVC.Name // the recovery deletes the Pod
 	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 }
 
@@ -165,7 +165,7 @@ func hasRun(pod *corev1.Pod) bool {
 
 // isRecorded reports whether m has formed the cluster, or its status or its volume shows that it has served.
 func isRecorded(m *Member) bool {
-	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || isClaimMarked(m)
+	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || isPVCMarked(m)
 }
 
 // addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd's Snapshot call, which learners serve too.
@@ -206,36 +206,36 @@ func (s *State) describeMember(source *RecoverySource, m *Member) {
 }
 
 // addVolume adds a data directory on a volume of a present or earlier member. Without a directory, it is that of the volume's last member.
-func (s *State) addVolume(name, claimName, directory string) {
-	claim := s.FindClaim(claimName)
-	if claim == nil {
+func (s *State) addVolume(name, pvcName, directory string) {
+	pvc := s.FindPVC(pvcName)
+	if pvc == nil {
 		s.addSource(name, plan.OnVolume, nil).reject("this cluster has no PersistentVolumeClaim of this name")
 		return
 	}
-	directory = cmp.Or(directory, resource.DirectoryOf(claim))
-	source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(claim.Name, directory))
+	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
+	source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
 	isKept := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
 	switch {
-	case directory == resource.DirectoryOf(claim):
-		s.describeOwner(source, claim)
-	case !slices.ContainsFunc(resource.UnusedDataOf(claim), isKept):
+	case directory == resource.DirectoryOf(pvc):
+		s.describeOwner(source, pvc)
+	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isKept):
 		source.reject("the volume has no data that was set aside in this directory")
-	case s.findPod(resource.SweeperName(s.Cluster.Name, claim.Name, directory)) != nil:
+	case s.findPod(resource.SweeperName(s.Cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
 	}
 	// The last reader keeps a deleted volume until the successor has its data.
-	if claim.DeletionTimestamp != nil && s.findPod(resource.ReaderName(s.Cluster, name, false)) == nil {
+	if pvc.DeletionTimestamp != nil && s.findPod(resource.ReaderName(s.Cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}
 }
 
 // describeOwner adds what is known about the member of a volume. That member may write to it until a recovery has stopped it.
-func (s *State) describeOwner(source *RecoverySource, claim *corev1.PersistentVolumeClaim) {
-	if resource.IsAside(claim) {
+func (s *State) describeOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
+	if resource.IsAside(pvc) {
 		return
 	}
 	r := resource.ActiveRecovery(s.Cluster)
-	name := claim.Labels[v1alpha2.LabelMember]
+	name := pvc.Labels[v1alpha2.LabelMember]
 	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(s.Pods, name)
 	if m := s.Find(name); m != nil {
 		s.describeMember(source, m)

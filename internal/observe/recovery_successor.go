@@ -31,17 +31,17 @@ type successorState struct {
 // SuccessorPod returns the Pod of the first new member of a recovery, while that is not a member's Pod yet. Otherwise it returns nil.
 func (s *State) SuccessorPod() *corev1.Pod { return s.findPod(resource.SuccessorName(s.Cluster)) }
 
-// SuccessorClaim returns the volume of the recorded successor, or nil.
-func (s *State) SuccessorClaim() *corev1.PersistentVolumeClaim {
+// SuccessorPVC returns the volume of the recorded successor, or nil.
+func (s *State) SuccessorPVC() *corev1.PersistentVolumeClaim {
 	if beside := s.Cluster.Status.Recovery.Successor.Beside; beside != "" {
-		return s.FindClaim(beside)
+		return s.FindPVC(beside)
 	}
-	return findNamed(s.successorClaims, resource.ClaimName(resource.SuccessorName(s.Cluster)))
+	return findNamed(s.successorPVCs, resource.PVCName(resource.SuccessorName(s.Cluster)))
 }
 
 // SuccessorMember returns the EtcdMember that the recorded successor would get now.
 func (s *State) SuccessorMember() *v1alpha2.EtcdMember {
-	return resource.SuccessorMember(s.Cluster, s.FindClaim(s.Cluster.Status.Recovery.Successor.Beside))
+	return resource.SuccessorMember(s.Cluster, s.FindPVC(s.Cluster.Status.Recovery.Successor.Beside))
 }
 
 // RestoredAccess returns how a recovery has to change authentication in its data, so that the operator has access afterwards. root
@@ -127,17 +127,17 @@ func (s *State) hasUnprovenSettings() bool {
 
 func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
 	isOwn := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
-	claim := s.SuccessorClaim()
-	return claim != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(claim), isOwn))
+	pvc := s.SuccessorPVC()
+	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isOwn))
 }
 
 // lostPart names what the successor had and has no longer, or returns an empty string.
 func (s *State) lostPart(record *v1alpha2.RecoverySuccessor) string {
 	pod := s.SuccessorPod()
-	claim := s.SuccessorClaim()
-	hadVolume := record.Beside != "" || (pod != nil && len(resource.ClaimsOf(pod)) > 0)
+	pvc := s.SuccessorPVC()
+	hadVolume := record.Beside != "" || (pod != nil && len(resource.PVCsOf(pod)) > 0)
 	switch {
-	case claim == nil && hadVolume, claim != nil && claim.DeletionTimestamp != nil:
+	case pvc == nil && hadVolume, pvc != nil && pvc.DeletionTimestamp != nil:
 		return "volume"
 	case record.Grant != nil && !isLivePod(pod, record.Grant.PodUID):
 		return "Pod"
@@ -226,16 +226,16 @@ func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 	for _, m := range s.membersAndSpares() {
 		switch f := m.Object.Status.Failure; {
 		case s.isUnreadSpare(m):
-		case m.Claim == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
+		case m.PVC == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
 		case isRunning(m.Pod):
-			working = append(working, m.Claim)
+			working = append(working, m.PVC)
 		default:
-			others = append(others, m.Claim)
+			others = append(others, m.PVC)
 		}
 	}
-	for _, claim := range slices.Concat(working, others, s.recoveredClaims()) {
-		if isSound(claim) && claim.Name != record.Beside && !slices.Contains(record.Tried, claim.Name) {
-			names = append(names, claim.Name)
+	for _, pvc := range slices.Concat(working, others, s.recoveredPVCs()) {
+		if isSound(pvc) && pvc.Name != record.Beside && !slices.Contains(record.Tried, pvc.Name) {
+			names = append(names, pvc.Name)
 		}
 	}
 	return names

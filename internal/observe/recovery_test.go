@@ -107,14 +107,14 @@ func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 	}{
 		"it has never started": {func(m *Member) { m.Pod = hasStatus(corev1.ContainerStatus{}) }, false},
 		"it has crashed":       {func(m *Member) { m.Pod = hasStatus(corev1.ContainerStatus{LastTerminationState: ended}) }, true},
-		"its claim is marked":  {func(m *Member) { m.Claim.Annotations = map[string]string{v1alpha2.AnnotationMemberID: "1f"} }, true},
+		"its claim is marked":  {func(m *Member) { m.PVC.Annotations = map[string]string{v1alpha2.AnnotationMemberID: "1f"} }, true},
 		"it runs in memory": {func(m *Member) {
 			m.Object.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
 			m.Pod = hasStatus(corev1.ContainerStatus{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}})
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &Member{Object: &v1alpha2.EtcdMember{}, Claim: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
+			m := &Member{Object: &v1alpha2.EtcdMember{}, PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
 			c.change(m)
 			s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{m}}
 			s.addPresentData()

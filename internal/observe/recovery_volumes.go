@@ -28,20 +28,20 @@ func findNamed[T metav1.Object](all []T, name string) (found T) {
 
 func (s *State) findPod(name string) *corev1.Pod { return findNamed(s.recoveryPods, name) }
 
-// claims returns the volumes of present and earlier members.
-func (s *State) claims() []*corev1.PersistentVolumeClaim {
+// pvcs returns the volumes of present and earlier members.
+func (s *State) pvcs() []*corev1.PersistentVolumeClaim {
 	all := slices.Concat(s.SetAside, s.Orphans)
 	for _, m := range s.membersAndSpares() {
-		if m.Claim != nil {
-			all = append(all, m.Claim)
+		if m.PVC != nil {
+			all = append(all, m.PVC)
 		}
 	}
 	return all
 }
 
-// FindClaim returns the volume of a present or earlier member, or nil.
-func (s *State) FindClaim(name string) *corev1.PersistentVolumeClaim {
-	return findNamed(s.claims(), name)
+// FindPVC returns the volume of a present or earlier member, or nil.
+func (s *State) FindPVC(name string) *corev1.PersistentVolumeClaim {
+	return findNamed(s.pvcs(), name)
 }
 
 // VolumeUsers returns the Pods that may hold a volume of the cluster on their nodes.
@@ -68,8 +68,8 @@ func (s *State) isDisplaced(pod *corev1.Pod) bool {
 }
 
 const (
-	kindPod   = "Pod"
-	kindClaim = "PersistentVolumeClaim"
+	kindPod = "Pod"
+	kindPVC = "PersistentVolumeClaim"
 )
 
 // FindLeftover returns the object that a step of the planner names.
@@ -77,7 +77,7 @@ func (s *State) FindLeftover(o plan.Leftover) client.Object {
 	if o.Kind == kindPod {
 		return s.findPod(o.Name)
 	}
-	return findNamed(s.successorClaims, o.Name)
+	return findNamed(s.successorPVCs, o.Name)
 }
 
 func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
@@ -86,9 +86,9 @@ func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
 			all = append(all, plan.Leftover{Kind: kindPod, Name: pod.Name})
 		}
 	}
-	for _, claim := range s.successorClaims {
-		if claim.DeletionTimestamp == nil && claim.Name != resource.ClaimName(resource.SuccessorName(s.Cluster)) && !s.isClaimed(claim) {
-			all = append(all, plan.Leftover{Kind: kindClaim, Name: claim.Name})
+	for _, pvc := range s.successorPVCs {
+		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(s.Cluster)) && !s.isClaimed(pvc) {
+			all = append(all, plan.Leftover{Kind: kindPVC, Name: pvc.Name})
 		}
 	}
 	slices.SortFunc(all, func(a, b plan.Leftover) int { return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) })
@@ -96,8 +96,8 @@ func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
 }
 
 // isClaimed reports whether an EtcdMember names a volume, whatever its labels say.
-func (s *State) isClaimed(claim *corev1.PersistentVolumeClaim) bool {
-	return slices.ContainsFunc(s.Members, func(m *Member) bool { return resource.ClaimNameOf(m.Object) == claim.Name })
+func (s *State) isClaimed(pvc *corev1.PersistentVolumeClaim) bool {
+	return slices.ContainsFunc(s.Members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
 }
 
 func (s *State) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
@@ -122,9 +122,9 @@ func (s *State) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
 
 // needsSweeper is false for a deleted volume: even a Pod that has ended would keep it.
 func (s *State) needsSweeper(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(s.claims(), func(claim *corev1.PersistentVolumeClaim) bool {
-		return claim.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(claim), func(d resource.UnusedData) bool {
-			return pod.Name == resource.SweeperName(s.Cluster.Name, claim.Name, d.Directory)
+	return slices.ContainsFunc(s.pvcs(), func(pvc *corev1.PersistentVolumeClaim) bool {
+		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
+			return pod.Name == resource.SweeperName(s.Cluster.Name, pvc.Name, d.Directory)
 		})
 	})
 }
@@ -153,16 +153,16 @@ func (s *State) needsReader(pod *corev1.Pod) bool {
 
 // unusedData returns the data directories that no member uses, as far as a Pod can get at them now.
 func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
-	for _, claim := range s.claims() {
-		for _, d := range resource.UnusedDataOf(claim) {
-			if !s.maySweep(claim, d) {
+	for _, pvc := range s.pvcs() {
+		for _, d := range resource.UnusedDataOf(pvc) {
+			if !s.maySweep(pvc, d) {
 				continue
 			}
 			u := plan.UnusedData{
-				Volume: claim.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
-				Redundant: s.hasLeaderCopy(claim, d),
+				Volume: pvc.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
+				Redundant: s.hasLeaderCopy(pvc, d),
 			}
-			switch pod := s.findPod(resource.SweeperName(s.Cluster.Name, claim.Name, d.Directory)); {
+			switch pod := s.findPod(resource.SweeperName(s.Cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
 			case hasSwept(pod):
 				u.Sweep = plan.Swept
@@ -176,47 +176,47 @@ func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
 }
 
 // maySweep reports whether no successor has a directory, and whether the node is known on which the volume's member needs the volume.
-func (s *State) maySweep(claim *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+func (s *State) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := resource.ActiveRecovery(s.Cluster)
 	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
 		return false
 	}
 	isWriter := func(pod *corev1.Pod) bool {
-		return resource.IsSuccessor(pod) && slices.Contains(resource.ClaimsOf(pod), claim.Name)
+		return resource.IsSuccessor(pod) && slices.Contains(resource.PVCsOf(pod), pvc.Name)
 	}
 	isUnsettled := func(m *Member) bool {
-		return resource.ClaimNameOf(m.Object) == claim.Name && (m.Claim == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
+		return resource.PVCNameOf(m.Object) == pvc.Name && (m.PVC == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
 	}
-	return claim.DeletionTimestamp == nil && !slices.ContainsFunc(s.recoveryPods, isWriter) && !slices.ContainsFunc(s.Members, isUnsettled)
+	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(s.recoveryPods, isWriter) && !slices.ContainsFunc(s.Members, isUnsettled)
 }
 
 // hasLeaderCopy reports whether d is from before the last recovery, and another volume has the data of the leader of that time.
-func (s *State) hasLeaderCopy(claim *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+func (s *State) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := s.Cluster.Status.Recovery
-	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == claim.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
+	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
 		return false
 	}
-	leader := s.FindClaim(r.LeaderVolume)
+	leader := s.FindPVC(r.LeaderVolume)
 	isSame := func(o resource.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
 	return leader != nil && isSound(leader) && d.ClusterToken != "" &&
 		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(resource.UnusedDataOf(leader), isSame))
 }
 
-func isSound(claim *corev1.PersistentVolumeClaim) bool {
-	return claim.DeletionTimestamp == nil && claim.Status.Phase != corev1.ClaimPending && claim.Status.Phase != corev1.ClaimLost &&
-		!resource.IsCopy(claim)
+func isSound(pvc *corev1.PersistentVolumeClaim) bool {
+	return pvc.DeletionTimestamp == nil && pvc.Status.Phase != corev1.ClaimPending && pvc.Status.Phase != corev1.ClaimLost &&
+		!resource.IsCopy(pvc)
 }
 
-// recoveredClaims returns the volumes that recoveries have set aside, and that a new member can take over.
-func (s *State) recoveredClaims() []*corev1.PersistentVolumeClaim {
-	return slices.DeleteFunc(slices.Clone(s.SetAside), func(claim *corev1.PersistentVolumeClaim) bool {
-		return claim.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(claim) || s.isClaimed(claim)
+// recoveredPVCs returns the volumes that recoveries have set aside, and that a new member can take over.
+func (s *State) recoveredPVCs() []*corev1.PersistentVolumeClaim {
+	return slices.DeleteFunc(slices.Clone(s.SetAside), func(pvc *corev1.PersistentVolumeClaim) bool {
+		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(pvc) || s.isClaimed(pvc)
 	})
 }
 
 // readBequests reads on which nodes or in which zones the volumes are, if the next member takes one over.
 func (o *Observer) readBequests(ctx context.Context, s *State) {
-	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.recoveredClaims()) == 0 {
+	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.recoveredPVCs()) == 0 {
 		return
 	}
 	var nodes corev1.NodeList
@@ -225,9 +225,9 @@ func (o *Observer) readBequests(ctx context.Context, s *State) {
 		return
 	}
 	s.volumePlaces = map[string]plan.Place{}
-	for _, claim := range s.claims() {
-		usable, _ := nodesAtVolume(ctx, o.APIReader, claim, nodes.Items)
-		s.volumePlaces[claim.Name] = commonPlace(usable)
+	for _, pvc := range s.pvcs() {
+		usable, _ := nodesAtVolume(ctx, o.APIReader, pvc, nodes.Items)
+		s.volumePlaces[pvc.Name] = commonPlace(usable)
 	}
 }
 
@@ -266,17 +266,17 @@ func (s *State) bequests() (all []plan.Bequest) {
 	nodes := map[string]bool{}
 	zones := map[string]bool{}
 	for _, m := range s.Members {
-		if m.Claim != nil && m.Object.Spec.Removal == nil {
-			place := s.volumePlaces[m.Claim.Name]
+		if m.PVC != nil && m.Object.Spec.Removal == nil {
+			place := s.volumePlaces[m.PVC.Name]
 			nodes[place.Node] = place.Node != ""
 			zones[place.Zone] = place.Zone != ""
 		}
 	}
-	for _, claim := range s.recoveredClaims() {
-		place := s.volumePlaces[claim.Name]
+	for _, pvc := range s.recoveredPVCs() {
+		place := s.volumePlaces[pvc.Name]
 		all = append(all, plan.Bequest{
-			Volume: claim.Name, SetAsideAt: resource.SetAsideAt(claim), Unproven: claim.Annotations[v1alpha2.AnnotationMemberID] == "",
-			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: claim.Name == s.Cluster.Status.Recovery.LeaderVolume,
+			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), Unproven: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
+			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == s.Cluster.Status.Recovery.LeaderVolume,
 		})
 	}
 	return all

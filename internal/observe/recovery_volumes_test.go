@@ -20,10 +20,10 @@ func endBesideProxy(pod *corev1.Pod, code int32) {
 }
 
 func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
-	c, claim := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}
-	resource.SetUnusedData(claim, []resource.UnusedData{{Directory: "member-4/data"}})
-	pod := resource.Sweeper(c, claim.Name, "member-4/data", resource.AgentIntent{})
-	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{claim}, recoveryPods: []*corev1.Pod{pod}}
+	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}
+	resource.SetUnusedData(pvc, []resource.UnusedData{{Directory: "member-4/data"}})
+	pod := resource.Sweeper(c, pvc.Name, "member-4/data", resource.AgentIntent{})
+	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}, recoveryPods: []*corev1.Pod{pod}}
 	for _, code := range []int32{0, 1} {
 		endBesideProxy(pod, code)
 		if got := s.unusedData(noon); len(got) != 1 || (got[0].Sweep == plan.Swept) != (code == 0) {

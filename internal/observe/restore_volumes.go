@@ -32,17 +32,17 @@ func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, nam
 	slices.Sort(s.restoreSource.OwnerlessPods)
 	var final plan.Recovery
 	for _, name := range names {
-		claim := &corev1.PersistentVolumeClaim{}
-		err := live.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, claim)
+		pvc := &corev1.PersistentVolumeClaim{}
+		err := live.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc)
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get PersistentVolumeClaim %s: %w", name, err)
 		}
-		source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(claim)))
-		if err != nil || claim.DeletionTimestamp != nil {
+		source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(pvc)))
+		if err != nil || pvc.DeletionTimestamp != nil {
 			source.reject("it does not exist, or is being deleted")
 			continue
 		}
-		s.describeRetainedVolume(source, claim)
+		s.describeRetainedVolume(source, pvc)
 		if source.State == plan.Read && !source.InUse {
 			final.Sources = append(final.Sources, source.DataSource)
 		}
@@ -59,21 +59,21 @@ func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, nam
 func (s *State) orphanedMembers() (all []plan.PreviousMember) {
 	for _, m := range s.previousMembers {
 		if resource.IsLeftBehind(m, s.Cluster.Name, s.Cluster.UID) {
-			all = append(all, plan.PreviousMember{Name: m.Name, Volume: resource.ClaimNameOf(m), Voter: m.Status.IsVoter})
+			all = append(all, plan.PreviousMember{Name: m.Name, Volume: resource.PVCNameOf(m), Voter: m.Status.IsVoter})
 		}
 	}
 	slices.SortFunc(all, func(a, b plan.PreviousMember) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 
-func (s *State) describeRetainedVolume(source *RecoverySource, claim *corev1.PersistentVolumeClaim) {
-	member := s.FindPreviousMember(claim.Labels[v1alpha2.LabelMember])
-	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.ClaimsOf(pod), claim.Name) }
+func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
+	member := s.FindPreviousMember(pvc.Labels[v1alpha2.LabelMember])
+	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.PVCsOf(pod), pvc.Name) }
 	source.InUse = member != nil || slices.ContainsFunc(s.PreviousPods, mounts)
 	s.findReader(source)
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	switch {
-	case member != nil && resource.HasOwner(claim, member.UID):
+	case member != nil && resource.HasOwner(pvc, member.UID):
 		source.reject("it would be deleted with EtcdMember " + member.Name + ": remove its ownerReferences")
 	case member != nil && s.runsOlderMinorThan(member):
 		source.reject("its member runs a newer etcd: set spec.version to " + member.Spec.Version)

@@ -17,8 +17,8 @@ import (
 func (s *State) buildSpace() (space plan.Space) {
 	for _, m := range s.Members {
 		size := resource.UsableSize(m.Object)
-		if m.Claim != nil {
-			if actual, known := m.Claim.Status.Capacity[corev1.ResourceStorage]; known {
+		if m.PVC != nil {
+			if actual, known := m.PVC.Status.Capacity[corev1.ResourceStorage]; known {
 				size = actual
 			}
 		}

@@ -14,17 +14,17 @@ import (
 
 const mib = 1 << 20
 
-// The size of a volume is the capacity of its claim or, while that is unknown, the size that its EtcdMember asks for.
+// The size of a volume is the capacity of its PVC or, while that is unknown, the size that its EtcdMember asks for.
 func TestSpaceIsThatOfTheSmallestVolume(t *testing.T) {
 	s := stateWithNewVersion()
 	s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(900))}
 	s.Members[0].Object.Spec.Storage.Size = apiresource.MustParse("2000")
-	claim := &corev1.PersistentVolumeClaim{}
-	s.Members = append(s.Members, &Member{Object: s.Members[0].Object, Claim: claim})
+	pvc := &corev1.PersistentVolumeClaim{}
+	s.Members = append(s.Members, &Member{Object: s.Members[0].Object, PVC: pvc})
 	if got := s.buildSpace(); got != (plan.Space{Quota: 900, Volume: 2000}) {
 		t.Errorf("got %+v", got)
 	}
-	claim.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1000")}
+	pvc.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1000")}
 	if got := s.buildSpace(); got != (plan.Space{Quota: 900, Volume: 1000}) {
 		t.Errorf("got %+v", got)
 	}
@@ -126,8 +126,8 @@ func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) 
 		"not if the quota is already 2 GiB":         {func(m *Member) { m.Answer.Status.DBSizeQuota = 2 << 30 }, false},
 		"not if the member restarts anyway":         {func(m *Member) { m.Object.Spec.Start = 1 }, false}, // asks for a new Pod
 		"not before the volume has grown": {func(m *Member) {
-			m.Claim.Status.Phase = corev1.ClaimBound
-			m.Claim.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")}
+			m.PVC.Status.Phase = corev1.ClaimBound
+			m.PVC.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")}
 		}, false},
 		"etcd 3.5 does not report the quota, but its Pod shows it": {func(m *Member) {
 			m.Answer.Status.DBSizeQuota = 0

@@ -25,7 +25,7 @@ func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s
 		if m.Answer.Status != nil || m.Pod == nil {
 			continue
 		}
-		usable, known := nodesAtVolume(ctx, volumes, m.Claim, nodes.Items)
+		usable, known := nodesAtVolume(ctx, volumes, m.PVC, nodes.Items)
 		if !known {
 			continue
 		}
@@ -52,12 +52,12 @@ func (s *State) isReplacingMember() bool {
 	})
 }
 
-// nodesAtVolume returns the nodes that can reach the volume of a claim: all of them, if there is none.
+// nodesAtVolume returns the nodes that can reach the volume of a PVC: all of them, if there is none.
 func nodesAtVolume(
-	ctx context.Context, from client.Reader, claim *corev1.PersistentVolumeClaim, nodes []corev1.Node,
+	ctx context.Context, from client.Reader, pvc *corev1.PersistentVolumeClaim, nodes []corev1.Node,
 ) (usable []*corev1.Node, known bool) {
 	volume := &corev1.PersistentVolume{}
-	if claim != nil && claim.Spec.VolumeName != "" && from.Get(ctx, client.ObjectKey{Name: claim.Spec.VolumeName}, volume) != nil {
+	if pvc != nil && pvc.Spec.VolumeName != "" && from.Get(ctx, client.ObjectKey{Name: pvc.Spec.VolumeName}, volume) != nil {
 		return nil, false
 	}
 	reaches := func(*corev1.Node) bool { return true }

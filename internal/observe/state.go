@@ -85,11 +85,11 @@ type State struct {
 	// a person names them.
 	RecoverySources []*RecoverySource
 	OtherSnapshots  []v1alpha2.RecoveryData
-	// recoveryPods are readers, sweepers and successors. successorClaims are the volumes of the latter.
-	recoveryPods    []*corev1.Pod
-	successorClaims []*corev1.PersistentVolumeClaim
-	successor       successorState
-	// volumePlaces say to which node or zone volumes are tied, by the names of their claims. They are read if a new member takes one over.
+	// recoveryPods are readers, sweepers and successors. successorPVCs are the volumes of the latter.
+	recoveryPods  []*corev1.Pod
+	successorPVCs []*corev1.PersistentVolumeClaim
+	successor     successorState
+	// volumePlaces say to which node or zone volumes are tied, by the names of their PVCs. They are read if a new member takes one over.
 	volumePlaces map[string]plan.Place
 
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
@@ -119,7 +119,7 @@ type State struct {
 type Member struct {
 	Object *v1alpha2.EtcdMember
 	Pod    *corev1.Pod // shared with the cache: copy it before a change
-	Claim  *corev1.PersistentVolumeClaim
+	PVC    *corev1.PersistentVolumeClaim
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
 	Answer Answer
 	Entry  *etcd.Member // nil if the member is not listed or the list is unknown
@@ -153,8 +153,8 @@ func (m *Member) VolumeUID() string {
 	switch {
 	case m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory && m.Pod != nil:
 		return string(m.Pod.UID)
-	case m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && m.Claim != nil:
-		return string(m.Claim.UID)
+	case m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && m.PVC != nil:
+		return string(m.PVC.UID)
 	}
 	return ""
 }

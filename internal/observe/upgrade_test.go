@@ -142,7 +142,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
-			s.Members[0].Claim = &corev1.PersistentVolumeClaim{
+			s.Members[0].PVC = &corev1.PersistentVolumeClaim{
 				Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: new("fast")},
 				Status: corev1.PersistentVolumeClaimStatus{
 					Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")},
@@ -201,9 +201,9 @@ func TestRecordedClusterVersionCountsWithoutAnswers(t *testing.T) {
 
 func TestUpgradeSnapshotUsesDestinationOfLastCompleteOne(t *testing.T) {
 	s := healthyState()
-	for claimName, phase := range map[string]v1alpha2.SnapshotPhase{"": v1alpha2.SnapshotFailed, "backups": v1alpha2.SnapshotComplete} {
+	for pvcName, phase := range map[string]v1alpha2.SnapshotPhase{"": v1alpha2.SnapshotFailed, "backups": v1alpha2.SnapshotComplete} {
 		o := &v1alpha2.EtcdSnapshot{Status: v1alpha2.EtcdSnapshotStatus{Phase: phase}}
-		o.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: claimName}
+		o.Spec.Destination.PVC = &v1alpha2.PVCLocation{ClaimName: pvcName}
 		s.snapshots = append(s.snapshots, o)
 	}
 	for range 2 {

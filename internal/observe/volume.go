@@ -40,10 +40,10 @@ const nodeExpansionTimeout = time.Minute
 func (s *State) readClasses(ctx context.Context, from client.Reader) {
 	wanted := ptr.Deref(s.Cluster.Spec.Storage.MaxSize, s.Cluster.Spec.Storage.Size)
 	for _, m := range s.Members {
-		if !resource.SizeOf(m.Claim, wanted).Short() {
+		if !resource.SizeOf(m.PVC, wanted).Short() {
 			continue
 		}
-		name := className(m.Claim)
+		name := className(m.PVC)
 		if _, known := s.classes[name]; known || name == "" {
 			continue
 		}
@@ -69,26 +69,26 @@ func readClass(ctx context.Context, from client.Reader, name string) class {
 	}
 }
 
-func className(claim *corev1.PersistentVolumeClaim) string {
-	if claim.Spec.StorageClassName == nil {
+func className(pvc *corev1.PersistentVolumeClaim) string {
+	if pvc.Spec.StorageClassName == nil {
 		return ""
 	}
-	return *claim.Spec.StorageClassName
+	return *pvc.Spec.StorageClassName
 }
 
 // canExpand reports whether the volume of m can reach the wanted size without being replaced, or already has it.
 func (s *State) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
-	if !resource.SizeOf(m.Claim, target.Spec.Storage.Size).Short() {
+	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).Short() {
 		return true
 	}
-	name := className(m.Claim)
+	name := className(m.PVC)
 	refusal := ""
 	if c := expansionCondition(m); c != nil && c.Reason == v1alpha2.ReasonExpansionRefused {
 		refusal = c.Message
 	}
 	seemsFixed := s.classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
 	isFixed := name == "" || s.classes[name] == classFixed || seemsFixed
-	return !isFixed && !kube.ClaimCannotShrink.IsIn(refusal) && !resource.Infeasible(m.Claim)
+	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !resource.Infeasible(m.PVC)
 }
 
 // expansionCondition returns the member controller's condition for the expansion of m's volume, or nil.
@@ -108,7 +108,7 @@ func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Qu
 	case -1:
 		return true
 	case 1:
-		return m.Claim == nil || (!volume.Wanted.IsZero() && volume.Has.Cmp(requested) < 0)
+		return m.PVC == nil || (!volume.Wanted.IsZero() && volume.Has.Cmp(requested) < 0)
 	}
 	return false
 }
@@ -118,7 +118,7 @@ func (s *State) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time
 	if m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return plan.Disk{}
 	}
-	size := resource.SizeOf(m.Claim, target.Spec.Storage.Size)
+	size := resource.SizeOf(m.PVC, target.Spec.Storage.Size)
 	d := plan.Disk{
 		TooSmall:     size.Short(),
 		NotRequested: needsOtherSize(m, size, target.Spec.Storage.Size),
@@ -127,7 +127,7 @@ func (s *State) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time
 	if !d.TooSmall {
 		return d
 	}
-	if name := className(m.Claim); s.classes[name] == classGone {
+	if name := className(m.PVC); s.classes[name] == classGone {
 		d.Obstacle = fmt.Sprintf("the StorageClass %s does not exist any more, so volumes can be neither expanded nor created: "+
 			"create it again, or set another one in spec.storage.storageClassName", name)
 	}
@@ -162,24 +162,24 @@ func restartOnlyChanges(m *Member, d plan.Disk) (lacking []string) {
 // growsAtRestart reports whether the file system of m's volume seems to grow only when a Pod starts. It is true only
 // for a Pod that is older than the expansion, so that one restart is attempted and no more.
 func growsAtRestart(m *Member, now time.Time) bool {
-	since, pending := resource.PendingOnNode(m.Claim)
+	since, pending := resource.PendingOnNode(m.PVC)
 	return pending && m.Pod != nil && m.Pod.CreationTimestamp.Before(&since) && now.Sub(since.Time) >= nodeExpansionTimeout
 }
 
 // wrongOwners lists the volumes whose owner references do not match the cluster's persistentVolumeClaimRetentionPolicy.
 func (s *State) wrongOwners() (differing []plan.Ownership) {
-	claims := s.SetAside
+	pvcs := s.SetAside
 	for _, m := range s.membersAndSpares() {
-		if m.Claim != nil {
-			claims = append(claims[:len(claims):len(claims)], m.Claim)
+		if m.PVC != nil {
+			pvcs = append(pvcs[:len(pvcs):len(pvcs)], m.PVC)
 		}
 	}
-	for _, claim := range claims {
-		retain := resource.Retains(s.Cluster, claim)
-		ours := claim.DeletionTimestamp == nil && !resource.IsCopy(claim) &&
-			(resource.OwnedClaim(claim, s.Cluster.UID) || s.inheritedOwner(claim) != nil)
-		if ours && retain != resource.IsRetained(claim) {
-			differing = append(differing, plan.Ownership{Volume: claim.Name, Retain: retain})
+	for _, pvc := range pvcs {
+		retain := resource.Retains(s.Cluster, pvc)
+		ours := pvc.DeletionTimestamp == nil && !resource.IsCopy(pvc) &&
+			(resource.OwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
+		if ours && retain != resource.IsRetained(pvc) {
+			differing = append(differing, plan.Ownership{Volume: pvc.Name, Retain: retain})
 		}
 	}
 	return differing

@@ -36,12 +36,12 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 }
 
 func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
-	size := resource.SizeOf(m.Claim, resource.RequestedSize(m.Object))
+	size := resource.SizeOf(m.PVC, resource.RequestedSize(m.Object))
 	usable := resource.UsableSize(m.Object)
 	if size.Has.IsZero() {
 		return plan.GrowingVolume{}
 	}
-	name := className(m.Claim)
+	name := className(m.PVC)
 	v := plan.GrowingVolume{
 		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Wanted.Value(), Capacity: size.Has.Value(),
 		LongestLog: resource.LongestLog(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,

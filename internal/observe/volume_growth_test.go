@@ -17,15 +17,15 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 	m := s.Members[0]
 	s.Cluster.Spec.Storage.Size, s.Cluster.Spec.Storage.MaxSize, m.Object.Spec.Storage.Size = size, new(apiresource.MustParse("8Gi")), size
 	m.Answer, m.Object.Status.Failure = Answer{}, &v1alpha2.MemberFailure{Reason: v1alpha2.FailureDiskFull}
-	m.Pod, m.Claim = resource.Pod(m.Object, resource.PodIntent{}), resource.Claim(m.Object)
-	m.Claim.Status.Phase, m.Claim.Status.Capacity = corev1.ClaimBound, corev1.ResourceList{corev1.ResourceStorage: size}
+	m.Pod, m.PVC = resource.Pod(m.Object, resource.PodIntent{}), resource.PVC(m.Object)
+	m.PVC.Status.Phase, m.PVC.Status.Capacity = corev1.ClaimBound, corev1.ResourceList{corev1.ResourceStorage: size}
 	if got := BuildCluster(s, noon).Members[0]; got.Quota != 512*mib || got.NeedsRestart != "" {
 		t.Errorf("the quota, which stands for the size of its database, is %d; it restarts for %q", got.Quota, got.NeedsRestart)
 	}
 
 	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 1<<30)
-	resource.Expand(m.Object, m.Claim)
-	m.Claim.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
+	resource.Expand(m.Object, m.PVC)
+	m.PVC.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
 		Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
 		LastTransitionTime: metav1.NewTime(noon.Add(-time.Hour)),
 	}}

@@ -52,31 +52,31 @@ func TestDiskState(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := &v1alpha2.EtcdMember{Spec: v1alpha2.EtcdMemberSpec{Storage: v1alpha2.StorageSpec{Size: resource.MustParse(tc.requested)}}}
-			claim := &corev1.PersistentVolumeClaim{
+			pvc := &corev1.PersistentVolumeClaim{
 				Spec:   corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("ssd")},
 				Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: storage("1Gi")},
 			}
 			if tc.change != nil {
-				tc.change(claim)
+				tc.change(pvc)
 			}
 			s := &State{classes: map[string]class{"ssd": tc.class}}
 			target := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Storage: v1alpha2.StorageSpec{Size: resource.MustParse(tc.wanted)}}}
-			if got := s.diskState(target, &Member{Object: m, Claim: claim}, now); got != tc.want {
+			if got := s.diskState(target, &Member{Object: m, PVC: pvc}, now); got != tc.want {
 				t.Errorf("got  %+v,\nwant %+v", got, tc.want)
 			}
 		})
 	}
 }
 
-// The claim has 1Gi and asks for 1Ti, and the spec was then corrected to 2Gi. Before Kubernetes 1.32, a claim can never ask for less than
+// The PVC has 1Gi and asks for 1Ti, and the spec was then corrected to 2Gi. Before Kubernetes 1.32, a PVC can never ask for less than
 // before, so only a new member can get the wanted size. A refusal for another reason, such as a quota, causes no replacement.
-func TestMemberIsReplacedIfItsClaimCannotLowerATooLargeRequest(t *testing.T) {
+func TestMemberIsReplacedIfItsPVCCannotLowerATooLargeRequest(t *testing.T) {
 	s := healthyState()
 	m := s.Members[0]
 	s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")
-	m.Claim.Spec.StorageClassName, s.classes = ptr.To("fast"), map[string]class{"fast": classExpands}
-	m.Claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Ti")}
-	m.Claim.Status = corev1.PersistentVolumeClaimStatus{
+	m.PVC.Spec.StorageClassName, s.classes = ptr.To("fast"), map[string]class{"fast": classExpands}
+	m.PVC.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Ti")}
+	m.PVC.Status = corev1.PersistentVolumeClaimStatus{
 		Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
 	}
 	for message, want := range map[string]string{
@@ -101,7 +101,7 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 	}{
 		"after its node had a minute to expand it": {func(*Member) {}, true},
 		"not earlier": {func(m *Member) {
-			m.Claim.Status.Conditions[0].LastTransitionTime = metav1.NewTime(noon.Add(-nodeExpansionTimeout + 1))
+			m.PVC.Status.Conditions[0].LastTransitionTime = metav1.NewTime(noon.Add(-nodeExpansionTimeout + 1))
 		}, false},
 		"not if the member restarts anyway":          {func(m *Member) { m.Object.Spec.Start = 1 }, false},
 		"not if the Pod is newer than the expansion": {func(m *Member) { m.Pod.CreationTimestamp = metav1.NewTime(noon) }, false},
@@ -112,8 +112,8 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 			s.Cluster.Spec.Storage.Size, m.Object.Spec.Storage.Size = resource.MustParse("2Gi"), resource.MustParse("2Gi")
 			s.Cluster.Spec.UpdateStrategy.Type = v1alpha2.UpdateOnDelete
 			m.Pod.CreationTimestamp = metav1.NewTime(noon.Add(-time.Hour))
-			m.Claim.Spec.StorageClassName, s.classes = ptr.To("offline"), map[string]class{"offline": classExpands}
-			m.Claim.Status = corev1.PersistentVolumeClaimStatus{
+			m.PVC.Spec.StorageClassName, s.classes = ptr.To("offline"), map[string]class{"offline": classExpands}
+			m.PVC.Status = corev1.PersistentVolumeClaimStatus{
 				Phase: corev1.ClaimBound, Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
 				Conditions: []corev1.PersistentVolumeClaimCondition{{
 					Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,

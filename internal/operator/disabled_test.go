@@ -32,7 +32,7 @@ func operatorSeeing(cached, live string) *Operator {
 
 func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
 	const off = v1alpha2.ReconcileDisabled
-	for claim, tc := range map[string]struct {
+	for pvc, tc := range map[string]struct {
 		controller, cached, live string
 		acts                     bool
 	}{
@@ -52,7 +52,7 @@ func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
 			c := Controller{Name: tc.controller, Kind: kind, Reconciler: unaware}
 			result, err := o.unlessDisabled(c).Reconcile(t.Context(), requestFor(name))
 			if err != nil || acts != tc.acts || result.IsZero() != tc.acts {
-				t.Errorf("%s, %T: acts: %t, %+v, %v", claim, kind, acts, result, err)
+				t.Errorf("%s, %T: acts: %t, %+v, %v", pvc, kind, acts, result, err)
 			}
 		}
 	}

@@ -30,7 +30,7 @@ type SuccessorState int
 const (
 	NoSuccessor        SuccessorState = iota
 	SuccessorNamed                    // the status names it
-	SuccessorHasVolume                // its claim exists, or its directory is recorded on the shared one
+	SuccessorHasVolume                // its PVC exists, or its directory is recorded on the shared one
 	SuccessorHasPod                   // its Pod exists, and the status does not record that yet
 	SuccessorStarting                 // it waits for its node, its volume or its images, or checks them
 	SuccessorFetching                 // etcd accepts its settings, its volume has room, and it reaches the data

@@ -16,7 +16,7 @@ import (
 func maintainedObjects(c *v1alpha2.EtcdCluster) []resource.Object {
 	return []resource.Object{
 		resource.HeadlessService(c), resource.ClientService(c), resource.DisruptionBudget(c, 3, 3, 0),
-		resource.Pod(member(c), resource.PodIntent{}), resource.Claim(member(c)), resource.CertificateSecret(c, "ca", ""),
+		resource.Pod(member(c), resource.PodIntent{}), resource.PVC(member(c)), resource.CertificateSecret(c, "ca", ""),
 	}
 }
 
@@ -27,7 +27,7 @@ func maintain(c *v1alpha2.EtcdCluster, objects []resource.Object) {
 		case *corev1.Pod:
 			resource.RefreshPod(desired, o)
 		case *corev1.PersistentVolumeClaim:
-			resource.MarkClaim(member(c), o)
+			resource.MarkPVC(member(c), o)
 		case *corev1.Secret:
 			resource.AddMetadata(c, o)
 		default:

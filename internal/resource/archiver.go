@@ -216,7 +216,7 @@ func EndReaderName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, me
 // EndReader returns that Pod. It changes nothing on the volume.
 func EndReader(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
 	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
-	t := task.Task{Location: RestoreMemberData(ClaimNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
+	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
 	in.Kind = task.Inspect
 	pod := volumePod(c, EndReaderName(s, c, m.Name), componentEndReader, t, in)
 	giveToSchedule(pod, s, c)

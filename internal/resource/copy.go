@@ -68,9 +68,9 @@ var keepAnnotations = map[string]string{
 	"helm.sh/resource-policy":            "keep",
 }
 
-// keepFromTools sets keepAnnotations on a claim. Values that others have set stay.
-func keepFromTools(claim metav1.Object) {
+// keepFromTools sets keepAnnotations on a PVC. Values that others have set stay.
+func keepFromTools(pvc metav1.Object) {
 	annotations := maps.Clone(keepAnnotations)
-	maps.Copy(annotations, claim.GetAnnotations())
-	claim.SetAnnotations(annotations)
+	maps.Copy(annotations, pvc.GetAnnotations())
+	pvc.SetAnnotations(annotations)
 }

@@ -18,15 +18,15 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 	}}
 	m := Member(c, MemberIntent{Ordinal: 1})
 	m.UID = "m1"
-	created := Claim(m)
+	created := PVC(m)
 	existing := created.DeepCopy()
 	existing.UID = "v1"
 	existing.Annotations = map[string]string{v1alpha2.AnnotationMemberUID: "m1", "kustomize.toolkit.fluxcd.io/prune": "theirs"}
 	if IsMarked(m, existing) {
 		t.Error("a volume without the annotations counts as marked, so it would never get them")
 	}
-	MarkClaim(m, existing)
-	for _, claim := range []*corev1.PersistentVolumeClaim{created, existing} {
+	MarkPVC(m, existing)
+	for _, pvc := range []*corev1.PersistentVolumeClaim{created, existing} {
 		for key, want := range map[string]string{
 			"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
 			"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
@@ -34,7 +34,7 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 			"team":                               "a",
 			v1alpha2.AnnotationMemberUID:         "m1",
 		} {
-			if got := claim.Annotations[key]; got != want {
+			if got := pvc.Annotations[key]; got != want {
 				t.Errorf("%s is %q, want %q", key, got, want)
 			}
 		}
@@ -50,14 +50,14 @@ func TestVolumesKeepPruningToolsAway(t *testing.T) {
 // The operator writes the UID of an object into an annotation of that object. A copy, for example from a backup tool, has the annotation
 // of the original but a new UID.
 func TestCopiesAreRecognized(t *testing.T) {
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: "v1"}}
-	if IsCopy(claim) {
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: "v1"}}
+	if IsCopy(pvc) {
 		t.Error("a volume without the annotation of its UID counts as a copy")
 	}
-	Identify(claim, claim.UID)
-	copied := claim.DeepCopy()
+	Identify(pvc, pvc.UID)
+	copied := pvc.DeepCopy()
 	copied.UID = "v2"
-	if IsCopy(claim) || !IsCopy(copied) {
+	if IsCopy(pvc) || !IsCopy(copied) {
 		t.Error("the original counts as a copy, or the volume with another UID does not")
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "p2", Annotations: map[string]string{v1alpha2.AnnotationUID: "p1"}}}

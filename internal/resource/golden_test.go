@@ -126,7 +126,7 @@ func TestGolden(t *testing.T) {
 		Client: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSMutual, Bundle: "c1"},
 		Peer:   &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSecured, Bundle: "p1"},
 	}
-	fromS3, fromClaim := restoredMember(plain, v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
+	fromS3, fromPVC := restoredMember(plain, v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
 		Endpoint: "https://s3.example.com", Bucket: "backups", Key: "db/$(AWS_SECRET_ACCESS_KEY).db", ServiceAccountName: "reader",
 		CredentialsSecretRef: &corev1.LocalObjectReference{Name: "s3"}, CASecretRef: &corev1.LocalObjectReference{Name: "s3-ca"},
 	}}), restoredMember(full, v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups", SubPath: "db/now.db.zst"}})
@@ -142,13 +142,13 @@ func TestGolden(t *testing.T) {
 		"job-drill":         agentJob(t, storedOnVolume(), verificationIntent()),
 		"member-plain":      member(plain),
 		"member-full":       member(full),
-		"claim":             resource.Claim(member(plain)),
+		"claim":             resource.PVC(member(plain)),
 		"pod-first-start":   resource.Pod(member(plain), first),
 		"pod-first-join":    resource.Pod(joining, first),
 		"pod-restarted":     resource.Pod(member(plain), restarted),
 		"pod-inherited":     resource.Pod(inheritedMember(inheritedClusters()["secured"]), later),
 		"pod-restore-s3":    resource.Pod(fromS3, fetching),
-		"pod-restore-claim": resource.Pod(fromClaim, first),
+		"pod-restore-claim": resource.Pod(fromPVC, first),
 		"member-restore":    fromS3,
 		"pod-encrypted":     resource.Pod(member(encrypted), later),
 		"pod-mutual":        resource.Pod(member(mutual), later),

@@ -23,11 +23,11 @@ func IsInheritedPod(pod *corev1.Pod) bool {
 	})
 }
 
-// IsInheritedClaim reports whether a claim has the data of an inherited member, and is no copy of such a claim.
-func IsInheritedClaim(claim *corev1.PersistentVolumeClaim) bool {
-	member := asLabel(claim.Labels[v1alpha2.LabelMember])
-	return claim.Annotations[v1alpha2.AnnotationDataDirectory] != "" && claim.Annotations[v1alpha2.AnnotationUID] == string(claim.UID) &&
-		member != "" && IsClaimOf(member, claim)
+// IsInheritedPVC reports whether a PVC has the data of an inherited member, and is no copy of such a PVC.
+func IsInheritedPVC(pvc *corev1.PersistentVolumeClaim) bool {
+	member := asLabel(pvc.Labels[v1alpha2.LabelMember])
+	return pvc.Annotations[v1alpha2.AnnotationDataDirectory] != "" && pvc.Annotations[v1alpha2.AnnotationUID] == string(pvc.UID) &&
+		member != "" && IsPVCOf(member, pvc)
 }
 
 // HidesFailures reports whether the member needs a new Pod to show why etcd exits. An inherited Pod has no termination messages. It is
@@ -35,22 +35,22 @@ func IsInheritedClaim(claim *corev1.PersistentVolumeClaim) bool {
 func HidesFailures(pod *corev1.Pod) bool { return IsInheritedPod(pod) && isOnVolume(pod) }
 
 // DataDirectoryOf returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
-// and claim are nil if they do not exist.
+// and PVC are nil if they do not exist.
 //
 // Members that this operator created may need it too: after a rollback, version 0.5 drops the fields that it does not know.
-func DataDirectoryOf(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) string {
+func DataDirectoryOf(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
 	if pod != nil {
 		if directory, err := filepath.Rel(DataRoot, flagOf(pod, dataDirFlag)); err == nil && filepath.IsLocal(directory) {
 			return directory
 		}
 	}
-	if claim == nil {
+	if pvc == nil {
 		return "."
 	}
-	if recorded := claim.Annotations[v1alpha2.AnnotationDataDirectory]; recorded != "" {
+	if recorded := pvc.Annotations[v1alpha2.AnnotationDataDirectory]; recorded != "" {
 		return recorded
 	}
-	if owner := metav1.GetControllerOf(claim); owner != nil && owner.Kind == "EtcdMember" { // version 0.5 created the claim
+	if owner := metav1.GetControllerOf(pvc); owner != nil && owner.Kind == "EtcdMember" { // version 0.5 created the PVC
 		return "."
 	}
 	return path.Base(DataDir)

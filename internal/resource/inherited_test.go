@@ -15,7 +15,7 @@ import (
 const inheritedName = "db-x7k2p"
 
 // inheritedClusters returns clusters that version 0.5 of the operator created and that this operator is taking over. Their members,
-// Pods and claims are called inherited.
+// Pods and PVCs are called inherited.
 func inheritedClusters() map[string]*v1alpha2.EtcdCluster {
 	plain, memory, secured := plainCluster(), plainCluster(), plainCluster()
 	memory.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
@@ -217,11 +217,11 @@ func TestInheritedPodsShowWhichCAsTheyTrust(t *testing.T) {
 
 func TestLabelsOfInheritedObjectsStayExceptTheComponent(t *testing.T) {
 	m := inheritedMember(inheritedClusters()["plain"])
-	claim := inheritedClaim()
+	pvc := inheritedPVC()
 	pod := inheritedPod(m)
-	resource.MarkClaim(m, claim)
+	resource.MarkPVC(m, pvc)
 	resource.RefreshPod(resource.Pod(m, resource.PodIntent{}), pod)
-	for name, o := range map[string]metav1.Object{"claim": claim, "Pod": pod} {
+	for name, o := range map[string]metav1.Object{"claim": pvc, "Pod": pod} {
 		want := inheritedLabels()
 		want["app.kubernetes.io/component"] = "member"
 		for key, value := range want {
@@ -235,8 +235,8 @@ func TestLabelsOfInheritedObjectsStayExceptTheComponent(t *testing.T) {
 	}
 }
 
-// inheritedClaim returns the claim that version 0.5 created for a member.
-func inheritedClaim() *corev1.PersistentVolumeClaim {
+// inheritedPVC returns the PVC that version 0.5 created for a member.
+func inheritedPVC() *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "prod", Name: "data-" + inheritedName, UID: "volume-uid", Labels: inheritedLabels(),
 		OwnerReferences: []metav1.OwnerReference{{
@@ -246,68 +246,68 @@ func inheritedClaim() *corev1.PersistentVolumeClaim {
 	}}
 }
 
-// Version 0.5 made the EtcdMember the only owner of its claim. ShareClaim adds the cluster, so that the claim outlives the EtcdMember.
-func TestAnInheritedClaimBelongsToTheCluster(t *testing.T) {
-	c, claim := plainCluster(), inheritedClaim()
-	if resource.IsClaimShared(c, claim) || resource.OwnedClaim(claim, c.UID) {
+// Version 0.5 made the EtcdMember the only owner of its PVC. SharePVC adds the cluster, so that the PVC outlives the EtcdMember.
+func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
+	c, pvc := plainCluster(), inheritedPVC()
+	if resource.IsPVCShared(c, pvc) || resource.OwnedPVC(pvc, c.UID) {
 		t.Error("the claim belongs to the cluster before it is shared")
 	}
-	resource.ShareClaim(c, claim)
-	shared := claim.DeepCopy()
-	resource.ShareClaim(c, claim)
-	resource.ApplyRetention(c, claim)
-	if diff := cmp.Diff(shared, claim); diff != "" {
+	resource.SharePVC(c, pvc)
+	shared := pvc.DeepCopy()
+	resource.SharePVC(c, pvc)
+	resource.ApplyRetention(c, pvc)
+	if diff := cmp.Diff(shared, pvc); diff != "" {
 		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
-	if !resource.IsClaimShared(c, claim) || !resource.OwnedClaim(claim, c.UID) || resource.IsRetained(claim) || resource.IsCopy(claim) {
-		t.Errorf("the claim does not count as one of the cluster: %v", claim.OwnerReferences)
+	if !resource.IsPVCShared(c, pvc) || !resource.OwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) || resource.IsCopy(pvc) {
+		t.Errorf("the claim does not count as one of the cluster: %v", pvc.OwnerReferences)
 	}
-	if !resource.ControlledBy(claim, "member-uid") || len(claim.OwnerReferences) != 2 || claim.OwnerReferences[1].Controller != nil {
-		t.Errorf("the EtcdMember has to stay the only controller: %v", claim.OwnerReferences)
+	if !resource.ControlledBy(pvc, "member-uid") || len(pvc.OwnerReferences) != 2 || pvc.OwnerReferences[1].Controller != nil {
+		t.Errorf("the EtcdMember has to stay the only controller: %v", pvc.OwnerReferences)
 	}
 
-	claim.OwnerReferences = claim.OwnerReferences[1:] // the EtcdMember was deleted
-	if !resource.OwnedClaim(claim, c.UID) || resource.IsRetained(claim) {
+	pvc.OwnerReferences = pvc.OwnerReferences[1:] // the EtcdMember was deleted
+	if !resource.OwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) {
 		t.Error("the claim does not belong to the cluster without its EtcdMember")
 	}
 }
 
-// Once the EtcdMember is gone, only the annotations of the claim name the data directory. With the default one, etcd would find no
+// Once the EtcdMember is gone, only the annotations of the PVC name the data directory. With the default one, etcd would find no
 // data.
 func TestAnInheritedMemberIsCreatedAgainForItsVolume(t *testing.T) {
-	c, claim := plainCluster(), inheritedClaim()
+	c, pvc := plainCluster(), inheritedPVC()
 	m := inheritedMember(c)
 	m.Spec.HeadlessService = "db-headless"
-	if resource.IsInheritedClaim(claim) {
+	if resource.IsInheritedPVC(pvc) {
 		t.Error("the claim counts as inherited before MarkClaim has annotated it")
 	}
-	resource.MarkClaim(m, claim)
-	if !resource.IsMarked(m, claim) || !resource.IsInheritedClaim(claim) {
-		t.Errorf("the claim does not show its member: %v", claim.Annotations)
+	resource.MarkPVC(m, pvc)
+	if !resource.IsMarked(m, pvc) || !resource.IsInheritedPVC(pvc) {
+		t.Errorf("the claim does not show its member: %v", pvc.Annotations)
 	}
-	again := resource.Member(c, resource.MemberIntent{Ordinal: 2, Volume: claim})
+	again := resource.Member(c, resource.MemberIntent{Ordinal: 2, Volume: pvc})
 	if again.Name != m.Name || again.Spec.DataDirectory != "." || again.Spec.PeerURL != "http://"+inheritedName+".db-headless.prod.svc:2380" {
 		t.Errorf("got %s with %+v", again.Name, again.Spec)
 	}
-	claim.UID = "copy"
-	if resource.IsInheritedClaim(claim) {
+	pvc.UID = "copy"
+	if resource.IsInheritedPVC(pvc) {
 		t.Error("a copy of the claim counts as the claim of the member")
 	}
 }
 
-func TestAnInheritedClaimCanOutliveTheCluster(t *testing.T) {
-	c, claim := plainCluster(), inheritedClaim()
-	resource.ShareClaim(c, claim)
-	resource.MarkClaim(inheritedMember(c), claim)
+func TestAnInheritedPVCCanOutliveTheCluster(t *testing.T) {
+	c, pvc := plainCluster(), inheritedPVC()
+	resource.SharePVC(c, pvc)
+	resource.MarkPVC(inheritedMember(c), pvc)
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
-	resource.ApplyRetention(c, claim)
-	if len(claim.OwnerReferences) > 0 || !resource.IsRetained(claim) || !resource.OwnedClaim(claim, c.UID) {
-		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", claim.OwnerReferences)
+	resource.ApplyRetention(c, pvc)
+	if len(pvc.OwnerReferences) > 0 || !resource.IsRetained(pvc) || !resource.OwnedPVC(pvc, c.UID) {
+		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", pvc.OwnerReferences)
 	}
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
-	resource.ApplyRetention(c, claim)
-	if !resource.ControlledBy(claim, c.UID) || resource.IsRetained(claim) {
-		t.Errorf("the claim would not be deleted with the cluster: %v", claim.OwnerReferences)
+	resource.ApplyRetention(c, pvc)
+	if !resource.ControlledBy(pvc, c.UID) || resource.IsRetained(pvc) {
+		t.Errorf("the claim would not be deleted with the cluster: %v", pvc.OwnerReferences)
 	}
 }
 
@@ -330,29 +330,29 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 }
 
 // If version 0.5 manages a member for a while, it drops the fields of the EtcdMember that only this operator knows. The Pod or the
-// claim then has to show where the data is. Version 0.5 keeps it in the root of the volume ("."), and this operator in "data". A claim
+// claim then has to show where the data is. Version 0.5 keeps it in the root of the volume ("."), and this operator in "data". A PVC
 // without an annotation for the directory counts as one of version 0.5 if an EtcdMember controls it.
-func TestTheDataDirectoryIsFoundFromThePodOrTheClaim(t *testing.T) {
+func TestTheDataDirectoryIsFoundFromThePodOrThePVC(t *testing.T) {
 	c := plainCluster()
-	m, marked := inheritedMember(c), inheritedClaim()
+	m, marked := inheritedMember(c), inheritedPVC()
 	m.Spec.DataDirectory = "default.etcd"
-	resource.MarkClaim(m, marked)
+	resource.MarkPVC(m, marked)
 	own := member(c)
 	for name, tt := range map[string]struct {
-		pod   *corev1.Pod
-		claim *corev1.PersistentVolumeClaim
-		want  string
+		pod  *corev1.Pod
+		pvc  *corev1.PersistentVolumeClaim
+		want string
 	}{
-		"a Pod of version 0.5":                     {inheritedPod(m), inheritedClaim(), "."},
-		"a Pod of this operator":                   {resource.Pod(own, resource.PodIntent{}), resource.Claim(own), "data"},
-		"the claim of a member of this operator":   {nil, resource.Claim(own), "data"},
+		"a Pod of version 0.5":                     {inheritedPod(m), inheritedPVC(), "."},
+		"a Pod of this operator":                   {resource.Pod(own, resource.PodIntent{}), resource.PVC(own), "data"},
+		"the claim of a member of this operator":   {nil, resource.PVC(own), "data"},
 		"a claim without owner or annotation":      {nil, &corev1.PersistentVolumeClaim{}, "data"},
 		"a claim that MarkClaim has annotated":     {nil, marked, "default.etcd"},
-		"the claim of a member of version 0.5":     {nil, inheritedClaim(), "."},
-		"a Pod that names no data directory":       {&corev1.Pod{}, inheritedClaim(), "."},
+		"the claim of a member of version 0.5":     {nil, inheritedPVC(), "."},
+		"a Pod that names no data directory":       {&corev1.Pod{}, inheritedPVC(), "."},
 		"without Pod and claim, as in version 0.5": {nil, nil, "."},
 	} {
-		if got := resource.DataDirectoryOf(tt.pod, tt.claim); got != tt.want {
+		if got := resource.DataDirectoryOf(tt.pod, tt.pvc); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}

@@ -79,7 +79,7 @@ func ControlledBy(obj metav1.Object, uid types.UID) bool {
 	return owner != nil && owner.UID == uid
 }
 
-// memberLabels returns the labels of the EtcdMember, the Pod and the claim of a member. All of them have the member's
+// memberLabels returns the labels of the EtcdMember, the Pod and the PVC of a member. All of them have the member's
 // ordinal, the number from which its name is derived, so that no number is used again while any object of its member exists.
 func memberLabels(clusterName string, clusterUID types.UID, member, ordinal string) map[string]string {
 	all := Labels(clusterName, clusterUID, componentMember)

@@ -24,7 +24,7 @@ func TestAdditionalMetadataCannotSetTheRecordsOfTheOperator(t *testing.T) {
 	resource.UpdateLive(c, existing)
 	m := resource.Member(c, resource.MemberIntent{Ordinal: 2})
 	for name, o := range map[string]metav1.Object{
-		"existing member": existing, "new member": m, "Pod": resource.Pod(m, resource.PodIntent{}), "claim": resource.Claim(m),
+		"existing member": existing, "new member": m, "Pod": resource.Pod(m, resource.PodIntent{}), "claim": resource.PVC(m),
 	} {
 		labels, annotations := o.GetLabels(), o.GetAnnotations()
 		if labels[v1alpha2.LabelSetAside]+annotations[v1alpha2.AnnotationMemberID]+annotations[v1alpha2.AnnotationReplace] != "" {

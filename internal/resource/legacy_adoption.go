@@ -95,18 +95,18 @@ func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, dir
 	}
 }
 
-// InheritedDirectory returns where the inherited member m keeps its data, relative to the root of its volume. pod and claim are nil if they
+// InheritedDirectory returns where the inherited member m keeps its data, relative to the root of its volume. pod and PVC are nil if they
 // do not exist.
-func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) string {
-	return cmp.Or(strings.Trim(m.Annotations[inheritedDataDirectory], "/"), DataDirectoryOf(pod, claim))
+func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
+	return cmp.Or(strings.Trim(m.Annotations[inheritedDataDirectory], "/"), DataDirectoryOf(pod, pvc))
 }
 
-// MarkInheritedClaim records the data directory and the headless Service of the inherited member m on its claim, in addition to what
-// MarkClaim records. Once the claim has no owner, only these marks show how to use its data again.
-func MarkInheritedClaim(m *v1alpha2.EtcdMember, pod *corev1.Pod, claim *corev1.PersistentVolumeClaim) {
+// MarkInheritedPVC records the data directory and the headless Service of the inherited member m on its PVC, in addition to what
+// MarkPVC records. Once the PVC has no owner, only these marks show how to use its data again.
+func MarkInheritedPVC(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) {
 	marked := m.DeepCopy()
-	marked.Spec.DataDirectory, marked.Spec.HeadlessService = InheritedDirectory(m, pod, claim), m.Annotations[inheritedServiceName]
-	MarkClaim(marked, claim)
+	marked.Spec.DataDirectory, marked.Spec.HeadlessService = InheritedDirectory(m, pod, pvc), m.Annotations[inheritedServiceName]
+	MarkPVC(marked, pvc)
 }
 
 // AwaitsRelease reports whether m is being deleted and still has the finalizer of version 0.5.

@@ -38,7 +38,7 @@ type MemberIntent struct {
 // Member returns the EtcdMember for a new member of c.
 func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	name, inherited := MemberName(c.Name, c.UID, in.Ordinal), map[string]string{}
-	if in.Volume != nil && (IsInheritedClaim(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
+	if in.Volume != nil && (IsInheritedPVC(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
 		name, inherited = in.Volume.Labels[v1alpha2.LabelMember], in.Volume.Annotations
 	}
 	own := memberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
@@ -80,7 +80,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	return m
 }
 
-// asLabel returns a text that is one label of a DNS name, and an empty string for any other. Users can edit the metadata of claims.
+// asLabel returns a text that is one label of a DNS name, and an empty string for any other. Users can edit the metadata of PVCs.
 func asLabel(text string) string {
 	if len(validation.IsDNS1123Label(text)) > 0 {
 		return ""

@@ -48,16 +48,16 @@ func MemberName(clusterName string, clusterUID types.UID, ordinal int64) string 
 	return clusterName + "-" + string(suffix)
 }
 
-// ClaimName returns the usual name of a member's PersistentVolumeClaim.
-func ClaimName(member string) string { return "data-" + member }
+// PVCName returns the usual name of a member's PersistentVolumeClaim.
+func PVCName(member string) string { return "data-" + member }
 
-// ClaimNameOf returns the name of the PersistentVolumeClaim of m.
-func ClaimNameOf(m *v1alpha2.EtcdMember) string { return cmp.Or(m.Spec.ClaimName, ClaimName(m.Name)) }
+// PVCNameOf returns the name of the PersistentVolumeClaim of m.
+func PVCNameOf(m *v1alpha2.EtcdMember) string { return cmp.Or(m.Spec.ClaimName, PVCName(m.Name)) }
 
-// IsClaimOf reports whether a claim has the label and the name of the volume of a member.
-func IsClaimOf(member string, claim *corev1.PersistentVolumeClaim) bool {
-	return claim.Labels[v1alpha2.LabelMember] == member &&
-		claim.Name == cmp.Or(claim.Annotations[v1alpha2.AnnotationClaimName], ClaimName(member))
+// IsPVCOf reports whether a PVC has the label and the name of the volume of a member.
+func IsPVCOf(member string, pvc *corev1.PersistentVolumeClaim) bool {
+	return pvc.Labels[v1alpha2.LabelMember] == member &&
+		pvc.Name == cmp.Or(pvc.Annotations[v1alpha2.AnnotationClaimName], PVCName(member))
 }
 
 // HeadlessServiceName returns the name of the Service that gives every member its DNS name, unless the spec names another one.

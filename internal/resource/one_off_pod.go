@@ -23,7 +23,7 @@ const largestWeight = 100 // of a preference for nodes
 type helperIntent struct {
 	members         *v1alpha2.EtcdClusterSpec // nil if the cluster is unknown
 	platformUserIDs bool
-	mountsClaim     bool
+	mountsPVC       bool
 }
 
 // helperSpec returns the spec of a Pod that runs a container once, where the members may run, with their priority and pull Secrets.
@@ -39,11 +39,11 @@ func helperSpec(in helperIntent, container corev1.Container) corev1.PodSpec {
 		PriorityClassName:            members.PriorityClassName,
 		NodeSelector:                 members.NodeSelector,
 		SchedulerName:                members.SchedulerName,
-		Affinity:                     helperAffinity(members.Affinity, in.mountsClaim),
+		Affinity:                     helperAffinity(members.Affinity, in.mountsPVC),
 		Tolerations:                  append(nodeLoss, members.Tolerations...),
 		Containers:                   []corev1.Container{container},
 	}
-	if in.mountsClaim && len(spec.NodeSelector) > 0 {
+	if in.mountsPVC && len(spec.NodeSelector) > 0 {
 		preferSelectedNodes(&spec)
 	}
 	return spec
@@ -81,14 +81,14 @@ func clusterHelperMeta(c *v1alpha2.EtcdCluster, name, component string) metav1.O
 	return meta
 }
 
-// helperAffinity returns the node affinity of the members. For a Pod that mounts a claim, required terms become preferred ones, because
+// helperAffinity returns the node affinity of the members. For a Pod that mounts a PVC, required terms become preferred ones, because
 // the volume may be tied to another node.
-func helperAffinity(members *corev1.Affinity, mountsClaim bool) *corev1.Affinity {
+func helperAffinity(members *corev1.Affinity, mountsPVC bool) *corev1.Affinity {
 	nodes := nodeAffinity(members).DeepCopy()
 	if nodes == nil {
 		return nil
 	}
-	if required := nodes.RequiredDuringSchedulingIgnoredDuringExecution; required != nil && mountsClaim {
+	if required := nodes.RequiredDuringSchedulingIgnoredDuringExecution; required != nil && mountsPVC {
 		nodes.RequiredDuringSchedulingIgnoredDuringExecution = nil
 		for _, term := range required.NodeSelectorTerms {
 			nodes.PreferredDuringSchedulingIgnoredDuringExecution = append(nodes.PreferredDuringSchedulingIgnoredDuringExecution,

@@ -60,7 +60,7 @@ type PodIntent struct {
 	EtcdRepository string
 	// PlatformUserIDs leaves the user and group IDs of the Pod to the platform.
 	PlatformUserIDs bool
-	// VolumeUID is the UID of the claim. It is not used with medium Memory.
+	// VolumeUID is the UID of the PVC. It is not used with medium Memory.
 	VolumeUID types.UID
 	// Grant allows the start on an empty volume. A Pod with a grant is created with the scheduling gate GateFirstStart.
 	Grant Grant
@@ -139,7 +139,7 @@ func HoldsGrant(pod *corev1.Pod) bool {
 }
 
 // StartsOn reports whether a Pod was created for the volume with this UID. A Pod of version 0.5 of the operator records no UID. It
-// counts if it has a claim at all, because Kubernetes does not let that claim be replaced while the Pod uses it.
+// counts if it has a PVC at all, because Kubernetes does not let that claim be replaced while the Pod uses it.
 func StartsOn(pod *corev1.Pod, volume types.UID) bool {
 	return IsInheritedPod(pod) && isOnVolume(pod) || slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
 		return c.Name == EtcdContainer && slices.Contains(c.Args, volumeArg(string(volume)))

@@ -14,7 +14,7 @@ import (
 // volumes returns the volumes of a member's Pod. The launcher keeps its state on the node's disk even if the data is in
 // memory. The state survives a restart of the node and the data does not, so the launcher notices the loss.
 func volumes(m *v1alpha2.EtcdMember) []corev1.Volume {
-	data := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: ClaimNameOf(m)}}
+	data := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: PVCNameOf(m)}}
 	if inMemory(m) {
 		data = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{
 			Medium:    corev1.StorageMediumMemory,

@@ -74,22 +74,22 @@ func ReaderContainer(pod *corev1.Pod) string {
 }
 
 // SweeperName returns the name of the Pod that deletes a data directory.
-func SweeperName(cluster, claim, directory string) string {
-	return cluster + "-sweep-" + digest(claim+"/"+directory, 8)
+func SweeperName(cluster, pvc, directory string) string {
+	return cluster + "-sweep-" + digest(pvc+"/"+directory, 8)
 }
 
 // Sweeper returns a Pod that deletes an unused data directory.
-func Sweeper(c *v1alpha2.EtcdCluster, claim, directory string, in AgentIntent) *corev1.Pod {
+func Sweeper(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) *corev1.Pod {
 	in.Kind = task.Sweep
-	t := task.Task{Location: RestoreMemberData(claim, directory).Source}
-	return volumePod(c, SweeperName(c.Name, claim, directory), componentSweeper, t, in)
+	t := task.Task{Location: RestoreMemberData(pvc, directory).Source}
+	return volumePod(c, SweeperName(c.Name, pvc, directory), componentSweeper, t, in)
 }
 
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
 	c = WithoutFailedSettings(c)
 	agent := agentContainer(in, encodeTask(t))
 	agent.Resources, agent.Ports = smallRequests(withoutUntriedRecommendation(c)), nil
-	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsClaim: t.Location.PVC != nil}
+	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsPVC: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
 	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Sweep)
@@ -134,8 +134,8 @@ var tolerateCordon = corev1.Toleration{
 	Key: corev1.TaintNodeUnschedulable, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule,
 }
 
-// ClaimsOf returns the names of the claims that a Pod mounts.
-func ClaimsOf(pod *corev1.Pod) (names []string) {
+// PVCsOf returns the names of the PVCs that a Pod mounts.
+func PVCsOf(pod *corev1.Pod) (names []string) {
 	for _, v := range pod.Spec.Volumes {
 		if v.PersistentVolumeClaim != nil {
 			names = append(names, v.PersistentVolumeClaim.ClaimName)
@@ -148,7 +148,7 @@ func ClaimsOf(pod *corev1.Pod) (names []string) {
 func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
 		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) &&
-			slices.ContainsFunc(ClaimsOf(o), func(name string) bool { return slices.Contains(ClaimsOf(pod), name) })
+			slices.ContainsFunc(PVCsOf(o), func(name string) bool { return slices.Contains(PVCsOf(pod), name) })
 	})
 	if i < 0 {
 		return ""
@@ -189,8 +189,8 @@ func mountTransferSecret(c *v1alpha2.EtcdCluster, pod *corev1.PodSpec) {
 }
 
 // RestoreMemberData describes the data directory of a member as the source of a restore.
-func RestoreMemberData(claim, directory string) *v1alpha2.MemberRestore {
+func RestoreMemberData(pvc, directory string) *v1alpha2.MemberRestore {
 	return &v1alpha2.MemberRestore{MemberData: true, Source: v1alpha2.SnapshotLocation{
-		PVC: &v1alpha2.PVCLocation{ClaimName: claim, SubPath: directory},
+		PVC: &v1alpha2.PVCLocation{ClaimName: pvc, SubPath: directory},
 	}}
 }

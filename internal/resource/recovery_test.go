@@ -63,17 +63,17 @@ func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
 			},
 		}}
 	}
-	claims := []corev1.PersistentVolumeClaim{
+	pvcs := []corev1.PersistentVolumeClaim{
 		aside("a", "second", "2026-01-02T00:00:00Z"), aside("b", "second", "2026-01-02T00:00:05Z"), aside("c", "first", "2026-01-01T00:00:00Z"),
 	}
-	m, shared := &v1alpha2.EtcdMember{}, &claims[0]
+	m, shared := &v1alpha2.EtcdMember{}, &pvcs[0]
 	m.Name, m.Spec.Subdirectory = "n", subdirectory(4)
 	SetUnusedData(shared, []UnusedData{{Directory: SharedDirectory(4)}})
 	HandOver(m, shared)
 	if unused := UnusedDataOf(shared); len(unused) != 1 || DirectoryOf(shared) != "member-4/data" || IsAside(shared) {
 		t.Errorf("got %+v", shared.ObjectMeta)
 	}
-	if names, _ := PreviousData(claims); !slices.Equal(names, []string{"a/data", "b"}) {
+	if names, _ := PreviousData(pvcs); !slices.Equal(names, []string{"a/data", "b"}) {
 		t.Errorf("the previous data is %v", names)
 	}
 	if SetUnusedData(shared, []UnusedData{{Directory: "member-4/data/"}}); len(UnusedDataOf(shared)) > 0 {

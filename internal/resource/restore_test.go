@@ -33,7 +33,7 @@ func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 	form := resource.PodIntent{MayFormCluster: true, Grant: resource.GrantEmpty}
 	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdMember, *resource.PodIntent)
-		want   bool // the Pod mounts the claim with the snapshot, fetches the snapshot and restores it
+		want   bool // the Pod mounts the PVC with the snapshot, fetches the snapshot and restores it
 	}{
 		"before the cluster has formed": {func(*v1alpha2.EtcdMember, *resource.PodIntent) {}, true},
 		"also in a later Pod, which must not start with an empty database": {func(_ *v1alpha2.EtcdMember, in *resource.PodIntent) {

@@ -58,7 +58,7 @@ func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
 	return nil
 }
 
-// storedOwner returns the UID whose stored data s may delete. A copy owns an adopted file on a claim of its namespace. It never owns an
+// storedOwner returns the UID whose stored data s may delete. A copy owns an adopted file on a PVC of its namespace. It never owns an
 // object in S3, because the original may still rely on that, in another namespace or Kubernetes cluster.
 func storedOwner(s *v1alpha2.EtcdSnapshot) types.UID {
 	if origin, _ := OriginOf(s); origin.UID != "" && s.Spec.Destination.PVC != nil && s.Status.Artifact != nil {

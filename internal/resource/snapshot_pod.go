@@ -31,7 +31,7 @@ const (
 // agentPod returns the Pod for the Job of an EtcdSnapshot. It runs the agent: the operator's binary, which saves, verifies or deletes
 // the snapshot as taskText says.
 func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.PodSpec {
-	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsClaim: s.Spec.Destination.PVC != nil}
+	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsPVC: s.Spec.Destination.PVC != nil}
 	pod := helperSpec(helper, agentContainer(in, taskText))
 	if in.Members == nil && in.Earlier != nil {
 		pod.ImagePullSecrets, pod.PriorityClassName = in.Earlier.ImagePullSecrets, in.Earlier.PriorityClassName

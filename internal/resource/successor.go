@@ -53,7 +53,7 @@ type SuccessorIntent struct {
 	Survivor  AgentSource // the running member that has the data, if that is the source
 }
 
-// IsSuccessor reports whether a Pod or a claim was created for a successor, and is not a member's yet.
+// IsSuccessor reports whether a Pod or a PVC was created for a successor, and is not a member's yet.
 func IsSuccessor(o metav1.Object) bool { return o.GetLabels()[labelComponent] == componentSuccessor }
 
 // SuccessorName returns the name of the successor, or an empty string if no recovery has one now.
@@ -99,11 +99,11 @@ func successorTarget(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	return WithoutFailedSettings(c)
 }
 
-// SuccessorClaim returns the claim of a successor that has its own volume.
-func SuccessorClaim(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
-	claim := Claim(SuccessorMember(c, nil))
-	claim.Labels = clusterHelperMeta(c, claim.Name, componentSuccessor).Labels
-	return claim
+// SuccessorPVC returns the PVC of a successor that has its own volume.
+func SuccessorPVC(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
+	pvc := PVC(SuccessorMember(c, nil))
+	pvc.Labels = clusterHelperMeta(c, pvc.Name, componentSuccessor).Labels
+	return pvc
 }
 
 // SuccessorPod returns the Pod of the successor.

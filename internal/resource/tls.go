@@ -158,17 +158,17 @@ func WantedPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 }
 
 // formerPeerURL returns the URL at which m listened before it lost its EtcdMember, or the wanted one if its volume does not tell.
-func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) string {
+func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) string {
 	hasCertificate := StageOf(c, PeerPlane) != v1alpha2.TLSPlain
-	if claim.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
+	if pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
 		return WantedPeerURLOf(c, m)
 	}
-	return peerURLWith(m, ListenedSecured(claim))
+	return peerURLWith(m, ListenedSecured(pvc))
 }
 
 // ListenedSecured reports whether the member of a volume accepted only TLS connections from other members.
-func ListenedSecured(claim *corev1.PersistentVolumeClaim) bool {
-	return claim.Annotations[v1alpha2.AnnotationPeerScheme] == "https"
+func ListenedSecured(pvc *corev1.PersistentVolumeClaim) bool {
+	return pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "https"
 }
 
 func peerURLWith(m *v1alpha2.EtcdMember, secured bool) string {

@@ -28,28 +28,28 @@ type UnusedData struct {
 
 // UnusedDataOf returns the unused data directories on a volume, the oldest first. The list never has the directory of the volume's member,
 // whatever the annotation says.
-func UnusedDataOf(claim metav1.Object) (all []UnusedData) {
-	if json.Unmarshal([]byte(claim.GetAnnotations()[v1alpha2.AnnotationUnusedData]), &all) != nil {
+func UnusedDataOf(pvc metav1.Object) (all []UnusedData) {
+	if json.Unmarshal([]byte(pvc.GetAnnotations()[v1alpha2.AnnotationUnusedData]), &all) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(all, func(d UnusedData) bool { return path.Clean(d.Directory) == DirectoryOf(claim) })
+	return slices.DeleteFunc(all, func(d UnusedData) bool { return path.Clean(d.Directory) == DirectoryOf(pvc) })
 }
 
 // SetUnusedData records the unused data directories on a volume.
-func SetUnusedData(claim *corev1.PersistentVolumeClaim, all []UnusedData) {
-	if delete(claim.Annotations, v1alpha2.AnnotationUnusedData); len(all) > 0 {
-		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, v1alpha2.AnnotationUnusedData, encodeJSON(all))
+func SetUnusedData(pvc *corev1.PersistentVolumeClaim, all []UnusedData) {
+	if delete(pvc.Annotations, v1alpha2.AnnotationUnusedData); len(all) > 0 {
+		metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationUnusedData, encodeJSON(all))
 	}
 }
 
 // HasPreviousData reports whether a volume has the data of an earlier member beside that of its own.
-func HasPreviousData(claim metav1.Object) bool {
-	return slices.ContainsFunc(UnusedDataOf(claim), func(d UnusedData) bool { return !d.SetAsideAt.IsZero() })
+func HasPreviousData(pvc metav1.Object) bool {
+	return slices.ContainsFunc(UnusedDataOf(pvc), func(d UnusedData) bool { return !d.SetAsideAt.IsZero() })
 }
 
 // DirectoryOf returns the data directory of a volume's member, relative to the root of the volume.
-func DirectoryOf(claim metav1.Object) string {
-	has := claim.GetAnnotations()
+func DirectoryOf(pvc metav1.Object) string {
+	has := pvc.GetAnnotations()
 	return path.Join(has[v1alpha2.AnnotationSubdirectory], cmp.Or(has[v1alpha2.AnnotationDataDirectory], path.Base(DataDir)))
 }
 
@@ -61,54 +61,54 @@ func SharedDirectory(ordinal int64) string {
 }
 
 // AwaitsHandOver reports whether m has to take over a volume that is still marked as that of an earlier member.
-func AwaitsHandOver(m *v1alpha2.EtcdMember, claim metav1.Object) bool {
-	return m.Spec.Subdirectory != "" && IsAside(claim) && claim.GetLabels()[v1alpha2.LabelMember] != m.Name
+func AwaitsHandOver(m *v1alpha2.EtcdMember, pvc metav1.Object) bool {
+	return m.Spec.Subdirectory != "" && IsAside(pvc) && pvc.GetLabels()[v1alpha2.LabelMember] != m.Name
 }
 
 // HandOver gives m a volume that was set aside. The data on it stays, and is recorded as unused.
-func HandOver(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
-	SetUnusedData(claim, append(UnusedDataOf(claim), setAsideData(claim)))
-	delete(claim.Labels, v1alpha2.LabelSetAside)
+func HandOver(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
+	SetUnusedData(pvc, append(UnusedDataOf(pvc), setAsideData(pvc)))
+	delete(pvc.Labels, v1alpha2.LabelSetAside)
 	for _, key := range []string{
 		v1alpha2.AnnotationSetAsideAt, v1alpha2.AnnotationClusterToken, v1alpha2.AnnotationEmpty, v1alpha2.AnnotationMemberID,
 		v1alpha2.AnnotationDataDirectory, v1alpha2.AnnotationHeadlessService, v1alpha2.AnnotationPeerScheme,
 	} {
-		delete(claim.Annotations, key)
+		delete(pvc.Annotations, key)
 	}
 	// A successor has its data already, and must never get a permission to start empty.
-	if delete(claim.Annotations, v1alpha2.AnnotationMemberUID); !m.Spec.Bootstrap {
-		claim.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
+	if delete(pvc.Annotations, v1alpha2.AnnotationMemberUID); !m.Spec.Bootstrap {
+		pvc.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
 	}
-	MarkClaim(m, claim)
-	SetUnusedData(claim, UnusedDataOf(claim)) // without the directory of m
+	MarkPVC(m, pvc)
+	SetUnusedData(pvc, UnusedDataOf(pvc)) // without the directory of m
 }
 
 // setAsideData describes the data of the last member of a volume that was set aside.
-func setAsideData(claim *corev1.PersistentVolumeClaim) UnusedData {
-	has := claim.Annotations
-	return UnusedData{DirectoryOf(claim), SetAsideAt(claim), has[v1alpha2.AnnotationClusterToken], has[v1alpha2.AnnotationMemberID]}
+func setAsideData(pvc *corev1.PersistentVolumeClaim) UnusedData {
+	has := pvc.Annotations
+	return UnusedData{DirectoryOf(pvc), SetAsideAt(pvc), has[v1alpha2.AnnotationClusterToken], has[v1alpha2.AnnotationMemberID]}
 }
 
 // maxVolumes is the most entries of spec.recovery.volumes.
 const maxVolumes = 16
 
 // PreviousData returns the data that the last recovery has replaced, as names for spec.recovery.volumes, and when it was set aside.
-func PreviousData(claims []corev1.PersistentVolumeClaim) (names []string, setAsideAt time.Time) {
+func PreviousData(pvcs []corev1.PersistentVolumeClaim) (names []string, setAsideAt time.Time) {
 	type namedData struct {
 		name string
 		UnusedData
 	}
 	var all []namedData
-	for i := range claims {
-		claim := &claims[i]
-		if claim.DeletionTimestamp != nil {
+	for i := range pvcs {
+		pvc := &pvcs[i]
+		if pvc.DeletionTimestamp != nil {
 			continue
 		}
-		if claim.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRecovered {
-			all = append(all, namedData{claim.Name, setAsideData(claim)})
+		if pvc.Labels[v1alpha2.LabelSetAside] == v1alpha2.SetAsideRecovered {
+			all = append(all, namedData{pvc.Name, setAsideData(pvc)})
 		}
-		for _, d := range UnusedDataOf(claim) {
-			all = append(all, namedData{claim.Name + "/" + d.Directory, d})
+		for _, d := range UnusedDataOf(pvc) {
+			all = append(all, namedData{pvc.Name + "/" + d.Directory, d})
 		}
 	}
 	all = slices.DeleteFunc(all, func(d namedData) bool { return d.MemberID == "" })

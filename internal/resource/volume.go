@@ -11,48 +11,48 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// VolumeSize holds three sizes of a member's volume: the size in the spec, the request of the claim, and the actual capacity.
+// VolumeSize holds three sizes of a member's volume: the size in the spec, the request of the PVC, and the actual capacity.
 type VolumeSize struct{ Wanted, Asked, Has resource.Quantity }
 
-// SizeOf compares a claim with the wanted size. The result is empty if there is no bound volume, or if its size is
+// SizeOf compares a PVC with the wanted size. The result is empty if there is no bound volume, or if its size is
 // unknown.
-func SizeOf(claim *corev1.PersistentVolumeClaim, wanted resource.Quantity) VolumeSize {
-	if claim == nil || claim.Status.Phase != corev1.ClaimBound || claim.DeletionTimestamp != nil {
+func SizeOf(pvc *corev1.PersistentVolumeClaim, wanted resource.Quantity) VolumeSize {
+	if pvc == nil || pvc.Status.Phase != corev1.ClaimBound || pvc.DeletionTimestamp != nil {
 		return VolumeSize{}
 	}
-	has, known := claim.Status.Capacity[corev1.ResourceStorage]
+	has, known := pvc.Status.Capacity[corev1.ResourceStorage]
 	if !known {
 		return VolumeSize{}
 	}
-	return VolumeSize{Wanted: wanted, Asked: claim.Spec.Resources.Requests[corev1.ResourceStorage], Has: has}
+	return VolumeSize{Wanted: wanted, Asked: pvc.Spec.Resources.Requests[corev1.ResourceStorage], Has: has}
 }
 
 // Short reports whether a volume is smaller than wanted.
 func (s VolumeSize) Short() bool { return s.Has.Cmp(s.Wanted) < 0 }
 
-// Unasked reports whether the volume is too small and its claim does not request the wanted size. The claim may also request too
+// Unasked reports whether the volume is too small and its PVC does not request the wanted size. The PVC may also request too
 // much: users lower the wanted size if the storage cannot provide an earlier one.
 func (s VolumeSize) Unasked() bool { return s.Short() && s.Asked.Cmp(s.Wanted) != 0 }
 
-// Expand makes a claim request the size that m asks for.
-func Expand(m *v1alpha2.EtcdMember, claim *corev1.PersistentVolumeClaim) {
-	claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: RequestedSize(m)}
+// Expand makes a PVC request the size that m asks for.
+func Expand(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
+	pvc.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: RequestedSize(m)}
 }
 
 // Expansion returns the progress of an expansion: the reason for the member's condition, and the message of the storage
 // or the node.
-func Expansion(claim *corev1.PersistentVolumeClaim) (reason, message string) {
+func Expansion(pvc *corev1.PersistentVolumeClaim) (reason, message string) {
 	for _, step := range []struct{ kind, reason string }{
 		{string(corev1.PersistentVolumeClaimControllerResizeError), v1alpha2.ReasonExpansionFailed},
 		{string(corev1.PersistentVolumeClaimNodeResizeError), v1alpha2.ReasonExpansionFailed},
 		{string(corev1.PersistentVolumeClaimFileSystemResizePending), v1alpha2.ReasonExpansionPendingOnNode},
 		{string(corev1.PersistentVolumeClaimResizing), v1alpha2.ReasonExpansionResizing},
 	} {
-		if c := claimCondition(claim, step.kind); c != nil {
+		if c := pvcCondition(pvc, step.kind); c != nil {
 			return step.reason, c.Message
 		}
 	}
-	switch claim.Status.AllocatedResourceStatuses[corev1.ResourceStorage] {
+	switch pvc.Status.AllocatedResourceStatuses[corev1.ResourceStorage] {
 	case corev1.PersistentVolumeClaimControllerResizeInfeasible, corev1.PersistentVolumeClaimNodeResizeInfeasible:
 		return v1alpha2.ReasonExpansionFailed, "the storage driver rejects the requested size of the volume"
 	case corev1.PersistentVolumeClaimControllerResizeInProgress:
@@ -64,77 +64,77 @@ func Expansion(claim *corev1.PersistentVolumeClaim) (reason, message string) {
 		"the storage has not answered: check that a driver that can expand volumes runs in this Kubernetes cluster"
 }
 
-// Infeasible reports whether the storage has permanently rejected the size that a claim requests.
-func Infeasible(claim *corev1.PersistentVolumeClaim) bool {
+// Infeasible reports whether the storage has permanently rejected the size that a PVC requests.
+func Infeasible(pvc *corev1.PersistentVolumeClaim) bool {
 	return slices.Contains([]corev1.ClaimResourceStatus{
 		corev1.PersistentVolumeClaimControllerResizeInfeasible, corev1.PersistentVolumeClaimNodeResizeInfeasible,
-	}, claim.Status.AllocatedResourceStatuses[corev1.ResourceStorage])
+	}, pvc.Status.AllocatedResourceStatuses[corev1.ResourceStorage])
 }
 
-// PendingOnNode returns since when the file system of a claim waits for its node to expand it, and false if it does not
+// PendingOnNode returns since when the file system of a PVC waits for its node to expand it, and false if it does not
 // wait.
-func PendingOnNode(claim *corev1.PersistentVolumeClaim) (metav1.Time, bool) {
-	c := claimCondition(claim, string(corev1.PersistentVolumeClaimFileSystemResizePending))
+func PendingOnNode(pvc *corev1.PersistentVolumeClaim) (metav1.Time, bool) {
+	c := pvcCondition(pvc, string(corev1.PersistentVolumeClaimFileSystemResizePending))
 	if c == nil {
 		return metav1.Time{}, false
 	}
 	return c.LastTransitionTime, true
 }
 
-func claimCondition(claim *corev1.PersistentVolumeClaim, kind string) *corev1.PersistentVolumeClaimCondition {
-	for i := range claim.Status.Conditions {
-		if c := &claim.Status.Conditions[i]; string(c.Type) == kind && c.Status == corev1.ConditionTrue {
+func pvcCondition(pvc *corev1.PersistentVolumeClaim, kind string) *corev1.PersistentVolumeClaimCondition {
+	for i := range pvc.Status.Conditions {
+		if c := &pvc.Status.Conditions[i]; string(c.Type) == kind && c.Status == corev1.ConditionTrue {
 			return c
 		}
 	}
 	return nil
 }
 
-// ShareClaim makes c a second owner of a claim that version 0.5 of the operator created, so that the claim is not deleted with its
-// EtcdMember. The EtcdMember stays the controller, because version 0.5 would not use the claim otherwise after a rollback.
-func ShareClaim(c *v1alpha2.EtcdCluster, claim metav1.Object) {
-	AddOwner(claim, v1alpha2.GroupVersion.WithKind("EtcdCluster"), c)
+// SharePVC makes c a second owner of a PVC that version 0.5 of the operator created, so that the PVC is not deleted with its
+// EtcdMember. The EtcdMember stays the controller, because version 0.5 would not use the PVC otherwise after a rollback.
+func SharePVC(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
+	AddOwner(pvc, v1alpha2.GroupVersion.WithKind("EtcdCluster"), c)
 }
 
-// IsClaimShared reports whether c is an owner of a claim.
-func IsClaimShared(c *v1alpha2.EtcdCluster, claim metav1.Object) bool { return HasOwner(claim, c.UID) }
+// IsPVCShared reports whether c is an owner of a PVC.
+func IsPVCShared(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool { return HasOwner(pvc, c.UID) }
 
-// OwnedClaim reports whether a claim belongs to the cluster with this UID. A retained claim has no owner, so its label
+// OwnedPVC reports whether a PVC belongs to the cluster with this UID. A retained claim has no owner, so its label
 // decides.
-func OwnedClaim(claim *corev1.PersistentVolumeClaim, cluster types.UID) bool {
-	if HasOwner(claim, cluster) || metav1.GetControllerOf(claim) != nil {
-		return HasOwner(claim, cluster)
+func OwnedPVC(pvc *corev1.PersistentVolumeClaim, cluster types.UID) bool {
+	if HasOwner(pvc, cluster) || metav1.GetControllerOf(pvc) != nil {
+		return HasOwner(pvc, cluster)
 	}
-	return claim.Labels[v1alpha2.LabelClusterUID] == string(cluster)
+	return pvc.Labels[v1alpha2.LabelClusterUID] == string(cluster)
 }
 
-// IsRetained reports whether a claim stays when its cluster is deleted.
-func IsRetained(claim metav1.Object) bool {
-	return metav1.GetControllerOf(claim) == nil &&
-		!slices.ContainsFunc(claim.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
+// IsRetained reports whether a PVC stays when its cluster is deleted.
+func IsRetained(pvc metav1.Object) bool {
+	return metav1.GetControllerOf(pvc) == nil &&
+		!slices.ContainsFunc(pvc.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
 }
 
-// Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the claims that no member uses any more
+// Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the PVCs that no member uses any more
 // (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
-func Retains(c *v1alpha2.EtcdCluster, claim metav1.Object) bool {
+func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
-	useful := !IsAside(claim) || HasPreviousData(claim) ||
-		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, claim.GetLabels()[v1alpha2.LabelSetAside])
+	useful := !IsAside(pvc) || HasPreviousData(pvc) ||
+		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, pvc.GetLabels()[v1alpha2.LabelSetAside])
 	return useful && (c.Spec.DeletionProtection || policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain)
 }
 
-// ApplyRetention sets or removes the cluster as the owner of a claim, as its retention policy says. A retained claim does not
+// ApplyRetention sets or removes the cluster as the owner of a PVC, as its retention policy says. A retained claim does not
 // belong to its EtcdMember either, which is deleted with the cluster. Other owners stay.
-func ApplyRetention(c *v1alpha2.EtcdCluster, claim metav1.Object) {
-	retain := Retains(c, claim)
-	claim.SetOwnerReferences(slices.DeleteFunc(slices.Clone(claim.GetOwnerReferences()), func(o metav1.OwnerReference) bool {
+func ApplyRetention(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
+	retain := Retains(c, pvc)
+	pvc.SetOwnerReferences(slices.DeleteFunc(slices.Clone(pvc.GetOwnerReferences()), func(o metav1.OwnerReference) bool {
 		return o.UID == c.UID || retain && o.Kind == "EtcdMember"
 	}))
 	switch {
 	case retain:
-	case metav1.GetControllerOf(claim) != nil: // Kubernetes accepts only one controller
-		ShareClaim(c, claim)
+	case metav1.GetControllerOf(pvc) != nil: // Kubernetes accepts only one controller
+		SharePVC(c, pvc)
 	default:
-		claim.SetOwnerReferences(append(claim.GetOwnerReferences(), clusterOwner(c)...))
+		pvc.SetOwnerReferences(append(pvc.GetOwnerReferences(), clusterOwner(c)...))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// RequestedSize returns the size that the claim of m should request.
+// RequestedSize returns the size that the PVC of m should request.
 func RequestedSize(m *v1alpha2.EtcdMember) resource.Quantity {
 	if g := m.Spec.VolumeGrowth; g != nil {
 		return grownSize(m.Spec.Storage, &g.Requested)

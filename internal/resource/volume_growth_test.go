@@ -18,7 +18,7 @@ func grownCluster() *v1alpha2.EtcdCluster {
 func TestTheQuotaFollowsOnlyGrowthThatWasGranted(t *testing.T) {
 	m := Member(grownCluster(), MemberIntent{})
 	m.Spec.VolumeGrowth = Growth(4<<30, 2<<30)
-	if quota, size := QuotaOfPod(Pod(m, PodIntent{})), Claim(m).Spec.Resources.Requests.Storage(); quota != 1<<30 || size.String() != "4Gi" {
+	if quota, size := QuotaOfPod(Pod(m, PodIntent{})), PVC(m).Spec.Resources.Requests.Storage(); quota != 1<<30 || size.String() != "4Gi" {
 		t.Errorf("the quota is %d, and the claim requests %s", quota, size)
 	}
 }

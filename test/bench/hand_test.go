@@ -69,7 +69,7 @@ func (s *snapshotBench) saveByHand(what string, to ...string) outcome {
 func (s *snapshotBench) restoreByHand() outcome {
 	s.t.Helper()
 	const file, data = scratchDir + "/snapshot.db", "--data-dir=" + dataDir + "/data"
-	claim := s.newClaim(fmt.Sprintf("by-hand-%d", s.n), s.cluster.Spec.Storage.Size)
+	claim := s.newPVC(fmt.Sprintf("by-hand-%d", s.n), s.cluster.Spec.Storage.Size)
 	etcd := bed.EtcdImage(etcdVersion)
 	pod := s.newPod(claim.Name, claim.Name, []corev1.Container{
 		s.newContainer("fetch", plainImage, append([]string{plainPath, "download"}, s.storeArgs(file)...)...),

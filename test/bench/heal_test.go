@@ -36,7 +36,7 @@ func volumeHarms() []*harmCase {
 	const goal = "under 15 s, p95 under 30 s"
 	return []*harmCase{
 		{name: "volume wiped", goal: goal, do: damageVolume(bed.Wipe)},
-		{name: "claim deleted", goal: goal, do: (*benchCluster).deleteClaim},
+		{name: "claim deleted", goal: goal, do: (*benchCluster).deletePVC},
 		{name: "log corrupt", goal: goal, do: damageVolume(bed.FlipLog)},
 		{name: "database corrupt", goal: goal, do: damageVolume(bed.ScrambleDatabase)},
 	}
@@ -186,7 +186,7 @@ func damageVolume(change func(volume string) error) func(*benchCluster, string) 
 	}
 }
 
-func (p *benchCluster) deleteClaim(victim string) error {
+func (p *benchCluster) deletePVC(victim string) error {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: p.cluster.Namespace, Name: "data-" + victim}}
 	if err := p.DeleteByHand(p.t.Context(), claim); err != nil {
 		return err

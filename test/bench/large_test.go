@@ -234,7 +234,7 @@ func (p *largeCluster) resize(members int32) {
 
 func (p *largeCluster) heal() {
 	victim := p.follower()
-	p.must(p.deleteClaim(victim))
+	p.must(p.deletePVC(victim))
 	p.await("the replacement", func() bool { return p.isGone(victim) && p.ready() })
 }
 

@@ -25,7 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
 )
 
-// TestSnapshots measures snapshots to S3 and to a claim, and restores, each with the operator and by hand. By hand, etcd's stream is copied
+// TestSnapshots measures snapshots to S3 and to a PVC, and restores, each with the operator and by hand. By hand, etcd's stream is copied
 // to S3 or into a file, and a restore consists of a download, etcdutl snapshot restore and the start of etcd. Everything runs in Pods, and
 // the manual restore also without Kubernetes. BENCH_DATA_MB is the size of the data, 1024 by default.
 func TestSnapshots(t *testing.T) {
@@ -36,7 +36,7 @@ func TestSnapshots(t *testing.T) {
 	}
 	s := &snapshotBench{benchCluster: newBenchCluster(t, b, v1alpha2.StorageMediumDefault, megabytes)}
 	s.prepareStore()
-	s.must(s.Create(s.t.Context(), s.newClaim("backups", resource.MustParse("8Gi"))))
+	s.must(s.Create(s.t.Context(), s.newPVC("backups", resource.MustParse("8Gi"))))
 	s.installPlain()
 	claim := v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}
 	rows := []*comparison{{what: "snapshot to S3"}, {what: "snapshot to a claim"}, {what: "restore from S3"}, {what: "by hand without Pods"}}
@@ -125,7 +125,7 @@ func (s *snapshotBench) storeArgs(more ...string) []string {
 	return append([]string{s.bucket.Location("", false).S3.Endpoint, s.bucket.Name}, more...)
 }
 
-func (s *snapshotBench) newClaim(name string, size resource.Quantity) *corev1.PersistentVolumeClaim {
+func (s *snapshotBench) newPVC(name string, size resource.Quantity) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.cluster.Namespace, Name: name},
 		Spec: corev1.PersistentVolumeClaimSpec{

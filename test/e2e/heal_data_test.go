@@ -67,9 +67,9 @@ func (w *busyCluster) killLeader() {
 	w.awaitReady(3)
 }
 
-// TestMemberWithADeletedClaimIsReplaced also covers other ways to lose a volume's data: a deleted write-ahead log, a deleted
+// TestMemberWithADeletedPVCIsReplaced also covers other ways to lose a volume's data: a deleted write-ahead log, a deleted
 // PersistentVolume, and the data of another member.
-func TestMemberWithADeletedClaimIsReplaced(t *testing.T) {
+func TestMemberWithADeletedPVCIsReplaced(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, manyReplacements)
 	w.runFaults([]fault{

@@ -64,7 +64,7 @@ func TestOperatorWaitsForALostQuorum(t *testing.T) {
 }
 
 // TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted empties the volumes of two members. The operator must report that their data
-// is lost, and keep all members and claims.
+// is lost, and keep all members and PVCs.
 func TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted(t *testing.T) {
 	parallel(t, 3)
 	loseQuorum(t, moveDataAway, moveDataBack, v1alpha2.ConditionStalled, "data lost: ")
@@ -78,7 +78,7 @@ func TestClusterRecoversAfterQuorumReturns(t *testing.T) {
 	before, lost, away := w.identity(), w.leader(), follower(w.cluster)
 	data := filepath.Join(w.volumeDir(away), "data", "member")
 	w.harmVolume(away, func(string) error { return os.Chmod(data, 0) })
-	w.deleteClaim(lost)
+	w.deletePVC(lost)
 	w.await("quorum is lost", func() {
 		w.Expect(condition(w.get(), v1alpha2.ConditionAvailable)).To(gomega.HavePrefix("False QuorumLost"))
 	})

@@ -175,8 +175,8 @@ func (c *cluster) harmVolume(name string, change func(volume string) error) {
 	c.Expect(bed.Signal(pod, "etcd", syscall.SIGKILL)).To(gomega.Succeed())
 }
 
-// deleteClaim deletes the claim and the Pod of a member. The claim would otherwise exist as long as the Pod.
-func (c *cluster) deleteClaim(name string) {
+// deletePVC deletes the PVC and the Pod of a member. The PVC would otherwise exist as long as the Pod.
+func (c *cluster) deletePVC(name string) {
 	c.t.Helper()
 	c.Expect(testbed.DeleteByHand(c.ctx, c.claim(name))).To(gomega.Succeed())
 	c.Expect(testbed.Delete(c.ctx, c.pod(name), client.GracePeriodSeconds(0))).To(gomega.Succeed())

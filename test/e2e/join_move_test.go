@@ -233,12 +233,12 @@ func (m *move) expectManaged() {
 	m.expectClientsUnharmed()
 
 	victim := m.memberNames()[0]
-	m.deleteClaim(victim)
+	m.deletePVC(victim)
 	m.await(victim+" is replaced", func() {
 		m.Expect(m.memberNames()).To(gomega.And(gomega.HaveLen(3), gomega.Not(gomega.ContainElement(victim))))
 	})
 	m.awaitReady(3)
-	m.createClaim()
+	m.createPVC()
 	m.createSnapshot("saved", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, nil)
 	m.awaitComplete("saved")
 	next := map[string]string{"3.5.35": etcdVersion, etcdVersion: "3.7.4"}[o.Spec.Version]

@@ -133,7 +133,7 @@ func (c *cluster) value(key string) (value string) {
 type identity struct {
 	ClusterID string
 	Members   map[string]string // etcd's member IDs by name
-	Volumes   map[string]string // UIDs of the claims by name
+	Volumes   map[string]string // UIDs of the PVCs by name
 }
 
 func (c *cluster) identity() identity {

@@ -89,7 +89,7 @@ func TestNetworkPolicyLetsAClusterLiveUnderDefaultDeny(t *testing.T) {
 
 	store := c.newBucket()
 	c.writeStoreSecret(store, nil)
-	c.createClaim()
+	c.createPVC()
 	c.etcdctlInShop("put", "state", "saved")
 	c.createSnapshot("in-s3", store.Location("db", true), withDataDeletion)
 	c.awaitComplete("in-s3")

@@ -46,7 +46,7 @@ type heldRecovery struct {
 	*cluster
 	phase      v1alpha2.RecoveryPhase
 	afterLoss  bool   // it follows a loss of quorum; otherwise it restores a snapshot in place
-	source     string // the claim with the data
+	source     string // the PVC with the data
 	release    func()
 	verifyData func()
 }

@@ -75,7 +75,7 @@ var randomFaults = []randomFault{
 			w.killOperators(3)
 		}},
 	{"delete-claim-and-pod", "the claim and the Pod of a member are deleted", claimGone,
-		func(w *busyCluster, victim string) { w.deleteClaim(victim) }},
+		func(w *busyCluster, victim string) { w.deletePVC(victim) }},
 	{"flip-wal", "a byte in the write-ahead log is changed", v1alpha2.FailureCorruptLog, harmVolume(bed.FlipLog)},
 	{"spoil-db", "the root pages of the database are overwritten", v1alpha2.FailureCorruptDatabase, harmVolume(bed.ScrambleDatabase)},
 	{"cut-db", "the database is truncated", v1alpha2.FailureDataLost,

@@ -22,7 +22,7 @@ import (
 
 func (c *cluster) saveSnapshot() {
 	c.t.Helper()
-	claim := resource.Claim(&c.members()[0])
+	claim := resource.PVC(&c.members()[0])
 	claim.ObjectMeta, claim.Spec.StorageClassName = metav1.ObjectMeta{Namespace: c.namespace, Name: "backups"}, nil
 	c.Expect(testbed.Create(c.ctx, claim)).To(gomega.Succeed())
 	c.runPlugin("snapshot", "create", c.name, "--name", "saved", "--to", "pvc://backups", "--wait")

@@ -134,7 +134,7 @@ func TestClusterRecoversFromOneOfThreeVolumes(t *testing.T) {
 	w.expectSetAside("data-" + names[2])
 }
 
-// expectSetAside verifies that a claim still exists, and has the label with which a recovery marks the volumes that it no longer uses.
+// expectSetAside verifies that a PVC still exists, and has the label with which a recovery marks the volumes that it no longer uses.
 func (c *cluster) expectSetAside(name string) {
 	c.t.Helper()
 	claim := &corev1.PersistentVolumeClaim{}

@@ -108,7 +108,7 @@ func (r restoreCase) saveSnapshot(old *cluster, p *savedState) option {
 	}
 	switch r.store {
 	case "a claim":
-		claim, dir := old.createSharedClaim()
+		claim, dir := old.createSharedPVC()
 		old.storeFile(dir, key, data)
 		return restoredFrom(v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: claim, SubPath: key}})
 	case "an EtcdSnapshot":
@@ -152,7 +152,7 @@ func TestInterruptedRestoreIsRepeated(t *testing.T) {
 	old.writeMiB(100)
 	p := old.writeAndSnapshotDirectly(anonymous)
 	t.Logf("the snapshot has %d MiB", len(p.snapshot)>>20)
-	claim, dir := old.createSharedClaim()
+	claim, dir := old.createSharedPVC()
 	old.storeFile(dir, "now.db", p.snapshot)
 
 	c := &cluster{Gomega: gomega.NewWithT(t), t: t, ctx: t.Context(), namespace: old.namespace, name: "new"}

@@ -157,8 +157,8 @@ func (c *cluster) writeStoreSecret(b *bed.Bucket, change func(*corev1.Secret)) {
 	}
 }
 
-// createSharedClaim creates a claim for snapshots and returns its name and its folder on this machine.
-func (c *cluster) createSharedClaim() (claim, dir string) {
+// createSharedPVC creates a PVC for snapshots and returns its name and its folder on this machine.
+func (c *cluster) createSharedPVC() (claim, dir string) {
 	c.t.Helper()
 	class, err := testbed.SharedVolumes(c.t, 1)
 	c.Expect(err).NotTo(gomega.HaveOccurred())
@@ -173,7 +173,7 @@ func (c *cluster) createSharedClaim() (claim, dir string) {
 	return o.Name, testbed.SharedDir(class, 0)
 }
 
-// storeFile writes a file into the folder of a claim.
+// storeFile writes a file into the folder of a PVC.
 func (c *cluster) storeFile(dir, file string, data []byte) {
 	c.t.Helper()
 	path := filepath.Join(dir, file)
@@ -281,7 +281,7 @@ func TestSnapshotOfANewerMinorVersionIsRefused(t *testing.T) {
 	old := newCluster(t, replicas(1), withVersion("3.7.4"))
 	old.awaitReady(1)
 	p := old.writeAndSnapshotDirectly(anonymous)
-	claim, dir := old.createSharedClaim()
+	claim, dir := old.createSharedPVC()
 	old.storeFile(dir, "db/now.db", p.snapshot)
 	source := v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: claim, SubPath: "db/now.db"}}
 

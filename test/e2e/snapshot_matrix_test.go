@@ -33,7 +33,7 @@ func TestEveryMinorVersionIsRestoredFromEveryStoreWithAnyTLS(t *testing.T) {
 				c.deleteKeyWrittenAfterSnapshot(p)
 				store := c.newBucket()
 				c.writeStoreSecret(store, nil)
-				c.createClaim()
+				c.createPVC()
 				c.createSnapshot("s3", store.Location("db", true), withCompression)
 				c.createSnapshot("pvc", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, withDataDeletion)
 				for _, name := range []string{"s3", "pvc"} {

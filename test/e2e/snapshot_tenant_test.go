@@ -40,7 +40,7 @@ func TestSnapshotsWorkInTheNamespaceOfATenant(t *testing.T) {
 			corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("64Mi"),
 		}}}},
 	})).To(gomega.Succeed())
-	c.createClaim()
+	c.createPVC()
 	c.createSnapshot("now", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, withDataDeletion)
 	c.awaitComplete("now")
 	c.verifySnapshot("now", "Verified")
@@ -54,7 +54,7 @@ func TestTheDeadlineOfASnapshotNamesTheQuota(t *testing.T) {
 	c := newCluster(t, replicas(1))
 	c.awaitReady(1)
 	c.setQuota(corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")})
-	c.createClaim()
+	c.createPVC()
 	c.createSnapshot("now", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, func(s *v1alpha2.EtcdSnapshotSpec) {
 		s.ActiveDeadlineSeconds = new(int64(30))
 	})

@@ -153,13 +153,13 @@ func TestSecuredClusterIsSavedToS3OnceTheCredentialsWork(t *testing.T) {
 	c.expectHidden("root-first", "app-first")
 }
 
-// TestClusterWithoutTLSIsSavedToAVolume stores snapshots on a claim. Then it damages one of them, and deletes it.
+// TestClusterWithoutTLSIsSavedToAVolume stores snapshots on a PVC. Then it damages one of them, and deletes it.
 func TestClusterWithoutTLSIsSavedToAVolume(t *testing.T) {
 	parallel(t, 1)
 	c := newCluster(t, replicas(1), memory, withVersion("3.7.4"))
 	c.awaitReady(1)
 	revision := c.writeKeys(anonymous)
-	c.createClaim()
+	c.createPVC()
 	onto := v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk", SubPath: "a/b"}}
 	c.createSnapshot("kept", onto, nil)
 	c.Expect(c.awaitComplete("kept").Status.Artifact.Revision).To(gomega.BeNumerically(">=", revision))
@@ -178,8 +178,8 @@ func TestClusterWithoutTLSIsSavedToAVolume(t *testing.T) {
 	c.Expect(filepath.Join(dir, "a/b/kept.db")).To(gomega.BeARegularFile())
 }
 
-// createClaim creates a claim named disk.
-func (c *cluster) createClaim() {
+// createPVC creates a PVC named disk.
+func (c *cluster) createPVC() {
 	c.t.Helper()
 	c.Expect(testbed.Create(c.ctx, &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "disk"},

@@ -210,7 +210,7 @@ func (e *earlierCluster) scaleSaveAndUpgrade(version string) {
 		e.scale(size)
 		e.awaitReady(int32(size))
 	}
-	e.createClaim()
+	e.createPVC()
 	e.createSnapshot("saved", v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}, nil)
 	e.awaitComplete("saved")
 	(&busyCluster{e.cluster, e.load}).changeVersion(version)

@@ -15,7 +15,7 @@ import (
 func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3, autoTLS, withVersion("3.5.35"))
-	claim, _ := w.createSharedClaim()
+	claim, _ := w.createSharedPVC()
 	w.Expect(testbed.Create(w.ctx, w.yearlySchedule(claim))).To(gomega.Succeed())
 	before := w.identity()
 	w.Expect(w.etcdctl("endpoint", "health", "--cluster")).To(gomega.HaveLen(3))

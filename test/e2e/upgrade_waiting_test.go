@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TestWaitingUpgradeHoldsUpNoOtherSettings requests an upgrade. The operator takes a snapshot first, but the claim for it is missing. The
-// status must report that, and other settings must reach all members meanwhile. The upgrade continues when the claim exists.
+// TestWaitingUpgradeHoldsUpNoOtherSettings requests an upgrade. The operator takes a snapshot first, but the PVC for it is missing. The
+// status must report that, and other settings must reach all members meanwhile. The upgrade continues when the PVC exists.
 func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 	parallel(t, 3)
 	w := newBusyCluster(t, 3)
@@ -26,7 +26,7 @@ func TestWaitingUpgradeHoldsUpNoOtherSettings(t *testing.T) {
 		}
 		w.Expect(w.get().Status.Version).To(gomega.Equal(etcdVersion))
 	})
-	w.createSharedClaim()
+	w.createSharedPVC()
 	w.awaitVersion("3.7.4", 3)
 	w.Expect(w.countUpgradeSnapshots("3.7.4")).To(gomega.Equal(1), "snapshots that were taken before the upgrade")
 	w.expectSurvivors(before)

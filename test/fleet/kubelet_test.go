@@ -88,7 +88,7 @@ func (k *kubelet) advance(ctx context.Context, key client.ObjectKey) (ready bool
 
 func (k *kubelet) bind(ctx context.Context, pod *corev1.Pod) error {
 	kube, claim := k.world.kube, &corev1.PersistentVolumeClaim{}
-	if err := kube.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: resource.ClaimName(pod.Name)}, claim); err != nil {
+	if err := kube.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: resource.PVCName(pod.Name)}, claim); err != nil {
 		return err
 	}
 	claim.Spec.VolumeName = "pvc-" + string(claim.UID)

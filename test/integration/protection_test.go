@@ -45,13 +45,13 @@ func createMemberAndVolume(t *testing.T, namespace, name string) (*v1alpha2.Etcd
 		},
 	}
 	create(t, m)
-	claim := newClaim(namespace, "data-"+name)
+	claim := newPVC(namespace, "data-"+name)
 	claim.Labels = map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelMember: name}
 	create(t, claim)
 	return m, claim
 }
 
-func newClaim(namespace, name string) *corev1.PersistentVolumeClaim {
+func newPVC(namespace, name string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: corev1.PersistentVolumeClaimSpec{

@@ -94,7 +94,7 @@ func checkSchedules(t *testing.T, g *WithT) {
 	expectReady("InvalidSchedule", status.FailedStatus)
 	g.Expect(change(t, object(t, "EtcdSnapshotSchedule", ns, "often", ""), "schedule: '@every 10s'")).To(Succeed())
 	expectReady(v1alpha2.ReasonClaimMissing, status.InProgressStatus)
-	create(t, newClaim(ns, "backup"))
+	create(t, newPVC(ns, "backup"))
 	expectReady("NoSnapshotYet", status.CurrentStatus)
 	g.Expect(o.Finalizers).To(ContainElement(v1alpha2.FinalizerSchedule))
 

@@ -32,7 +32,7 @@ func TestDeletionProtectionCoversOnlyTheDependentsOfItsCluster(t *testing.T) {
 	schedule := func(cluster string) client.Object {
 		return object(t, "EtcdSnapshotSchedule", ns, cluster, "{schedule: '@daily', clusterRef: {name: "+cluster+"}}")
 	}
-	undo, replaced := newClaim(ns, "undo"), newClaim(ns, "replaced")
+	undo, replaced := newPVC(ns, "undo"), newPVC(ns, "replaced")
 	undo.Labels = map[string]string{v1alpha2.LabelClusterUID: string(c.GetUID()), v1alpha2.LabelSetAside: v1alpha2.SetAsideRecovered}
 	replaced.Labels = map[string]string{v1alpha2.LabelClusterUID: string(c.GetUID()), v1alpha2.LabelSetAside: "Requested"}
 	replaced.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, c.GroupVersionKind())}
@@ -41,7 +41,7 @@ func TestDeletionProtectionCoversOnlyTheDependentsOfItsCluster(t *testing.T) {
 	}
 	beRefused := MatchError(ContainSubstring("demo has spec.deletionProtection"))
 
-	covered := []client.Object{secret(ns, "keys", ""), secret(ns, "app", "demo"), newClaim(ns, "backups"), schedule("demo"), undo}
+	covered := []client.Object{secret(ns, "keys", ""), secret(ns, "app", "demo"), newPVC(ns, "backups"), schedule("demo"), undo}
 	for _, o := range covered {
 		create(t, o)
 		g.Eventually(deleteAs, patience).WithArguments("admin", o).Should(beRefused, o.GetName())
@@ -51,7 +51,7 @@ func TestDeletionProtectionCoversOnlyTheDependentsOfItsCluster(t *testing.T) {
 	}
 	g.Expect(kube.DeleteAllOf(t.Context(), &corev1.Secret{}, client.InNamespace(ns))).To(beRefused)
 	for _, o := range []client.Object{
-		secret(ns, "backups", "other"), secret(newNamespace(t), "keys", "demo"), newClaim(ns, "keys"), schedule("other"), replaced,
+		secret(ns, "backups", "other"), secret(newNamespace(t), "keys", "demo"), newPVC(ns, "keys"), schedule("other"), replaced,
 		object(t, "EtcdSnapshot", ns, "pending", "{clusterRef: {name: demo}, destination: {pvc: {claimName: backups}}}"),
 	} {
 		create(t, o)

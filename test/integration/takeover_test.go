@@ -58,7 +58,7 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 	about := func(name, kind string, owner client.Object) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: ns, Name: name, Labels: labels, OwnerReferences: ownedBy(owner, kind)}
 	}
-	claim := newClaim(ns, "data-"+inheritedMember)
+	claim := newPVC(ns, "data-"+inheritedMember)
 	claim.ObjectMeta = about(claim.Name, "EtcdMember", m)
 	objects := inheritedObjects{
 		cluster: c, member: m, claim: claim,

@@ -57,9 +57,9 @@ func catalogue() []fault {
 		{name: "wipe-newest", doc: "the volume of the newest member is emptied",
 			fits: canHeal, inject: onMember((*faultRun).newestMember, losesMember(whileDown(wipe)))},
 		{name: "delete-claim", doc: "a claim is deleted while its Pod runs; the process is killed, and later the Pod is deleted",
-			fits: canHeal, inject: onMember((*faultRun).anyMember, losesMember(deleteClaimThenPod))},
+			fits: canHeal, inject: onMember((*faultRun).anyMember, losesMember(deletePVCThenPod))},
 		{name: "delete-claim-and-pod", doc: "a claim and its Pod are deleted",
-			fits: canHeal, inject: onMember((*faultRun).anyMember, losesMember(deleteClaimAndPod))},
+			fits: canHeal, inject: onMember((*faultRun).anyMember, losesMember(deletePVCAndPod))},
 		{name: "flip-wal", doc: "a byte in the write-ahead log is changed",
 			fits: canHeal, inject: onMember((*faultRun).anyMember, losesMember(afterFirstValue(whileDown(flipLog))))},
 		{name: "cut-wal", doc: "the write-ahead log is truncated; etcd ignores an incomplete last entry, or misses a part of the log",
@@ -101,9 +101,9 @@ func catalogue() []fault {
 	}, spareFaults(), lastingFaults(), operatorFaults())
 }
 
-// deleteClaimThenPod deletes a claim first. Kubernetes keeps it until the Pod is deleted, too.
-func deleteClaimThenPod(s *faultRun, r *podRunner) error {
-	if err := errors.Join(deleteClaimOnly(s, r), kill(s, r)); err != nil {
+// deletePVCThenPod deletes a PVC first. Kubernetes keeps it until the Pod is deleted, too.
+func deletePVCThenPod(s *faultRun, r *podRunner) error {
+	if err := errors.Join(deletePVCOnly(s, r), kill(s, r)); err != nil {
 		return err
 	}
 	s.sleepBetween(2*time.Second, 5*time.Second)
@@ -294,7 +294,7 @@ func loseLearner(s *faultRun) error {
 	for _, r := range s.world.kubelet.all() {
 		known[r.name] = true
 	}
-	if err := losesMember(deleteClaimAndPod)(s, r); err != nil {
+	if err := losesMember(deletePVCAndPod)(s, r); err != nil {
 		return err
 	}
 	var learner *podRunner
@@ -311,7 +311,7 @@ func loseLearner(s *faultRun) error {
 	}
 	s.world.logf("fault: the learner %s loses its volume", learner.name)
 	s.endCause()
-	return errors.Join(kill(s, learner), deleteClaimAndPod(s, learner))
+	return errors.Join(kill(s, learner), deletePVCAndPod(s, learner))
 }
 
 // deleteOneMember deletes an EtcdMember. The member must stay, unless it keeps its data in memory and so loses it with the Pod.

@@ -19,11 +19,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// claimOf returns the claim of a member as last seen.
+// claimOf returns the PVC of a member as last seen.
 func (k *kubelet) claimOf(member string) *corev1.PersistentVolumeClaim {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.claims[resource.ClaimName(member)]
+	return k.claims[resource.PVCName(member)]
 }
 
 // wipe empties the volume at dir. Like most functions in this file, it damages the data of a member that is not running.

@@ -275,8 +275,8 @@ func (s *faultRun) awaitEnd(p *process) error {
 	}
 }
 
-// deleteClaimOnly deletes the claim of a member. Kubernetes keeps it until the Pod is deleted.
-func deleteClaimOnly(s *faultRun, r *podRunner) error {
+// deletePVCOnly deletes the PVC of a member. Kubernetes keeps it until the Pod is deleted.
+func deletePVCOnly(s *faultRun, r *podRunner) error {
 	claim := s.world.kubelet.claimOf(r.name)
 	if claim == nil {
 		return errNoVictim
@@ -285,8 +285,8 @@ func deleteClaimOnly(s *faultRun, r *podRunner) error {
 	return s.world.h.kube.Delete(s.ctx, claim)
 }
 
-func deleteClaimAndPod(s *faultRun, r *podRunner) error {
-	if err := deleteClaimOnly(s, r); err != nil {
+func deletePVCAndPod(s *faultRun, r *podRunner) error {
+	if err := deletePVCOnly(s, r); err != nil {
 		return err
 	}
 	return s.deletePod(r, 1)

@@ -29,7 +29,7 @@ type kubelet struct {
 	mu      sync.Mutex
 	pods    map[types.UID]*podRunner
 	claims  map[string]*corev1.PersistentVolumeClaim // by name
-	volumes map[types.UID]*volume                    // by UID of the claim
+	volumes map[types.UID]*volume                    // by UID of the PVC
 	nodes   []*node
 	faults  nodeFaults
 }
@@ -49,7 +49,7 @@ type node struct {
 	off  bool
 }
 
-// volume is the data behind a claim.
+// volume is the data behind a PVC.
 type volume struct {
 	claim types.UID
 	name  string // of the PersistentVolume
@@ -70,14 +70,14 @@ func newKubelet(w *world, nodes int) *kubelet {
 	return k
 }
 
-// start creates the nodes, and starts the loop that lets deleted claims go once no Pod uses them.
+// start creates the nodes, and starts the loop that lets deleted PVCs go once no Pod uses them.
 func (k *kubelet) start(ctx context.Context) error {
 	for _, n := range k.nodes {
 		if err := k.addNode(ctx, n.name); err != nil {
 			return err
 		}
 	}
-	go k.releaseClaims(ctx)
+	go k.releasePVCs(ctx)
 	return nil
 }
 
@@ -217,7 +217,7 @@ func (k *kubelet) switchNode(name string, off bool) {
 	}
 }
 
-// provision returns the volume of a claim. If there is none, it creates one on the node, and binds the claim to it.
+// provision returns the volume of a PVC. If there is none, it creates one on the node, and binds the claim to it.
 func (k *kubelet) provision(ctx context.Context, claimName, nodeName string) (*volume, error) {
 	k.mu.Lock()
 	claim := k.claims[claimName]
@@ -298,7 +298,7 @@ func (k *kubelet) claimSeen(claim *corev1.PersistentVolumeClaim, gone bool) {
 	}
 }
 
-// deleteVolume deletes the volume of a deleted claim.
+// deleteVolume deletes the volume of a deleted PVC.
 func (k *kubelet) deleteVolume(v *volume) {
 	o := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: v.name}}
 	ctx := k.w.ctx
@@ -307,8 +307,8 @@ func (k *kubelet) deleteVolume(v *volume) {
 	_ = os.RemoveAll(v.dir)
 }
 
-// releaseClaims removes the finalizers of deleted claims that no Pod uses.
-func (k *kubelet) releaseClaims(ctx context.Context) {
+// releasePVCs removes the finalizers of deleted PVCs that no Pod uses.
+func (k *kubelet) releasePVCs(ctx context.Context) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for {

@@ -70,7 +70,7 @@ func (o *observer) verdict() error {
 	return traffic.Verdict("OBSERVER: " + strings.Join(o.violations, "; "))
 }
 
-// expectDeletion tells the observer that a fault deletes the claim.
+// expectDeletion tells the observer that a fault deletes the PVC.
 func (o *observer) expectDeletion(claim types.UID) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -96,7 +96,7 @@ func (o *observer) checkRemoval(id uint64) {
 	}
 }
 
-// claimSeen checks the deletion of a claim. The volume of a voter must never be deleted, and a volume that was set aside only after the
+// claimSeen checks the deletion of a PVC. The volume of a voter must never be deleted, and a volume that was set aside only after the
 // replacement votes.
 func (o *observer) claimSeen(claim *corev1.PersistentVolumeClaim, gone bool) {
 	if claim.DeletionTimestamp == nil && !gone {

@@ -16,7 +16,7 @@ var disturbances = []struct {
 }{
 	{"wipe-follower", canHeal, onMember((*faultRun).follower, losesMember(whileDown(wipe)))},
 	{"wipe-leader", canHeal, onMember((*faultRun).leader, losesMember(whileDown(wipe)))},
-	{"delete-claim-and-pod", canHeal, onMember((*faultRun).anyMember, losesMember(deleteClaimAndPod))},
+	{"delete-claim-and-pod", canHeal, onMember((*faultRun).anyMember, losesMember(deletePVCAndPod))},
 	{"flip-wal", canHeal, onMember((*faultRun).follower, losesMember(afterFirstValue(whileDown(flipLog))))},
 	{"delete-pod", threeOrMore, onMember((*faultRun).anyMember, deletePod)},
 	{"kill-leader", nil, keepsAll(onMember((*faultRun).leader, kill))},

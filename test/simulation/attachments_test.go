@@ -21,12 +21,12 @@ type attachment struct {
 // forcedDetachAfter is how long Kubernetes waits for a node that does not report that it has unmounted a volume.
 const forcedDetachAfter = 6 * time.Minute
 
-// withhold keeps further Pods from mounting a claim until handOver, as an attachment that hangs does. The claim need not exist yet.
+// withhold keeps further Pods from mounting a PVC until handOver, as an attachment that hangs does. The PVC need not exist yet.
 func (w *world) withhold(claim string) { w.storage.withheld[claim] = true }
 
 func (w *world) handOver(claim string) { delete(w.storage.withheld, claim) }
 
-// claimsOf returns the names of the claims that a Pod mounts.
+// claimsOf returns the names of the PVCs that a Pod mounts.
 func claimsOf(pod *corev1.Pod) (names []string) {
 	for _, v := range pod.Spec.Volumes {
 		if c := v.PersistentVolumeClaim; c != nil && !slices.Contains(names, c.ClaimName) {
@@ -40,10 +40,10 @@ func hasEnded(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-// protects reports whether a Pod keeps a deleted claim from disappearing. In Kubernetes, each Pod with a node does, even after its end.
+// protects reports whether a Pod keeps a deleted PVC from disappearing. In Kubernetes, each Pod with a node does, even after its end.
 func (w *world) protects(pod *corev1.Pod, claim string) bool {
 	if w.storage.kind == idealStorage {
-		return resource.ClaimName(pod.Name) == claim || slices.Contains(claimsOf(pod), claim)
+		return resource.PVCName(pod.Name) == claim || slices.Contains(claimsOf(pod), claim)
 	}
 	return pod.Spec.NodeName != "" && slices.Contains(claimsOf(pod), claim)
 }
@@ -94,7 +94,7 @@ func awaitingVolumes(pod *corev1.Pod, now metav1.Time) corev1.PodStatus {
 	}
 }
 
-// attach reports whether the volume of a claim is attached to a node. If no node has the volume, its attachment begins.
+// attach reports whether the volume of a PVC is attached to a node. If no node has the volume, its attachment begins.
 func (w *world) attach(name, nodeName string) bool {
 	if w.storage.kind == idealStorage {
 		return true

@@ -66,7 +66,7 @@ func TestNoMemberStartsFromARestoredNamespace(t *testing.T) {
 	w.createAndSettle(3, "")
 	copies := w.backUp()
 	for _, claim := range w.claims() {
-		claim.Finalizers = nil // the data outlives the claim, as in a snapshot of the storage
+		claim.Finalizers = nil // the data outlives the PVC, as in a snapshot of the storage
 		w.must(w.store.Update(t.Context(), &claim))
 	}
 	w.watchdog.disabled = true

@@ -108,7 +108,7 @@ func TestAPlannedReplacementGoesOnIfNoComparisonEnds(t *testing.T) {
 func TestTheOnlyCorrectMemberStaysUntilAPersonDecides(t *testing.T) {
 	p := newCompared(t, 70<<20, 70<<20)
 	p.processOf(p.leader()).Corrupt()
-	p.deleteUnusedClaimOf(p.name)
+	p.deleteUnusedPVCOf(p.name)
 	p.expectWithin(10*time.Minute, "a repair copies the leader", p.isReplaced)
 	intact, damaged := p.votersByData()
 	if len(intact) != 1 {
@@ -158,7 +158,7 @@ func TestACorrectSpareIsNotOutvotedByCopiesOfADamagedLeader(t *testing.T) {
 	p.processOf(p.leader()).Corrupt()
 	followers, _ := p.votersByData()
 	for _, p.name = range followers {
-		p.deleteUnusedClaimOf(p.name)
+		p.deleteUnusedPVCOf(p.name)
 		p.expectWithin(10*time.Minute, "the follower is replaced", p.isReplaced)
 	}
 	p.within(3*time.Hour, never)

@@ -114,7 +114,7 @@ func (r *randomHistory) toggleFleet(*v1alpha2.EtcdMember) {
 	r.logf("other clusters have all turns: %t", r.fleetBusy)
 }
 
-func (r *randomHistory) limitClaims(*v1alpha2.EtcdMember) {
+func (r *randomHistory) limitPVCs(*v1alpha2.EtcdMember) {
 	r.storage.claimQuota = len(r.claims()) + r.rng.IntN(2)
 	r.logf("quota for claims: %d", r.storage.claimQuota)
 }
@@ -174,8 +174,8 @@ func (r *randomHistory) loseQuorum(m *v1alpha2.EtcdMember) {
 	for _, name := range voters[:lost] {
 		r.logf("%s loses its data", name)
 		r.stopPod(name)
-		if r.findClaim(name) != nil {
-			r.deleteUnusedClaimOf(name)
+		if r.findPVC(name) != nil {
+			r.deleteUnusedPVCOf(name)
 		}
 	}
 	r.healNetwork(nil)

@@ -25,13 +25,13 @@ func (w *world) randomMember() *v1alpha2.EtcdMember {
 	return &members.Items[w.rng.IntN(len(members.Items))]
 }
 
-// claimNameOf returns the name of a member's claim. After a recovery, it may come from an earlier member.
+// claimNameOf returns the name of a member's PVC. After a recovery, it may come from an earlier member.
 func (w *world) claimNameOf(member string) string {
 	m := &v1alpha2.EtcdMember{}
 	if w.store.Get(context.Background(), types.NamespacedName{Namespace: namespace, Name: member}, m) != nil {
-		return resource.ClaimName(member)
+		return resource.PVCName(member)
 	}
-	return resource.ClaimNameOf(m)
+	return resource.PVCNameOf(m)
 }
 
 func (w *world) claimOf(member string) *corev1.PersistentVolumeClaim {
@@ -48,16 +48,16 @@ func (w *world) deletePod(member string) {
 	w.kubelet.sync(context.Background())
 }
 
-// loseVolume deletes the claim and the Pod of a random member.
+// loseVolume deletes the PVC and the Pod of a random member.
 func loseVolume(w *world) { w.loseVolumeOf(w.randomMember().Name) }
 
 func (w *world) loseVolumeOf(m string) {
 	w.deletePod(m)
-	w.deleteUnusedClaimOf(m)
+	w.deleteUnusedPVCOf(m)
 }
 
-// deleteUnusedClaimOf deletes a claim that no Pod uses. The test does this on purpose, so the watchdog must not report it.
-func (w *world) deleteUnusedClaimOf(m string) {
+// deleteUnusedPVCOf deletes a PVC that no Pod uses. The test does this on purpose, so the watchdog must not report it.
+func (w *world) deleteUnusedPVCOf(m string) {
 	claim, before := w.claimOf(m), w.watchdog.disabled
 	w.watchdog.disabled = true
 	w.must(w.store.Delete(context.Background(), claim))
@@ -152,10 +152,10 @@ func isAvailable(w *world) bool {
 	return w.ready() && meta.IsStatusConditionTrue(w.cluster().Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
-// deleteUsedClaim deletes the claim of a random member while its Pod runs. Kubernetes keeps the claim until the Pod is gone.
-func deleteUsedClaim(w *world) { w.deleteUsedClaimOf(w.randomMember().Name) }
+// deleteUsedPVC deletes the PVC of a random member while its Pod runs. Kubernetes keeps the PVC until the Pod is gone.
+func deleteUsedPVC(w *world) { w.deleteUsedPVCOf(w.randomMember().Name) }
 
-func (w *world) deleteUsedClaimOf(m string) {
+func (w *world) deleteUsedPVCOf(m string) {
 	claim := w.claimOf(m)
 	claim.Finalizers = append(claim.Finalizers, claimProtection)
 	w.must(w.store.Update(context.Background(), claim))

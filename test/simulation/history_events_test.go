@@ -76,19 +76,19 @@ func (h *history) killProcess(m *v1alpha2.EtcdMember) {
 	}
 }
 
-// deleteVolumeAndPod deletes the claim and the Pod of a member.
+// deleteVolumeAndPod deletes the PVC and the Pod of a member.
 func (h *history) deleteVolumeAndPod(m *v1alpha2.EtcdMember) {
 	if h.inMemory || !h.keepsData(m.Name) || !h.canLoseData(m.Name) {
 		return
 	}
 	h.logf("the Pod and the volume of %s are deleted", m.Name)
 	h.stopPod(m.Name)
-	h.deleteUnusedClaimOf(m.Name)
+	h.deleteUnusedPVCOf(m.Name)
 }
 
-// deleteClaimUnderPod deletes a claim while the Pod continues to use it. It skips a deleted EtcdMember or node: those
+// deletePVCUnderPod deletes a PVC while the Pod continues to use it. It skips a deleted EtcdMember or node: those
 // end that Pod too, so the watchdog would blame the operator for the loss of the volume.
-func (h *history) deleteClaimUnderPod(m *v1alpha2.EtcdMember) {
+func (h *history) deletePVCUnderPod(m *v1alpha2.EtcdMember) {
 	if h.inMemory || h.isBeingDeleted(m.Name) || !h.keepsData(m.Name) || !h.canLoseData(m.Name) {
 		return
 	}
@@ -97,7 +97,7 @@ func (h *history) deleteClaimUnderPod(m *v1alpha2.EtcdMember) {
 	}
 	h.logf("the claim of %s is deleted while its Pod runs", m.Name)
 	disabled := h.watchdog.disabled
-	h.deleteUsedClaimOf(m.Name)
+	h.deleteUsedPVCOf(m.Name)
 	h.watchdog.disabled = disabled
 }
 
@@ -131,7 +131,7 @@ func (h *history) stopPod(m string) {
 }
 
 func (h *history) emptyVolume(m string) {
-	claim := h.findClaim(m)
+	claim := h.findPVC(m)
 	maps.DeleteFunc(h.kubelet.markers, func(dir types.UID, _ marker) bool { return strings.HasPrefix(string(dir), string(claim.UID)) })
 	h.etcd.Wipe(string(claim.UID))
 }

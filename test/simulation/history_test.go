@@ -139,10 +139,10 @@ func (h *history) servingVoters() map[string]bool {
 	return all
 }
 
-// keepsData reports whether a member has an EtcdMember and a claim that is not being deleted.
+// keepsData reports whether a member has an EtcdMember and a PVC that is not being deleted.
 func (h *history) keepsData(m string) bool {
 	exists := slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool { return o.Name == m })
-	claim := h.findClaim(m)
+	claim := h.findPVC(m)
 	return exists && (h.inMemory || claim != nil && claim.DeletionTimestamp == nil)
 }
 
@@ -170,7 +170,7 @@ func (h *history) canLoseData(m string) bool {
 	return others >= len(voters)/2+1
 }
 
-func (h *history) findClaim(m string) *corev1.PersistentVolumeClaim {
+func (h *history) findPVC(m string) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{}
 	if h.store.Get(h.t.Context(), types.NamespacedName{Namespace: namespace, Name: h.claimNameOf(m)}, claim) != nil {
 		return nil

@@ -13,9 +13,9 @@ import (
 func TestOperatorRegainsAccessToReplaceALostVoter(t *testing.T) {
 	losses := map[string]func(*history, *v1alpha2.EtcdMember){
 		"volume gone":   (*history).deleteVolumeAndPod,
-		"claim deleted": (*history).deleteClaimUnderPod,
+		"claim deleted": (*history).deletePVCUnderPod,
 		"claim deleted and cut off": func(h *history, m *v1alpha2.EtcdMember) {
-			h.deleteClaimUnderPod(m)
+			h.deletePVCUnderPod(m)
 			h.isolate(m)
 		},
 	}

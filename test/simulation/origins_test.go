@@ -64,11 +64,11 @@ func (r *randomHistory) turnOnByHand() {
 
 // supplySnapshot moves the snapshot to a file share, so that it takes no member's disk. It is missing at first.
 func (r *randomHistory) supplySnapshot() {
-	r.must(r.store.Delete(r.t.Context(), bareClaim("backups")))
+	r.must(r.store.Delete(r.t.Context(), barePVC("backups")))
 	r.kubelet.sync(r.t.Context())
 	r.syncCache()
 	r.runTurns(10)
-	share := bareClaim("backups")
+	share := barePVC("backups")
 	share.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
 	r.must(r.store.Create(r.t.Context(), share))
 }

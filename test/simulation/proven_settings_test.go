@@ -223,7 +223,7 @@ func TestRepairUsesNewSettingsIfTheFormerOnesFail(t *testing.T) {
 	x.startThree()
 	x.limitRollouts(true)
 	x.validate = func(o client.Object) error {
-		if _, isClaim := o.(*corev1.PersistentVolumeClaim); isClaim {
+		if _, isPVC := o.(*corev1.PersistentVolumeClaim); isPVC {
 			return kubetest.Forbidden("persistentvolumeclaims", "no more disks")
 		}
 		return nil

@@ -13,7 +13,7 @@ import (
 
 // requestSnapshot creates an EtcdSnapshot, and a file share for it.
 func (w *world) requestSnapshot(name string) *v1alpha2.EtcdSnapshot {
-	share := bareClaim("backups-" + name)
+	share := barePVC("backups-" + name)
 	share.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany}
 	w.must(w.store.Create(w.t.Context(), share))
 	s := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
@@ -47,7 +47,7 @@ func (h *history) restorePresent(*v1alpha2.EtcdMember) {
 	var r v1alpha2.RecoverySpec
 	for _, m := range h.members() {
 		if m.Status.IsVoter && !h.inMemory {
-			r.Volumes = append(r.Volumes, resource.ClaimNameOf(&m))
+			r.Volumes = append(r.Volumes, resource.PVCNameOf(&m))
 		}
 	}
 	h.requestRestore(r)

@@ -63,7 +63,7 @@ func TestRestoreThatLosesItsSourceGoesOnWithTheOtherVolumes(t *testing.T) {
 	w := runningOn(t, localDisks)
 	nodes := map[string]string{}
 	for _, m := range w.members() {
-		nodes[resource.ClaimNameOf(&m)] = w.podOf(m.Name).Spec.NodeName
+		nodes[resource.PVCNameOf(&m)] = w.podOf(m.Name).Spec.NodeName
 	}
 	restoreInPlace(w)
 	w.awaitPhase(v1alpha2.RecoveryReplacing)

@@ -31,8 +31,8 @@ func (x *mixed) loseQuorumBehind(survivor string) (acked []string) {
 			continue
 		}
 		x.stopPod(m.Name)
-		if x.findClaim(m.Name) != nil {
-			x.deleteUnusedClaimOf(m.Name)
+		if x.findPVC(m.Name) != nil {
+			x.deleteUnusedPVCOf(m.Name)
 		}
 	}
 	x.healNetwork(nil)
@@ -97,9 +97,9 @@ func TestVolumeOfANewLearnerThatNeverAttachesDoesNotHoldARecoveryBack(t *testing
 	x.startThree()
 	survivor := x.follower()
 	learner := resource.MemberName(demo.Name, x.cluster().UID, 4)
-	x.storage.withheld = map[string]bool{resource.ClaimName(learner): true}
+	x.storage.withheld = map[string]bool{resource.PVCName(learner): true}
 	x.scale(4)
-	x.waitFor("the learner has a volume", func() bool { return x.findClaim(learner) != nil && x.findClaim(learner).Spec.VolumeName != "" })
+	x.waitFor("the learner has a volume", func() bool { return x.findPVC(learner) != nil && x.findPVC(learner).Spec.VolumeName != "" })
 	acked := slices.Clone(x.writer.acked)
 	x.loseQuorumBehind(survivor)
 	x.waitFor("a recovery is offered", x.acceptLoss)
@@ -152,6 +152,6 @@ func TestSweeperDoesNotKeepADeletedVolume(t *testing.T) {
 		pod := x.findPod(resource.SweeperName(demo.Name, claim.Name, directory))
 		return pod != nil && pod.Spec.NodeName != ""
 	})
-	x.deleteClaimUnderPod(x.memberNamed(victim))
-	x.waitFor("the volume is gone", func() bool { return x.findClaim(victim) == nil && x.ready() })
+	x.deletePVCUnderPod(x.memberNamed(victim))
+	x.waitFor("the volume is gone", func() bool { return x.findPVC(victim) == nil && x.ready() })
 }

@@ -34,7 +34,7 @@ func loseQuorumForGood(w *world) {
 func restoreInPlace(w *world) {
 	request := &v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, w.cluster().UID, w.clock.Now().Unix())}
 	for _, m := range w.members() {
-		request.Volumes = append(request.Volumes, resource.ClaimNameOf(&m))
+		request.Volumes = append(request.Volumes, resource.PVCNameOf(&m))
 	}
 	w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = request })
 }
@@ -44,13 +44,13 @@ func isRecovered(w *world) bool {
 	return r != nil && r.Phase == v1alpha2.RecoveryComplete && w.ready()
 }
 
-// A user has deleted the claim of the only member, so its data exists only as long as the Pod runs. A restore from that claim must be
+// A user has deleted the PVC of the only member, so its data exists only as long as the Pod runs. A restore from that claim must be
 // refused, because it would stop the Pod.
-func TestRestoreFromAClaimThatIsBeingDeletedIsRefused(t *testing.T) {
+func TestRestoreFromAPVCThatIsBeingDeletedIsRefused(t *testing.T) {
 	w := newWorld(t, 1)
 	running(1, "")(w)
 	w.runTurns(20)
-	w.deleteUsedClaimOf(w.members()[0].Name)
+	w.deleteUsedPVCOf(w.members()[0].Name)
 	restoreInPlace(w)
 	w.waitFor("the operator refuses the restore", func() bool {
 		r := w.cluster().Status.Recovery

@@ -220,7 +220,7 @@ func TestLostMemberIsReportedDuringAPause(t *testing.T) {
 	w.scale(0)
 	w.waitFor("the cluster is paused", func() bool { return w.reason() == "Paused" })
 	all := w.members()
-	w.deleteUnusedClaimOf(all[0].Name)
+	w.deleteUnusedPVCOf(all[0].Name)
 	w.waitFor("the status reports the lost volume", func() bool {
 		return w.reason() == "Paused" && strings.Contains(w.message(), "to replace 1 without data")
 	})
@@ -229,7 +229,7 @@ func TestLostMemberIsReportedDuringAPause(t *testing.T) {
 	w.scale(0)
 	w.waitFor("the cluster is paused again", func() bool { return w.reason() == "Paused" && w.countPods() == 0 })
 	for _, m := range w.members()[:2] {
-		w.deleteUnusedClaimOf(m.Name)
+		w.deleteUnusedPVCOf(m.Name)
 	}
 	w.waitFor("the status reports that the quorum is lost", func() bool { return w.reason() == "QuorumLost" })
 }

@@ -28,7 +28,7 @@ func TestLostMemberAndMemberWithARequestedReplacementAreBothReplaced(t *testing.
 			m.Annotations = map[string]string{v1alpha2.AnnotationReplace: "true"}
 			w.must(w.store.Update(t.Context(), m))
 		},
-		"by deletion of its claim": func(w *world, m *v1alpha2.EtcdMember) { w.deleteUsedClaimOf(m.Name) },
+		"by deletion of its claim": func(w *world, m *v1alpha2.EtcdMember) { w.deleteUsedPVCOf(m.Name) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 1)
@@ -171,7 +171,7 @@ func TestMembersCanStillStartAfterAnOperatorUpgrade(t *testing.T) {
 	}
 }
 
-// A user deletes an EtcdMember and its claim, and creates the same EtcdMember again from a copy. Meanwhile etcd still lists it as a voter.
+// A user deletes an EtcdMember and its PVC, and creates the same EtcdMember again from a copy. Meanwhile etcd still lists it as a voter.
 func TestReappliedEtcdMemberDoesNotStartWithoutData(t *testing.T) {
 	w := newWorld(t, 1)
 	w.createAndSettle(3, "")
@@ -182,7 +182,7 @@ func TestReappliedEtcdMemberDoesNotStartWithoutData(t *testing.T) {
 	w.must(w.store.Delete(t.Context(), m))
 	w.collectGarbage(t.Context())
 	w.kubelet.sync(t.Context())
-	w.deleteUnusedClaimOf(m.Name)
+	w.deleteUnusedPVCOf(m.Name)
 	for range 100 {
 		w.turn()
 	}

@@ -44,14 +44,14 @@ func worldWith(t *testing.T, kind storageKind) *world {
 	return w
 }
 
-func bareClaim(name string) *corev1.PersistentVolumeClaim {
+func barePVC(name string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 }
 
-// addBarePod creates a Pod without containers, and those of its claims that do not exist.
+// addBarePod creates a Pod without containers, and those of its PVCs that do not exist.
 func (w *world) addBarePod(name string, spec corev1.PodSpec, claims ...string) {
 	for _, claim := range claims {
-		w.must(client.IgnoreAlreadyExists(w.store.Create(w.t.Context(), bareClaim(claim))))
+		w.must(client.IgnoreAlreadyExists(w.store.Create(w.t.Context(), barePVC(claim))))
 		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: claim, VolumeSource: corev1.VolumeSource{
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim},
 		}})
@@ -89,12 +89,12 @@ func TestSimulatedBindingModeDecidesWhetherTwoVolumesShareAZone(t *testing.T) {
 	}
 }
 
-func TestSimulatedLocalDiskIsFreeOnceItsClaimIsGone(t *testing.T) {
+func TestSimulatedLocalDiskIsFreeOnceItsPVCIsGone(t *testing.T) {
 	w := worldWith(t, localDisks)
 	for _, name := range []string{"a", "b", "c", "d"} {
 		w.addBarePod(name, corev1.PodSpec{}, name)
 	}
-	w.must(w.store.Delete(t.Context(), bareClaim("b")))
+	w.must(w.store.Delete(t.Context(), barePVC("b")))
 	w.kubelet.sync(t.Context())
 	w.requirePodState("d", "3 node(s) didn't find available persistent volumes")
 	if phase := w.claimNamed("d").Status.Phase; phase != corev1.ClaimPending {
@@ -107,7 +107,7 @@ func TestSimulatedLocalDiskIsFreeOnceItsClaimIsGone(t *testing.T) {
 func TestSimulatedVolumeAttachesToOneNodeAtATime(t *testing.T) {
 	w := worldWith(t, zonalFirstConsumer)
 	w.addBarePod("beside", corev1.PodSpec{NodeName: "node"}, "data")
-	w.requirePodState("beside", "waits on node.") // only the scheduler binds the claim
+	w.requirePodState("beside", "waits on node.") // only the scheduler binds the PVC
 	w.addBarePod("first", corev1.PodSpec{NodeSelector: map[string]string{corev1.LabelHostname: "node"}}, "data")
 	w.requirePodState("beside", "runs on node.")
 	w.addBarePod("second", corev1.PodSpec{}, "data")
@@ -168,8 +168,8 @@ func TestSimulatedSchedulerRespectsAffinityBetweenPods(t *testing.T) {
 func TestSimulatedQuotaAlsoRefusesADryRun(t *testing.T) {
 	w := newWorld(t, 1)
 	w.storage.claimQuota = 1
-	w.must(w.store.Create(t.Context(), bareClaim("a")))
-	if err := w.store.Create(t.Context(), bareClaim("b"), client.DryRunAll); !apierrors.IsForbidden(err) {
+	w.must(w.store.Create(t.Context(), barePVC("a")))
+	if err := w.store.Create(t.Context(), barePVC("b"), client.DryRunAll); !apierrors.IsForbidden(err) {
 		t.Errorf("the second claim: got %v, want a refusal", err)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 )
 
-// storageKind says which nodes reach a volume, and when a claim gets one. It is also the name of the default StorageClass.
+// storageKind says which nodes reach a volume, and when a PVC gets one. It is also the name of the default StorageClass.
 type storageKind string
 
 const (
@@ -30,7 +30,7 @@ const (
 	zonalImmediate storageKind = "zonal-immediate"
 	// zonalFirstConsumer disks are made in the zone of their first Pod. Three zones have two nodes each.
 	zonalFirstConsumer storageKind = "zonal-first-consumer"
-	// localDisks are a fixed pool with one disk on each node. Three nodes exist. A disk is free again once its claim is gone.
+	// localDisks are a fixed pool with one disk on each node. Three nodes exist. A disk is free again once its PVC is gone.
 	localDisks storageKind = "local"
 )
 
@@ -52,8 +52,8 @@ type storage struct {
 
 	kind        storageKind
 	provisioned int                   // number of disks made so far
-	withheld    map[string]bool       // names of the claims that no further Pod can mount
-	attachments map[string]attachment // by the name of the claim
+	withheld    map[string]bool       // names of the PVCs that no further Pod can mount
+	attachments map[string]attachment // by the name of the PVC
 	mounted     map[types.UID]bool    // Pods that have all their volumes
 }
 
@@ -96,8 +96,8 @@ func (w *world) useStorage(kind storageKind) {
 	w.startOperator()
 }
 
-// admitClaim applies the quota and the defaults of the API server to a new claim.
-func (w *world) admitClaim(claim *corev1.PersistentVolumeClaim) error {
+// admitPVC applies the quota and the defaults of the API server to a new PVC.
+func (w *world) admitPVC(claim *corev1.PersistentVolumeClaim) error {
 	if used, hard := len(w.claims()), w.storage.claimQuota; hard > 0 && used >= hard {
 		return apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), claim.Name, fmt.Errorf("exceeded quota: tenant, "+
 			"requested: persistentvolumeclaims=1, used: persistentvolumeclaims=%d, limited: persistentvolumeclaims=%d", used, hard))
@@ -124,12 +124,12 @@ func (w *world) syncStorage(ctx context.Context) {
 		w.offerLocalDisks(ctx)
 	}
 	for i := range claims {
-		w.syncClaim(ctx, &claims[i])
+		w.syncPVC(ctx, &claims[i])
 	}
 	w.detachVolumes()
 }
 
-// reclaimVolumes deletes the volumes whose claims are gone.
+// reclaimVolumes deletes the volumes whose PVCs are gone.
 func (w *world) reclaimVolumes(ctx context.Context, claims []corev1.PersistentVolumeClaim) {
 	var volumes corev1.PersistentVolumeList
 	w.must(w.store.List(ctx, &volumes))
@@ -155,8 +155,8 @@ func (w *world) offerLocalDisks(ctx context.Context) {
 	}
 }
 
-// syncClaim expands the volume of a claim, or makes one if the claim does not have to wait for a Pod.
-func (w *world) syncClaim(ctx context.Context, claim *corev1.PersistentVolumeClaim) {
+// syncPVC expands the volume of a PVC, or makes one if the PVC does not have to wait for a Pod.
+func (w *world) syncPVC(ctx context.Context, claim *corev1.PersistentVolumeClaim) {
 	kind := w.storage.kind
 	switch {
 	case claim.Status.Phase == corev1.ClaimBound:
@@ -177,7 +177,7 @@ func (w *world) syncClaim(ctx context.Context, claim *corev1.PersistentVolumeCla
 	}
 }
 
-// isBindable reports whether a claim waits for any volume of the only StorageClass.
+// isBindable reports whether a PVC waits for any volume of the only StorageClass.
 func (w *world) isBindable(claim *corev1.PersistentVolumeClaim) bool {
 	return claim.Spec.VolumeName == "" && claim.DeletionTimestamp == nil && *claim.Spec.StorageClassName == string(w.storage.kind)
 }
@@ -196,7 +196,7 @@ func (w *world) bindOn(ctx context.Context, claim *corev1.PersistentVolumeClaim,
 	w.provision(ctx, claim, node.Labels[corev1.LabelTopologyZone])
 }
 
-// provision makes a volume for a claim. Without a zone, all nodes reach it.
+// provision makes a volume for a PVC. Without a zone, all nodes reach it.
 func (w *world) provision(ctx context.Context, claim *corev1.PersistentVolumeClaim, zone string) {
 	volume := w.newVolume("pvc-"+string(claim.UID), *claim.Spec.Resources.Requests.Storage())
 	volume.Spec.AccessModes = claim.Spec.AccessModes
@@ -238,7 +238,7 @@ func onlyAt(label, value string) *corev1.VolumeNodeAffinity {
 	}}}}
 }
 
-// reaches reports whether a claim has a volume that a node can use.
+// reaches reports whether a PVC has a volume that a node can use.
 func (w *world) reaches(node *corev1.Node, claim *corev1.PersistentVolumeClaim) bool {
 	volume := w.volumeNamed(claim.Spec.VolumeName)
 	if volume == nil || claim.Status.Phase != corev1.ClaimBound {
@@ -261,7 +261,7 @@ func (w *world) volumeNamed(name string) *corev1.PersistentVolume {
 	return volume
 }
 
-// claimNamed returns a claim, or nil if it does not exist.
+// claimNamed returns a PVC, or nil if it does not exist.
 func (w *world) claimNamed(name string) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{}
 	if w.store.Get(context.Background(), client.ObjectKey{Namespace: namespace, Name: name}, claim) != nil {

@@ -16,7 +16,7 @@ import (
 func (r *randomHistory) commonEvents() []event {
 	return []event{
 		r.resize, r.resize, r.pause, r.changeSettings, r.changeVersion, r.changeVersion, r.requestReplacement, r.toggleReconcile,
-		r.deletePodOf, r.killProcess, r.deleteVolumeAndPod, r.wipeVolumeOf, r.wipeVolumeOf, r.deleteClaimUnderPod, r.deleteClaimUnderPod,
+		r.deletePodOf, r.killProcess, r.deleteVolumeAndPod, r.wipeVolumeOf, r.wipeVolumeOf, r.deletePVCUnderPod, r.deletePVCUnderPod,
 		r.reinstallNodeOf, r.deleteEtcdMember, r.recreateNodeObject, r.failWrite, r.failWrite, r.restartOperator, r.addSecondOperator,
 		r.hideFromOperator, r.isolate, r.healNetwork, r.rejectKind, r.advanceOneHour, r.cordonNodeOf, r.cordonNodeOf, r.uncordonNodes,
 		r.fillNodes,
@@ -26,7 +26,7 @@ func (r *randomHistory) commonEvents() []event {
 // laterEvents happen to every cluster once it has come into being.
 func (r *randomHistory) laterEvents() []event {
 	return append(r.openChanges(),
-		r.changeMemory, r.downgrade, r.enlargeVolumes, r.fillDatabase, r.requestDefrag, r.limitClaims, r.drain, r.loseNode, r.rebootNode,
+		r.changeMemory, r.downgrade, r.enlargeVolumes, r.fillDatabase, r.requestDefrag, r.limitPVCs, r.drain, r.loseNode, r.rebootNode,
 		r.ail, r.ail, r.defragmentAmongRivals, r.fillBeyondMemory)
 }
 
@@ -77,7 +77,7 @@ func (r *randomHistory) runStorm() {
 	later := r.laterEvents()
 	r.runEvent([]event{later[r.seed%len(later)]})
 	if r.set.Has(features.Recovery) && r.rng.IntN(3) > 0 {
-		r.runEvent([]event{r.limitClaims, r.changeSettings, r.failWrite})
+		r.runEvent([]event{r.limitPVCs, r.changeSettings, r.failWrite})
 		r.runEvent([]event{r.loseQuorum, r.restorePresent, r.restoreSnapshot})
 	}
 	if r.seed%3 == 0 {

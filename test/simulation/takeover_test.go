@@ -64,7 +64,7 @@ func (w *world) inheritMember(m *v1alpha2.EtcdMember) {
 	ctx, key := context.Background(), client.ObjectKeyFromObject(m)
 	pod, claim := &corev1.Pod{}, &corev1.PersistentVolumeClaim{}
 	w.must(client.IgnoreNotFound(w.store.Get(ctx, key, pod)))
-	w.must(client.IgnoreNotFound(w.store.Get(ctx, client.ObjectKey{Namespace: namespace, Name: resource.ClaimName(m.Name)}, claim)))
+	w.must(client.IgnoreNotFound(w.store.Get(ctx, client.ObjectKey{Namespace: namespace, Name: resource.PVCName(m.Name)}, claim)))
 	m.Labels, m.Annotations, m.Finalizers = inheritedLabels(m.Name), nil, []string{inheritedFinalizer}
 	m.Spec.PeerURL, m.Spec.Start = "", 0
 	m.Status = v1alpha2.EtcdMemberStatus{

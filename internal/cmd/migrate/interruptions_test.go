@@ -86,11 +86,11 @@ func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 }
 
 func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
-	for claim, o := range map[string]client.Object{
+	for pvc, o := range map[string]client.Object{
 		"a PodDisruptionBudget": &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
 		"a Service":             &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			w := newWorld(t, nil)
 			w.takeSteps(6) // the StatefulSet is gone
 			kubetest.Must(t, w.Delete(t.Context(), o))
@@ -273,16 +273,16 @@ func TestUndoRefusesAClusterThatShrankAfterAMigrationWithAStoppedOperator(t *tes
 // must also hold before the take-over, because the operator may stay stopped for a long time.
 func TestVolumesStayWhenAClusterIsDeletedBeforeItIsTakenOver(t *testing.T) {
 	w := migrateWhileOperatorIsStopped(t)
-	var claims corev1.PersistentVolumeClaimList
-	kubetest.Must(t, w.List(t.Context(), &claims))
-	for _, claim := range claims.Items {
+	var pvcs corev1.PersistentVolumeClaimList
+	kubetest.Must(t, w.List(t.Context(), &pvcs))
+	for _, pvc := range pvcs.Items {
 		member := &v1alpha2.EtcdMember{}
-		owner := metav1.GetControllerOf(&claim)
+		owner := metav1.GetControllerOf(&pvc)
 		if owner == nil || w.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: owner.Name}, member) != nil {
 			continue
 		}
 		if above := metav1.GetControllerOf(member); above != nil && above.Kind == "EtcdCluster" {
-			t.Errorf("%s would be deleted with %s %s, which belongs to the EtcdCluster", claim.Name, owner.Kind, owner.Name)
+			t.Errorf("%s would be deleted with %s %s, which belongs to the EtcdCluster", pvc.Name, owner.Kind, owner.Name)
 		}
 	}
 }

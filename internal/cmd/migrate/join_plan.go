@@ -306,10 +306,10 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 	if volume.PersistentVolumeClaim == nil {
 		return nil
 	}
-	claim := &corev1.PersistentVolumeClaim{}
-	err := j.reader.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, claim)
+	pvc := &corev1.PersistentVolumeClaim{}
+	err := j.reader.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, pvc)
 	spec.Storage = v1alpha2.StorageSpec{
-		Size: claim.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: claim.Spec.StorageClassName,
+		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
 	}
 	return err

@@ -208,9 +208,9 @@ func earlierObjects() map[string]client.Object {
 		pod := earlierPod(name)
 		pod.Labels = own
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))}
-		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: shop.Namespace, Name: "data-" + name, Labels: own}}
-		claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("4Gi")}
-		all[name], all["data-"+name] = pod, claim
+		pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: shop.Namespace, Name: "data-" + name, Labels: own}}
+		pvc.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("4Gi")}
+		all[name], all["data-"+name] = pod, pvc
 	}
 	return all
 }
@@ -484,10 +484,10 @@ func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 		}), nil, "etcd-1 does not keep its data in the root of a volume"},
 		"a full database": {nil, func(s *etcd.Status) { s.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} }, "reports the alarm NOSPACE"},
 		"a Pod without a member": {func(all map[string]client.Object) {
-			pod, claim := earlierPod("etcd-3"), &corev1.PersistentVolumeClaim{}
+			pod, pvc := earlierPod("etcd-3"), &corev1.PersistentVolumeClaim{}
 			pod.OwnerReferences = all["etcd-0"].GetOwnerReferences()
-			claim.Namespace, claim.Name = "shop", "data-etcd-3"
-			all["etcd-3"], all["data-etcd-3"] = pod, claim
+			pvc.Namespace, pvc.Name = "shop", "data-etcd-3"
+			all["etcd-3"], all["data-etcd-3"] = pod, pvc
 		}, nil, "etcd does not list etcd-3 as a member: add the member, or scale the StatefulSet down"},
 		"a Helm release": {func(all map[string]client.Object) {
 			all["etcd"].SetAnnotations(map[string]string{"meta.helm.sh/release-name": "etcd"})

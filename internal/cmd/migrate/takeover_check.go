@@ -94,13 +94,13 @@ func checkVolumes(s *Source) string {
 	users := map[string]int{}
 	for _, pod := range s.Pods {
 		if data, found := s.dataOf(&pod); found {
-			users[data.claim]++
+			users[data.pvc]++
 		}
 	}
-	for claim, n := range users {
+	for pvc, n := range users {
 		if n > 1 {
 			return fmt.Sprintf("the members share the volume %s, but the operator needs one for each member: move the data with a "+
-				"snapshot instead", claim)
+				"snapshot instead", pvc)
 		}
 	}
 	return ""

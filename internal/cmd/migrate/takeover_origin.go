@@ -53,7 +53,7 @@ func (s *Source) clusterToken() string {
 
 // dataLocation is where a member keeps its data.
 type dataLocation struct {
-	claim     string
+	pvc       string
 	directory string // relative to the root of the volume
 }
 
@@ -67,7 +67,7 @@ func (s *Source) dataOf(pod *corev1.Pod) (at dataLocation, found bool) {
 		if i < 0 || err != nil || !filepath.IsLocal(below) {
 			continue
 		}
-		at.claim = pod.Spec.Volumes[i].PersistentVolumeClaim.ClaimName
+		at.pvc = pod.Spec.Volumes[i].PersistentVolumeClaim.ClaimName
 		at.directory = path.Join(strings.ReplaceAll(mount.SubPath+mount.SubPathExpr, "$(POD_NAME)", pod.Name), below)
 		return at, path.Base(at.directory) == at.directory && !strings.Contains(at.directory, "$")
 	}

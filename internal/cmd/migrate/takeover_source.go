@@ -34,7 +34,7 @@ type Source struct {
 	Budget      *policyv1.PodDisruptionBudget  `json:"budget,omitempty"`
 	State       *corev1.ConfigMap              `json:"state,omitempty"` // etcd's variables for the first start of a member
 	Pods        []corev1.Pod                   `json:"pods"`
-	Claims      []corev1.PersistentVolumeClaim `json:"claims"` // in the order of the Pods
+	PVCs        []corev1.PersistentVolumeClaim `json:"claims"` // in the order of the Pods
 	Etcd        etcd.MemberList                `json:"etcd"`
 	Schedules   []unstructured.Unstructured    `json:"schedules,omitempty"` // of backups
 	// Backups are left out of the Secret: there may be thousands, and the migration does not change them.
@@ -172,13 +172,13 @@ func (r reader) readPods(ctx context.Context, s *Source) error {
 		s.Pods = append(s.Pods, pod)
 	}
 	slices.SortFunc(s.Pods, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
-	s.Claims = make([]corev1.PersistentVolumeClaim, len(s.Pods))
+	s.PVCs = make([]corev1.PersistentVolumeClaim, len(s.Pods))
 	for i := range s.Pods {
 		data, found := s.dataOf(&s.Pods[i])
 		if !found {
 			continue // the check reports it
 		}
-		if err := r.get(ctx, s.namespace(), data.claim, &s.Claims[i]); err != nil {
+		if err := r.get(ctx, s.namespace(), data.pvc, &s.PVCs[i]); err != nil {
 			return err
 		}
 	}

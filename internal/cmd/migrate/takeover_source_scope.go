@@ -46,12 +46,12 @@ func (s *Source) hasAllMembers() bool {
 			return false
 		}
 	}
-	return len(s.Pods) > 0 && len(s.Claims) == len(s.Pods)
+	return len(s.Pods) > 0 && len(s.PVCs) == len(s.Pods)
 }
 
 // objects returns what a migration changes beside the earlier EtcdCluster.
 func (s *Source) objects() []client.Object {
-	all := slices.Concat(objectsOf(s.Services), objectsOf(s.Pods), objectsOf(s.Claims), objectsOf(s.Schedules))
+	all := slices.Concat(objectsOf(s.Services), objectsOf(s.Pods), objectsOf(s.PVCs), objectsOf(s.Schedules))
 	all = append(all, &s.StatefulSet)
 	if s.Budget != nil {
 		all = append(all, s.Budget)

@@ -308,9 +308,9 @@ func (m *migration) movePods(ctx context.Context) error {
 			o.SetOwnerReferences([]metav1.OwnerReference{owner})
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
 		}
-		err := change(ctx, m, m.source.Claims[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
+		err := change(ctx, m, m.source.PVCs[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
-			resource.MarkInheritedClaim(member, &m.source.Pods[i], o)
+			resource.MarkInheritedPVC(member, &m.source.Pods[i], o)
 			resource.ApplyRetention(c, o)
 		})
 		if client.IgnoreNotFound(err) != nil { // the operator replaces a member whose volume is lost

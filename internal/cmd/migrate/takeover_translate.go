@@ -121,11 +121,11 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 		},
 		Status: v1alpha2.EtcdMemberStatus{
 			MemberID: observe.FormatID(s.member(pod.Name).ID), IsVoter: true, PodName: pod.Name, PodUID: string(pod.UID),
-			PVCName: data.claim, Version: c.Spec.Version, Replicas: 1,
+			PVCName: data.pvc, Version: c.Spec.Version, Replicas: 1,
 		},
 	}
-	if data.claim != resource.ClaimName(pod.Name) {
-		m.Spec.ClaimName = data.claim
+	if data.pvc != resource.PVCName(pod.Name) {
+		m.Spec.ClaimName = data.pvc
 	}
 	tls := v1alpha2.EtcdMemberTLS{PeerAutoTLS: resource.IsSelfSigned(pod)}
 	if c.Spec.TLS != nil && c.Spec.TLS.Client != nil {
@@ -187,9 +187,9 @@ func initialCluster(s *Source) string {
 // storage returns the size and class of the first volume. The earlier operator kept volumes when a cluster was deleted,
 // so the new EtcdCluster retains them too.
 func storage(s *Source) v1alpha2.StorageSpec {
-	claim := s.Claims[0]
+	pvc := s.PVCs[0]
 	return v1alpha2.StorageSpec{
-		Size: claim.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: claim.Spec.StorageClassName,
+		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{
 			WhenDeleted: v1alpha2.VolumeRetain, WhenScaled: v1alpha2.VolumeRetain,
 		},

@@ -173,7 +173,7 @@ func restoreMetadata(o, before client.Object) {
 
 func (m *migration) returnPods(ctx context.Context) error {
 	for i := range m.source.Pods {
-		pod, claim := &m.source.Pods[i], &m.source.Claims[i]
+		pod, pvc := &m.source.Pods[i], &m.source.PVCs[i]
 		isTakenBack := func(o *corev1.Pod) bool {
 			owner := metav1.GetControllerOf(o)
 			return owner != nil && owner.Kind == "StatefulSet"
@@ -186,7 +186,7 @@ func (m *migration) returnPods(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil { // the StatefulSet creates a missing Pod
 			return err
 		}
-		err = change(ctx, m, claim.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, claim) })
+		err = change(ctx, m, pvc.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, pvc) })
 		if client.IgnoreNotFound(err) != nil { // the StatefulSet also creates a missing volume
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-func retainedClaim(name, cluster, uid string) *corev1.PersistentVolumeClaim {
+func retainedPVC(name, cluster, uid string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "default", Name: name, Annotations: map[string]string{v1alpha2.AnnotationMemberID: "1"},
 		Labels: map[string]string{v1alpha2.LabelCluster: cluster, v1alpha2.LabelClusterUID: uid, v1alpha2.LabelMember: name},
@@ -34,10 +34,10 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"twice --from volumes":               "--from volume/d",
 		"demo --in-place --from volume/a":    "cannot be restored in place",
 	} {
-		env, aside := restoreEnv(nil), retainedClaim("aside", "old", "1")
+		env, aside := restoreEnv(nil), retainedPVC("aside", "old", "1")
 		aside.Labels[v1alpha2.LabelSetAside] = v1alpha2.SetAsideRecovered
-		env.objects = append(env.objects, aside, retainedClaim("a", "old", "1"), retainedClaim("b", "old", "1"),
-			retainedClaim("c", "twice", "2"), retainedClaim("d", "twice", "3"))
+		env.objects = append(env.objects, aside, retainedPVC("a", "old", "1"), retainedPVC("b", "old", "1"),
+			retainedPVC("c", "twice", "2"), retainedPVC("d", "twice", "3"))
 		if got := fmt.Sprint(env.run(t, strings.Fields("restore "+args)...)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q is missing in:\n%s", args, want, got)
 		}

@@ -22,7 +22,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		o.Spec.Destination = store
 		return o
 	}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "c"}}
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "c"}}
 	for args, tc := range map[string]struct {
 		objects []client.Object                               // that exist before the command
 		want    string                                        // in the output or the error
@@ -44,7 +44,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 		"--every 1h --to s3://b/k":    {nil, "add --endpoint https://..., or --region for Amazon S3", nil},
 		"--every 1h --credentials s3": {nil, "use them with a location such as s3://bucket/key", nil},
 		"--every 1h --name b":         {[]client.Object{existing("a"), existing("b")}, "b takes snapshots of demo: @every 1h0m0s", nil},
-		"--every 90s --to pvc://c/d":  {[]client.Object{claim}, "@every 1m30s, stored at pvc://c/d", nil},
+		"--every 90s --to pvc://c/d":  {[]client.Object{pvc}, "@every 1m30s, stored at pvc://c/d", nil},
 		"--every 90s --to pvc://x":    {nil, "there is no PersistentVolumeClaim x: create it first", nil},
 		"--every -5m":                 {[]client.Object{existing("nightly")}, "--every must be a positive duration, for example 30m", nil},
 		"--cron @at-night":            {nil, "spec.schedule: ", nil},

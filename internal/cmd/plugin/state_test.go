@@ -78,12 +78,12 @@ func addMember(s *observe.State, i int) {
 	id := etcd.InitialMemberID(s.Cluster.Status.ClusterToken, o.Spec.PeerURL)
 	volume := "volume-of-" + o.Name
 	o.Status = v1alpha2.EtcdMemberStatus{
-		MemberID: observe.FormatID(id), IsVoter: true, PVCName: resource.ClaimName(o.Name), VolumeUID: volume,
+		MemberID: observe.FormatID(id), IsVoter: true, PVCName: resource.PVCName(o.Name), VolumeUID: volume,
 		Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: volume},
 		Grant:       &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, VolumeUID: volume},
 	}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-		Namespace: o.Namespace, Name: resource.ClaimName(o.Name), Labels: o.Labels, UID: types.UID(volume), OwnerReferences: o.OwnerReferences,
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		Namespace: o.Namespace, Name: resource.PVCName(o.Name), Labels: o.Labels, UID: types.UID(volume), OwnerReferences: o.OwnerReferences,
 	}}
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name, Labels: o.Labels},
@@ -102,7 +102,7 @@ func addMember(s *observe.State, i int) {
 		leader = s.Members[0].Answer.Status.MemberID
 		index = s.Members[i-1].Answer.Status.RaftIndex - 1
 	}
-	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, Claim: claim, Answer: observe.Answer{
+	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, PVC: pvc, Answer: observe.Answer{
 		Client: struct{ etcd.Client }{}, Healthy: true,
 		Status: &etcd.Status{
 			ClusterID: clusterID, MemberID: id, Leader: leader, Version: "3.7.3", StorageVersion: "3.7.0", Revision: 9112404,
@@ -182,7 +182,7 @@ func objectsOf(s *observe.State) []client.Object {
 	c.ManagedFields = nil // the fake client rejects incomplete ones
 	all := []client.Object{c}
 	for _, m := range s.Members {
-		all = append(all, m.Object.DeepCopy(), m.Pod.DeepCopy(), m.Claim.DeepCopy())
+		all = append(all, m.Object.DeepCopy(), m.Pod.DeepCopy(), m.PVC.DeepCopy())
 	}
 	for _, o := range s.Objects {
 		all = append(all, o.DeepCopyObject().(client.Object))

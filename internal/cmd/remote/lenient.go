@@ -16,7 +16,7 @@ import (
 )
 
 // lenientReader lets users observe a cluster without the right to read its Services, PodDisruptionBudget or PersistentVolumeClaims. It
-// makes up the claims from the status of the EtcdMembers. It reports the other objects as not found, and AssumeCorrect later marks them
+// makes up the PVCs from the status of the EtcdMembers. It reports the other objects as not found, and AssumeCorrect later marks them
 // as correct.
 type lenientReader struct {
 	client.Reader
@@ -43,7 +43,7 @@ func (r *lenientReader) Get(ctx context.Context, key client.ObjectKey, into clie
 // List implements client.Reader.
 func (r *lenientReader) List(ctx context.Context, into client.ObjectList, opts ...client.ListOption) error {
 	err := r.Reader.List(ctx, into, opts...)
-	claims, ok := into.(*corev1.PersistentVolumeClaimList)
+	pvcs, ok := into.(*corev1.PersistentVolumeClaimList)
 	if !ok || !apierrors.IsForbidden(err) {
 		return err
 	}
@@ -54,11 +54,11 @@ func (r *lenientReader) List(ctx context.Context, into client.ObjectList, opts .
 	}
 	for i := range members.Items {
 		if m := &members.Items[i]; m.Status.PVCName != "" {
-			claim := corev1.PersistentVolumeClaim{}
-			claim.Name, claim.Namespace, claim.Labels = m.Status.PVCName, m.Namespace, m.Labels
-			claim.OwnerReferences = m.OwnerReferences
-			claim.UID = types.UID(m.Status.VolumeUID)
-			claims.Items = append(claims.Items, claim)
+			pvc := corev1.PersistentVolumeClaim{}
+			pvc.Name, pvc.Namespace, pvc.Labels = m.Status.PVCName, m.Namespace, m.Labels
+			pvc.OwnerReferences = m.OwnerReferences
+			pvc.UID = types.UID(m.Status.VolumeUID)
+			pvcs.Items = append(pvcs.Items, pvc)
 		}
 	}
 	return nil

@@ -116,16 +116,16 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 	if s.cluster.Status.ClusterID == "" {
 		return nil
 	}
-	var claims corev1.PersistentVolumeClaimList
-	if err := s.list(ctx, from, &claims); err != nil {
+	var pvcs corev1.PersistentVolumeClaimList
+	if err := s.list(ctx, from, &pvcs); err != nil {
 		return err
 	}
-	for i := range claims.Items {
-		claim := &claims.Items[i]
-		name := claim.Labels[v1alpha2.LabelMember]
-		isKept := !resource.IsAside(claim) && claim.DeletionTimestamp == nil
-		if resource.IsClaimOf(name, claim) && isKept && s.findMember(name) == nil {
-			s.members = append(s.members, &member{name: name, returnsSecured: resource.ListenedSecured(claim)})
+	for i := range pvcs.Items {
+		pvc := &pvcs.Items[i]
+		name := pvc.Labels[v1alpha2.LabelMember]
+		isKept := !resource.IsAside(pvc) && pvc.DeletionTimestamp == nil
+		if resource.IsPVCOf(name, pvc) && isKept && s.findMember(name) == nil {
+			s.members = append(s.members, &member{name: name, returnsSecured: resource.ListenedSecured(pvc)})
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Users with the role edit can write Pods and claims, but no EtcdMember and no status.
+// Users with the role edit can write Pods and PVCs, but no EtcdMember and no status.
 
 // neighborService ends the host of a URL early.
 const neighborService = "main.bank.svc:2379/#"
@@ -31,20 +31,20 @@ func (d *dialRecorder) Dial(t etcd.Target) (etcd.Client, error) {
 	return nil, errors.New("not connected")
 }
 
-func TestAnEditedClaimLeadsToNoOtherNamespace(t *testing.T) {
+func TestAnEditedPVCLeadsToNoOtherNamespace(t *testing.T) {
 	for name, service := range map[string]string{"main-0": neighborService, "main-0.main.bank": "svc"} {
 		c := etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID, c.Status.ClusterToken = "c1", "token" })
 		m := resource.Member(c, resource.MemberIntent{Ordinal: 1})
 		m.Name, m.Labels[v1alpha2.LabelMember] = name, name
-		claim := resource.Claim(m)
-		claim.UID, claim.Annotations[v1alpha2.AnnotationUID], claim.Annotations[v1alpha2.AnnotationMemberID] = "v1", "v1", "a1"
-		claim.Annotations[v1alpha2.AnnotationDataDirectory], claim.Annotations[v1alpha2.AnnotationHeadlessService] = "data", service
+		pvc := resource.PVC(m)
+		pvc.UID, pvc.Annotations[v1alpha2.AnnotationUID], pvc.Annotations[v1alpha2.AnnotationMemberID] = "v1", "v1", "a1"
+		pvc.Annotations[v1alpha2.AnnotationDataDirectory], pvc.Annotations[v1alpha2.AnnotationHeadlessService] = "data", service
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: name}}
 		pod.Labels, pod.OwnerReferences = m.Labels, m.OwnerReferences
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 			{Name: resource.EtcdContainer, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 		}
-		r, dialer, dialed := newTestReconciler(t, nil, []client.Object{c, claim, pod}), &dialRecorder{}, false
+		r, dialer, dialed := newTestReconciler(t, nil, []client.Object{c, pvc, pod}), &dialRecorder{}, false
 		r.Observer.Cached, r.Observer.Dialer = r.live, dialer
 		for range 10 {
 			r.reconcileOnce(t)

@@ -30,11 +30,11 @@ func newOrphans() *orphans {
 	o := &orphans{cluster: etcdCluster(unchanged), member: resource.Member(old, resource.MemberIntent{Ordinal: 1})}
 	o.member.Status = v1alpha2.EtcdMemberStatus{MemberID: "a1", IsVoter: true}
 	o.pod = resource.Pod(o.member, resource.PodIntent{})
-	o.others = []client.Object{resource.Claim(o.member), resource.ClientService(old)}
+	o.others = []client.Object{resource.PVC(o.member), resource.ClientService(old)}
 	for _, object := range append(o.others, o.member) {
 		object.SetOwnerReferences(nil)
 	}
-	from := &v1alpha2.RestoreSpec{Volumes: &[]string{resource.ClaimNameOf(o.member)}}
+	from := &v1alpha2.RestoreSpec{Volumes: &[]string{resource.PVCNameOf(o.member)}}
 	o.cluster.Annotations = map[string]string{v1alpha2.AnnotationStartWith: resource.FirstDataRequest(o.cluster, from, "")}
 	return o
 }

@@ -51,16 +51,16 @@ func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase
 // status.initialMembers, counted from 1.
 func (r *Reconciler) convertMember(ctx context.Context, s *observe.State, m *observe.Member) error {
 	ordinal := int64(slices.Index(s.Cluster.Status.InitialMembers, m.Object.Name) + 1)
-	directory := resource.InheritedDirectory(m.Object, m.Pod, m.Claim)
+	directory := resource.InheritedDirectory(m.Object, m.Pod, m.PVC)
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.Convert(s.Cluster, o, ordinal, directory) })
 }
 
 // shareVolume makes the cluster an additional owner of a volume. The EtcdMember stays its controller, as version 0.5 expects.
-func (r *Reconciler) shareVolume(ctx context.Context, s *observe.State, claim *corev1.PersistentVolumeClaim) error {
-	changed := claim.DeepCopy()
-	resource.ShareClaim(s.Cluster, changed)
-	if err := kube.Patch(ctx, r.Client, claim, changed); err != nil {
-		return fmt.Errorf("make the cluster an owner of volume %s: %w", claim.Name, err)
+func (r *Reconciler) shareVolume(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
+	changed := pvc.DeepCopy()
+	resource.SharePVC(s.Cluster, changed)
+	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
+		return fmt.Errorf("make the cluster an owner of volume %s: %w", pvc.Name, err)
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (r *Reconciler) recordMember(ctx context.Context, m *observe.Member, step p
 // and created again.
 func (r *Reconciler) restoreRecord(ctx context.Context, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		st.MemberID = m.Claim.Annotations[v1alpha2.AnnotationMemberID]
+		st.MemberID = m.PVC.Annotations[v1alpha2.AnnotationMemberID]
 		st.IsVoter = true
 		st.Incarnation = &v1alpha2.MemberIncarnation{MemberID: st.MemberID, VolumeUID: m.VolumeUID()}
 	})

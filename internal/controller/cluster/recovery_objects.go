@@ -47,16 +47,16 @@ func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, beside
 	})
 }
 
-// createSuccessorVolume creates the claim of the successor. On a shared volume, it records the successor's directory as unused instead, so
+// createSuccessorVolume creates the PVC of the successor. On a shared volume, it records the successor's directory as unused instead, so
 // that the directory is deleted if the recovery fails.
 func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State) error {
 	record := s.Cluster.Status.Recovery.Successor
 	if record.Beside == "" {
-		return r.createOnce(ctx, resource.SuccessorClaim(s.Cluster))
+		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster))
 	}
-	claim := s.SuccessorClaim()
+	pvc := s.SuccessorPVC()
 	own := resource.UnusedData{Directory: resource.SharedDirectory(record.Ordinal)}
-	return r.recordUnusedData(ctx, claim, append(resource.UnusedDataOf(claim), own))
+	return r.recordUnusedData(ctx, pvc, append(resource.UnusedDataOf(pvc), own))
 }
 
 func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
@@ -75,8 +75,8 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
 		}
 	}
-	if claim := s.SuccessorClaim(); claim != nil {
-		in.VolumeUID = claim.UID
+	if pvc := s.SuccessorPVC(); pvc != nil {
+		in.VolumeUID = pvc.UID
 	}
 	switch source.Kind {
 	case plan.OnVolume:
@@ -108,8 +108,8 @@ func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMembe
 func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) error {
 	pod := s.SuccessorPod()
 	grant := &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(pod.UID)}
-	if len(resource.ClaimsOf(pod)) > 0 {
-		grant.VolumeUID = string(s.SuccessorClaim().UID)
+	if len(resource.PVCsOf(pod)) > 0 {
+		grant.VolumeUID = string(s.SuccessorPVC().UID)
 	}
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.Successor.Grant = grant })
 }
@@ -209,16 +209,16 @@ func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error 
 }
 
 func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step plan.ForgetData) error {
-	claim := s.FindClaim(step.Volume)
+	pvc := s.FindPVC(step.Volume)
 	isSwept := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
-	return r.recordUnusedData(ctx, claim, slices.DeleteFunc(resource.UnusedDataOf(claim), isSwept))
+	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(resource.UnusedDataOf(pvc), isSwept))
 }
 
-func (r *Reconciler) recordUnusedData(ctx context.Context, claim *corev1.PersistentVolumeClaim, all []resource.UnusedData) error {
-	changed := claim.DeepCopy()
+func (r *Reconciler) recordUnusedData(ctx context.Context, pvc *corev1.PersistentVolumeClaim, all []resource.UnusedData) error {
+	changed := pvc.DeepCopy()
 	resource.SetUnusedData(changed, all)
-	if err := kube.Patch(ctx, r.Client, claim, changed); err != nil {
-		return fmt.Errorf("annotate volume %s: %w", claim.Name, err)
+	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
+		return fmt.Errorf("annotate volume %s: %w", pvc.Name, err)
 	}
 	return nil
 }

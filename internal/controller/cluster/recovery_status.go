@@ -18,8 +18,8 @@ func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now.Time)
 	st.HighestRevision = highestRevision(s, st.HighestRevision)
 	st.Recovery = recoveryProgress(st, observed, now)
-	if r, leader := st.Recovery, s.Leader(); r != nil && r.Phase == v1alpha2.RecoveryStopping && leader != nil && leader.Claim != nil {
-		r.LeaderVolume = leader.Claim.Name
+	if r, leader := st.Recovery, s.Leader(); r != nil && r.Phase == v1alpha2.RecoveryStopping && leader != nil && leader.PVC != nil {
+		r.LeaderVolume = leader.PVC.Name
 	}
 	st.QuorumLoss = quorumLoss(s, observed, d, st, now)
 	v, obstacle := plan.Recovering(observed, d)

@@ -32,7 +32,7 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State) error {
 	m := resource.Member(s.Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
 	m.UID = s.Cluster.UID // Kubernetes refuses an owner without one
 	if m.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
-		if err := r.Client.Create(ctx, resource.Claim(m), client.DryRunAll); err != nil {
+		if err := r.Client.Create(ctx, resource.PVC(m), client.DryRunAll); err != nil {
 			return err
 		}
 	}

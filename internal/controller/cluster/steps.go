@@ -117,7 +117,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir:
-		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindClaim(step.Volume)}
+		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindPVC(step.Volume)}
 		return r.createMember(ctx, s, heir)
 	case plan.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
@@ -198,17 +198,17 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 
 	// Volumes.
 	case plan.ShareVolume:
-		return r.shareVolume(ctx, s, s.Find(step.Name).Claim)
+		return r.shareVolume(ctx, s, s.Find(step.Name).PVC)
 	case plan.AdoptVolume:
 		return r.adoptVolume(ctx, s, step.Name)
 	case plan.RestoreRecord:
 		return r.restoreRecord(ctx, s.Find(step.Name))
 	case plan.SetAside:
-		return r.setAside(ctx, s, s.FindClaim(step.Volume))
+		return r.setAside(ctx, s, s.FindPVC(step.Volume))
 	case plan.SetVolumeRetention:
 		return r.setRetention(ctx, s, step)
 	case plan.DropVolume:
-		return r.deleteVolume(ctx, s.FindClaim(step.Volume))
+		return r.deleteVolume(ctx, s.FindPVC(step.Volume))
 
 	// etcd.
 	case plan.AddLearner:

@@ -63,10 +63,10 @@ func memberSummary(
 
 // volumeCapacity returns the capacity of a member's volume, nil if it has no volume.
 func volumeCapacity(m *observe.Member) *resource.Quantity {
-	if m.Claim == nil || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
+	if m.PVC == nil || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return nil
 	}
-	size, known := m.Claim.Status.Capacity[corev1.ResourceStorage]
+	size, known := m.PVC.Status.Capacity[corev1.ResourceStorage]
 	if !known {
 		return nil
 	}

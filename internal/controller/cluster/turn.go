@@ -71,8 +71,8 @@ func (r *Reconciler) askForTurn(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 	if ready != nil && ready.Status != metav1.ConditionTrue {
 		unreadySince = ready.LastTransitionTime.Time
 	}
-	claim := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
-	return r.line(t).Ask(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Claim: claim})
+	pvc := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
+	return r.line(t).Ask(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), PVC: pvc})
 }
 
 // setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.

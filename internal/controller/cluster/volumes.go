@@ -19,56 +19,56 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func findClaim(claims []*corev1.PersistentVolumeClaim, matches func(*corev1.PersistentVolumeClaim) bool) *corev1.PersistentVolumeClaim {
-	return claims[slices.IndexFunc(claims, matches)]
+func findPVC(pvcs []*corev1.PersistentVolumeClaim, matches func(*corev1.PersistentVolumeClaim) bool) *corev1.PersistentVolumeClaim {
+	return pvcs[slices.IndexFunc(pvcs, matches)]
 }
 
 // adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
 func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name string) error {
-	claim := findClaim(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsClaimOf(name, c) })
+	pvc := findPVC(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsPVCOf(name, c) })
 	peer := resource.Peer{Name: name, URL: resource.PeerURL(name, s.Cluster.Name, s.Cluster.Namespace, false)}
 	return r.createMember(ctx, s, resource.MemberIntent{
-		Ordinal: observe.Ordinal(claim), InitialCluster: resource.InitialCluster(peer), Volume: claim,
+		Ordinal: observe.Ordinal(pvc), InitialCluster: resource.InitialCluster(peer), Volume: pvc,
 	})
 }
 
 // setAside marks a volume that no member uses and that the cluster does not need. It is kept for a while, so that users can recover its
 // data, and then deleted.
-func (r *Reconciler) setAside(ctx context.Context, s *observe.State, claim *corev1.PersistentVolumeClaim) error {
-	changed := claim.DeepCopy()
+func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
+	changed := pvc.DeepCopy()
 	reason := "Orphaned"
 	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) { // it may have been a voter's
 		reason = v1alpha2.SetAsideRecovered
 	}
 	resource.SetAside(changed, reason, r.Now())
 	changed.Annotations[v1alpha2.AnnotationClusterToken] = s.Cluster.Status.ClusterToken
-	if err := kube.Patch(ctx, r.Client, claim, changed); err != nil {
-		return fmt.Errorf("set aside volume %s: %w", claim.Name, err)
+	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
+		return fmt.Errorf("set aside volume %s: %w", pvc.Name, err)
 	}
 	return nil
 }
 
 // setRetention sets or removes the owner of a volume, so that it is deleted with the cluster or retained.
 func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step plan.SetVolumeRetention) error {
-	claim := s.FindClaim(step.Volume)
-	changed := claim.DeepCopy()
+	pvc := s.FindPVC(step.Volume)
+	changed := pvc.DeepCopy()
 	for _, m := range s.Members {
-		if m.Claim == claim && resource.IsInherited(m.Object) {
-			resource.MarkInheritedClaim(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
+		if m.PVC == pvc && resource.IsInherited(m.Object) {
+			resource.MarkInheritedPVC(m.Object, m.Pod, changed) // a volume of version 0.5 needs these marks to be reused without an owner
 		}
 	}
 	resource.ApplyRetention(s.Cluster, changed)
-	if err := kube.Patch(ctx, r.Client, claim, changed); err != nil {
-		return fmt.Errorf("change the owner of volume %s: %w", claim.Name, err)
+	if err := kube.Patch(ctx, r.Client, pvc, changed); err != nil {
+		return fmt.Errorf("change the owner of volume %s: %w", pvc.Name, err)
 	}
 	return nil
 }
 
-func (r *Reconciler) deleteVolume(ctx context.Context, claim *corev1.PersistentVolumeClaim) error {
-	unchanged := client.Preconditions{UID: ptr.To(claim.UID), ResourceVersion: ptr.To(claim.ResourceVersion)}
-	if err := r.Client.Delete(ctx, claim, unchanged); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete volume %s: %w", claim.Name, err)
+func (r *Reconciler) deleteVolume(ctx context.Context, pvc *corev1.PersistentVolumeClaim) error {
+	unchanged := client.Preconditions{UID: ptr.To(pvc.UID), ResourceVersion: ptr.To(pvc.ResourceVersion)}
+	if err := r.Client.Delete(ctx, pvc, unchanged); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete volume %s: %w", pvc.Name, err)
 	}
 	return nil
 }

@@ -54,12 +54,12 @@ func (w *world) onPagesOfC(f func(page int) error) {
 }
 
 func TestALargeDatabaseIsComparedInPages(t *testing.T) {
-	for claim, disturb := range map[string]func(*world) error{
+	for pvc, disturb := range map[string]func(*world) error{
 		"a slow page ends the pass":  func(w *world) error { w.clock.Step(scanSlice); return nil },
 		"a failed page is repeated":  func(*world) error { return etcd.ErrBadAnswer },
 		"a compaction loses nothing": func(w *world) error { w.put(3); w.compact(9); return nil },
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			w := newLargeWorld(t)
 			w.etcd.Corrupt("b")
 			w.onPagesOfC(func(page int) error {

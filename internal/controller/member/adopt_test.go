@@ -38,9 +38,9 @@ func newRecreatedMember(t *testing.T) *world {
 // restoreIdentity copies the member ID from the annotation of the volume into the member's status, as the cluster controller does.
 func (w *world) restoreIdentity() {
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
-		claim := w.claim()
-		m.Status.MemberID, m.Status.IsVoter = claim.Annotations[v1alpha2.AnnotationMemberID], true
-		m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: m.Status.MemberID, VolumeUID: string(claim.UID)}
+		pvc := w.pvc()
+		m.Status.MemberID, m.Status.IsVoter = pvc.Annotations[v1alpha2.AnnotationMemberID], true
+		m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: m.Status.MemberID, VolumeUID: string(pvc.UID)}
 	})
 }
 
@@ -56,16 +56,16 @@ func TestVolumeAndPodAreAnnotatedWithTheMemberID(t *testing.T) {
 	}
 	for _, votes := range []bool{false, true} { // the ID must be known before the first vote
 		recordMemberID(votes)
-		onVolume, onPod := w.claim().Annotations[v1alpha2.AnnotationMemberID], w.pod().Annotations[v1alpha2.AnnotationMemberID]
+		onVolume, onPod := w.pvc().Annotations[v1alpha2.AnnotationMemberID], w.pod().Annotations[v1alpha2.AnnotationMemberID]
 		if onVolume != "a1" || onPod != "a1" {
 			t.Errorf("voter: %t; the volume has the member ID %q, the Pod has %q", votes, onVolume, onPod)
 		}
 	}
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { delete(c.Annotations, v1alpha2.AnnotationMemberID) })
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { delete(c.Annotations, v1alpha2.AnnotationMemberID) })
 	w.wantWrites([]string{"patch data-a"})
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Status.Incarnation, m.Status.IsVoter = nil, false })
 	w.settle()
-	if id := w.claim().Annotations[v1alpha2.AnnotationMemberID]; id != "a1" {
+	if id := w.pvc().Annotations[v1alpha2.AnnotationMemberID]; id != "a1" {
 		t.Errorf("the member ID on the volume was removed or changed: %q", id)
 	}
 }
@@ -78,7 +78,7 @@ func TestAnAdoptedMemberStartsOnItsDataWhateverFails(t *testing.T) {
 		for n := range limit {
 			for _, f := range faultsAt(n) {
 				w := newRecreatedMember(t)
-				volume := w.claim().UID
+				volume := w.pvc().UID
 				w.writes = f
 				for range restoreAt {
 					if _, err := w.reconcileOnce(); err != nil {
@@ -108,9 +108,9 @@ func TestAnAdoptedMemberWithoutVolumeNeverStartsEmpty(t *testing.T) {
 			w.restoreIdentity()
 		}
 		w.removeObject(w.pod())
-		w.removeObject(w.claim())
+		w.removeObject(w.pvc())
 		w.settle()
-		if w.pod() != nil || w.claim() != nil || w.failure() != v1alpha2.FailureVolumeMissing {
+		if w.pod() != nil || w.pvc() != nil || w.failure() != v1alpha2.FailureVolumeMissing {
 			t.Errorf("identity restored: %v, failure %q, wrote %v", restored, w.failure(), w.writes.Log)
 		}
 	}

@@ -315,7 +315,7 @@ func TestOnlyAnUnexpectedRemovalCausesAWarning(t *testing.T) {
 func TestAMissingStorageClassIsNamed(t *testing.T) {
 	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.StorageClassName = new("fsat") })
 	w.settle()
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimPending })
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimPending })
 	w.rejectPod("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found")
 	const want = " gets no volume: the StorageClass fsat does not exist: check the name, or create it"
 	if f := w.member().Status.Failure; f == nil || !strings.HasSuffix(f.Message, want) {

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// newInheritedWorld returns a world with an inherited member: version 0.5 of the operator created its Pod and its claim. This operator
-// has converted the EtcdMember, and has not changed the Pod or the labels of the claim yet.
+// newInheritedWorld returns a world with an inherited member: version 0.5 of the operator created its Pod and its PVC. This operator
+// has converted the EtcdMember, and has not changed the Pod or the labels of the PVC yet.
 func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 	t.Helper()
 	w := newWorld(t, func(c *v1alpha2.EtcdCluster) { c.Spec.Storage.Medium, c.Status.ClusterID = medium, "c1" })
@@ -24,15 +24,15 @@ func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(w.member(), v1alpha2.GroupVersion.WithKind("EtcdMember"))},
 		}
 	}
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: meta("data-" + w.key.Name)}
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: meta("data-" + w.key.Name)}
 	data := corev1.Volume{Name: "data"}
 	data.EmptyDir = &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}
 	if medium != v1alpha2.StorageMediumMemory {
 		c := &v1alpha2.EtcdCluster{}
 		w.get(c, "db")
-		resource.ShareClaim(c, claim)
-		data.VolumeSource = corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}}
-		if err := w.api.Create(t.Context(), claim); err != nil {
+		resource.SharePVC(c, pvc)
+		data.VolumeSource = corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: pvc.Name}}
+		if err := w.api.Create(t.Context(), pvc); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -46,7 +46,7 @@ func newInheritedWorld(t *testing.T, medium v1alpha2.StorageMedium) *world {
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		m.Spec.DataDirectory = "."
 		m.Status = v1alpha2.EtcdMemberStatus{
-			MemberID: "a1", IsVoter: true, Incarnation: &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: string(claim.UID)},
+			MemberID: "a1", IsVoter: true, Incarnation: &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: string(pvc.UID)},
 		}
 		if medium == v1alpha2.StorageMediumMemory {
 			m.Status.Incarnation.VolumeUID = string(pod.UID)
@@ -68,8 +68,8 @@ func TestInheritedObjectsOnlyGetLabels(t *testing.T) {
 			t.Errorf("%q: the Pod has changed: %+v", medium, pod.Spec)
 		}
 		objects := []metav1.Object{pod}
-		if claim := w.claim(); claim != nil {
-			objects = append(objects, claim)
+		if pvc := w.pvc(); pvc != nil {
+			objects = append(objects, pvc)
 		}
 		for _, o := range objects {
 			labels := o.GetLabels()
@@ -106,7 +106,7 @@ func (w *world) wantNextPod() {
 	if pod == nil || resource.IsInheritedPod(pod) {
 		w.t.Fatalf("the member has no new Pod: %+v", pod)
 	}
-	for _, arg := range []string{"--grant=adopted", "--data-dir=/var/lib/etcd", "--volume=" + string(w.claim().UID)} {
+	for _, arg := range []string{"--grant=adopted", "--data-dir=/var/lib/etcd", "--volume=" + string(w.pvc().UID)} {
 		if !slices.Contains(pod.Spec.Containers[0].Args, arg) {
 			w.t.Errorf("the new Pod starts without %s: %v", arg, pod.Spec.Containers[0].Args)
 		}

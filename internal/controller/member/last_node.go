@@ -28,9 +28,9 @@ func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision
 	name := s.member.Status.NodeName
 	node := &corev1.Node{}
 	volume := &corev1.PersistentVolume{}
-	if name == "" || s.member.Status.Incarnation == nil || !s.ownsClaim() || s.claim.Spec.VolumeName == "" ||
+	if name == "" || s.member.Status.Incarnation == nil || !s.ownsPVC() || s.pvc.Spec.VolumeName == "" ||
 		r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
-		r.APIReader.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume) != nil {
+		r.APIReader.Get(ctx, types.NamespacedName{Name: s.pvc.Spec.VolumeName}, volume) != nil {
 		return provision.LastNode{}
 	}
 	return provision.LastNode{

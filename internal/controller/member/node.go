@@ -171,11 +171,11 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 		s.placement.dataOff = s.placement.isNodeDead()
 		return nil
 	}
-	if !s.ownsClaim() || s.claim.Spec.VolumeName == "" {
+	if !s.ownsPVC() || s.pvc.Spec.VolumeName == "" {
 		return nil
 	}
 	volume := &corev1.PersistentVolume{}
-	if err := r.APIReader.Get(ctx, types.NamespacedName{Name: s.claim.Spec.VolumeName}, volume); err != nil {
+	if err := r.APIReader.Get(ctx, types.NamespacedName{Name: s.pvc.Spec.VolumeName}, volume); err != nil {
 		return r.ignoreForbidden(ctx, "get PersistentVolume", client.IgnoreNotFound(err))
 	}
 	if volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {

@@ -71,8 +71,8 @@ func newScheduledMember(t *testing.T, affinity *corev1.VolumeNodeAffinity, chang
 			t.Fatal(err)
 		}
 	}
-	if w.claim() != nil {
-		edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.Spec.VolumeName = "pv" })
+	if w.pvc() != nil {
+		edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { c.Spec.VolumeName = "pv" })
 	}
 	w.schedule()
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
@@ -380,17 +380,17 @@ func TestAReplacedMembersVolumeIsKeptAndLabelledAsSetAside(t *testing.T) {
 		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "CorruptLog", KeepVolume: true, Confirmed: true}
 	})
 	w.wantWrites([]string{"delete a", "patch data-a", "status"})
-	claim := w.claim()
-	if claim.Labels[v1alpha2.LabelSetAside] != "CorruptLog" || claim.Annotations[v1alpha2.AnnotationSetAsideAt] != "2023-11-14T22:13:20Z" {
-		t.Errorf("got %v, %v", claim.Labels, claim.Annotations)
+	pvc := w.pvc()
+	if pvc.Labels[v1alpha2.LabelSetAside] != "CorruptLog" || pvc.Annotations[v1alpha2.AnnotationSetAsideAt] != "2023-11-14T22:13:20Z" {
+		t.Errorf("got %v, %v", pvc.Labels, pvc.Annotations)
 	}
 	w.wantWrites(nil)
 }
 
-func TestAClaimInPhaseLostIsALostVolume(t *testing.T) {
+func TestAPVCInPhaseLostIsALostVolume(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimLost })
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { c.Status.Phase = corev1.ClaimLost })
 	w.settle()
 	if w.failure() != v1alpha2.FailureVolumeLost || !resource.HoldsGrant(w.pod()) {
 		t.Errorf("got %q", w.failure())

@@ -54,7 +54,7 @@ func TestMemberWithAFullVolumeDoesNotWaitForTheBackOff(t *testing.T) {
 	for name, repair := range map[string]func(*world){
 		"a minute passes": func(w *world) { w.now = w.now.Add(provision.MaxBackOff) },
 		"the volume grows": func(w *world) {
-			edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+			edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 				c.Status.Capacity[corev1.ResourceStorage] = apiresource.MustParse("2Gi")
 			})
 		},
@@ -76,7 +76,7 @@ func TestMemberWithAFullVolumeDoesNotWaitForTheBackOff(t *testing.T) {
 func newFullMember(t *testing.T) *world {
 	t.Helper()
 	w := newBoundMember(t)
-	volume := string(w.claim().UID)
+	volume := string(w.pvc().UID)
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		m.Status.Incarnation = &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: volume}
 	})
@@ -106,7 +106,7 @@ func TestABackOffKeepsThePodIfTheNextOneIsRefusedOrUnwanted(t *testing.T) {
 			t.Errorf("want the same Pod and %q, got %v and %q", says, writes, ready.Message)
 		}
 		w.requestSize("2Gi")
-		if w.settle(); w.claim().Spec.Resources.Requests.Storage().String() != "2Gi" {
+		if w.settle(); w.pvc().Spec.Resources.Requests.Storage().String() != "2Gi" {
 			t.Errorf("%s: the Pod that stays holds up the expansion", says)
 		}
 	}

@@ -37,10 +37,10 @@ func TestTheGrantIsRecordedAsUsedBeforeThePodLosesItsSchedulingGate(t *testing.T
 	w := newWorld(t, nil)
 	w.wantWrites(firstStart)
 	m, pod := w.member(), w.pod()
-	if resource.IsGated(pod) || !resource.HoldsGrant(pod) || !resource.StartsOn(pod, w.claim().UID) {
+	if resource.IsGated(pod) || !resource.HoldsGrant(pod) || !resource.StartsOn(pod, w.pvc().UID) {
 		t.Errorf("the Pod is not released to start on its volume: %+v", pod.Spec)
 	}
-	want := v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(w.claim().UID)}
+	want := v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(w.pvc().UID)}
 	if diff := cmp.Diff(&want, m.Status.Grant); diff != "" {
 		t.Error(diff)
 	}
@@ -192,7 +192,7 @@ func TestAMissingVolumeIsNotCreatedAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
 	w.removeObject(w.pod())
-	w.removeObject(w.claim())
+	w.removeObject(w.pvc())
 	w.wantWrites([]string{"status"})
 	if w.failure() != v1alpha2.FailureVolumeMissing {
 		t.Errorf("got %q", w.failure())
@@ -202,12 +202,12 @@ func TestAMissingVolumeIsNotCreatedAgain(t *testing.T) {
 func TestAPausedMemberKeepsItsVolumeAndStartsOnItAgain(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	volume := w.claim().UID
+	volume := w.pvc().UID
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = true })
 	w.wantWrites([]string{"delete a", "status"})
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = false })
 	w.wantWrites([]string{"create a", "patch a", "status"})
-	if w.claim().UID != volume || resource.HoldsGrant(w.pod()) || !resource.StartsOn(w.pod(), volume) {
+	if w.pvc().UID != volume || resource.HoldsGrant(w.pod()) || !resource.StartsOn(w.pod(), volume) {
 		t.Error("the member does not start on its previous data")
 	}
 }
@@ -266,13 +266,13 @@ func TestCachedStateIsConfirmedBeforeEachStep(t *testing.T) {
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) { m.Spec.Dormant = true })
 	w.r.Client = staleClient(w, unpaused)
 	w.settle()
-	if w.pod() != nil || w.claim() != nil {
+	if w.pod() != nil || w.pvc() != nil {
 		t.Error("the member was started because the cache did not show yet that it is paused")
 	}
 
 	w = newWorld(t, nil)
 	w.settle()
-	w.r.Client = clientWithout(w, resource.ClaimName(w.key.Name))
+	w.r.Client = clientWithout(w, resource.PVCName(w.key.Name))
 	w.wantWrites(nil)
 	if w.failure() != "" {
 		t.Error("a volume that only the cache misses counts as missing")
@@ -285,7 +285,7 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 		meta := metav1.ObjectMeta{Namespace: w.key.Namespace, Name: w.key.Name}
 		var o client.Object = &corev1.Pod{ObjectMeta: meta}
 		if name == "data-a" {
-			meta.Name = resource.ClaimName(w.key.Name)
+			meta.Name = resource.PVCName(w.key.Name)
 			o = &corev1.PersistentVolumeClaim{ObjectMeta: meta}
 		}
 		if err := w.api.Create(t.Context(), o); err != nil {
@@ -325,7 +325,7 @@ func TestNothingIsCreatedWithoutAnEnabledCluster(t *testing.T) {
 		w.get(cluster, "db")
 		change(w, cluster)
 		w.settle()
-		if w.pod() != nil || w.claim() != nil {
+		if w.pod() != nil || w.pvc() != nil {
 			t.Errorf("%s: a Pod or volume was created", name)
 		}
 	}
@@ -347,14 +347,14 @@ func TestTheRoleLabelOfThePodShowsWhetherTheMemberVotes(t *testing.T) {
 func TestRemovedLabelsOfAVolumeAreRestoredAndItsMemberUIDStays(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 		c.Labels = nil
 		c.Annotations[v1alpha2.AnnotationMemberUID] = "an-earlier-one"
 	})
 	w.wantWrites([]string{"patch data-a"})
-	claim := w.claim()
-	if claim.Labels[v1alpha2.LabelMember] != w.key.Name || claim.Annotations[v1alpha2.AnnotationMemberUID] != "an-earlier-one" {
-		t.Errorf("got %v, %v", claim.Labels, claim.Annotations)
+	pvc := w.pvc()
+	if pvc.Labels[v1alpha2.LabelMember] != w.key.Name || pvc.Annotations[v1alpha2.AnnotationMemberUID] != "an-earlier-one" {
+		t.Errorf("got %v, %v", pvc.Labels, pvc.Annotations)
 	}
 }
 

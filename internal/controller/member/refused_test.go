@@ -62,7 +62,7 @@ func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 	} {
 		w := newWorld(t, nil)
 		w.settle()
-		volume := string(w.claim().UID)
+		volume := string(w.pvc().UID)
 		tc.end.Terminated.Message = strings.Replace(tc.end.Terminated.Message, `"uid"`, `"`+volume+`"`, 1)
 		edit(w, w.pod(), func(p *corev1.Pod) { p.Status = status(tc.end, noState, 1) })
 		w.settle()
@@ -70,11 +70,11 @@ func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 			m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "DataLost", KeepVolume: true, Confirmed: true}
 		})
 		w.settle()
-		claim := w.claim()
-		if claim.Labels[v1alpha2.LabelSetAside] != "DataLost" {
-			t.Fatalf("%s: the volume was not set aside: %v", name, claim.Labels)
+		pvc := w.pvc()
+		if pvc.Labels[v1alpha2.LabelSetAside] != "DataLost" {
+			t.Fatalf("%s: the volume was not set aside: %v", name, pvc.Labels)
 		}
-		if got := claim.Annotations[v1alpha2.AnnotationEmpty] == "true"; got != tc.markedEmpty {
+		if got := pvc.Annotations[v1alpha2.AnnotationEmpty] == "true"; got != tc.markedEmpty {
 			t.Errorf("%s: marked as empty %t", name, got)
 		}
 	}
@@ -84,14 +84,14 @@ func TestOnlyTheLauncherProvesThatAVolumeIsEmpty(t *testing.T) {
 func TestAddedAnnotationsReachTheVolume(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	memberUID := w.claim().Annotations[v1alpha2.AnnotationMemberUID]
+	memberUID := w.pvc().Annotations[v1alpha2.AnnotationMemberUID]
 	edit(w, w.member(), func(m *v1alpha2.EtcdMember) {
 		m.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{
 			"prune": "no", v1alpha2.AnnotationMemberUID: "stolen", v1alpha2.AnnotationMemberID: "1",
 		}}
 	})
 	w.settle()
-	got := w.claim().Annotations
+	got := w.pvc().Annotations
 	if _, hasID := got[v1alpha2.AnnotationMemberID]; got["prune"] != "no" || got[v1alpha2.AnnotationMemberUID] != memberUID || hasID {
 		t.Errorf("the volume has the annotations %v", got)
 	}
@@ -111,7 +111,7 @@ func (w *world) readyMessage() string {
 func TestAMemberRunsWithWrongLabels(t *testing.T) {
 	w := newWorld(t, nil)
 	w.settle()
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { delete(c.Labels, v1alpha2.LabelMember) })
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { delete(c.Labels, v1alpha2.LabelMember) })
 	w.removeObject(w.pod())
 	w.refuseChanges()
 	w.wantWrites([]string{"create a", "status"})

@@ -23,7 +23,7 @@ type memberState struct {
 	member    *v1alpha2.EtcdMember
 	cluster   *v1alpha2.EtcdCluster // the owner of the member, never another cluster of the same name
 	pod       *corev1.Pod
-	claim     *corev1.PersistentVolumeClaim
+	pvc       *corev1.PersistentVolumeClaim
 	placement placement
 	peers     map[string]string // addresses of the other members, by their DNS names
 	peerNodes []string          // nodes of the other members
@@ -61,7 +61,7 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 	}
 	cluster := &v1alpha2.EtcdCluster{}
 	pod := &corev1.Pod{}
-	claim := &corev1.PersistentVolumeClaim{}
+	pvc := &corev1.PersistentVolumeClaim{}
 	for _, o := range []struct {
 		into client.Object
 		name string
@@ -73,7 +73,7 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 			}
 		}},
 		{pod, s.member.Name, func() { s.pod = pod }},
-		{claim, resource.ClaimNameOf(s.member), func() { s.claim = claim }},
+		{pvc, resource.PVCNameOf(s.member), func() { s.pvc = pvc }},
 	} {
 		err := from.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: o.name}, o.into)
 		if apierrors.IsNotFound(err) {
@@ -160,21 +160,21 @@ func (s *memberState) hasStalePod() bool { return s.ownsPod() && resource.IsStal
 func (s *memberState) awaitsDeletion() bool { return s.hasStalePod() && resource.IsOnDelete(s.member) }
 
 // keepsVolume reports whether the volume stays when the member is removed: the removal asks for that, the volume has the data of an
-// earlier member, or the claim is a copy, such as a backup tool restores.
+// earlier member, or the PVC is a copy, such as a backup tool restores.
 func (s *memberState) keepsVolume() bool {
 	removal := s.member.Spec.Removal
-	return removal != nil && (removal.KeepVolume || (s.claim != nil && (resource.IsCopy(s.claim) || resource.HasPreviousData(s.claim))))
+	return removal != nil && (removal.KeepVolume || (s.pvc != nil && (resource.IsCopy(s.pvc) || resource.HasPreviousData(s.pvc))))
 }
 
 func (s *memberState) planVolume() provision.Volume {
 	m := s.member
-	c := s.claim
-	p := provision.Volume{Name: resource.ClaimNameOf(m)}
+	c := s.pvc
+	p := provision.Volume{Name: resource.PVCNameOf(m)}
 	if c == nil || s.inMemory() {
 		return p
 	}
 	p.Exists = true
-	p.Ours = s.ownsClaim()
+	p.Ours = s.ownsPVC()
 	p.Deleting = !c.DeletionTimestamp.IsZero()
 	p.MadeForMember = c.Annotations[v1alpha2.AnnotationMemberUID] == string(m.UID)
 	p.Known = string(c.UID) == s.recordedVolumeUID()
@@ -196,7 +196,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Exists = true
 	p.Ours = s.ownsPod()
 	p.OfPreviousMember = !p.Ours && s.previousOwnsPod()
-	p.Orphaned = resource.IsPreparedFor(m, pod) || (s.ownsClaim() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.claim.UID))
+	p.Orphaned = resource.IsPreparedFor(m, pod) || (s.ownsPVC() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.pvc.UID))
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
@@ -205,7 +205,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)
-	p.OnVolume = s.inMemory() || (s.claim != nil && resource.StartsOn(pod, s.claim.UID))
+	p.OnVolume = s.inMemory() || (s.pvc != nil && resource.StartsOn(pod, s.pvc.UID))
 	p.HasOldList = resource.HasOldMemberList(m, pod)
 	p.Labelled = resource.IsFresh(s.refreshedPod(), pod) || s.labelsRefused[provision.LabelPod] != ""
 	return p
@@ -283,8 +283,8 @@ func (s *memberState) volumeUID() types.UID {
 	switch {
 	case s.inMemory() && s.ownsPod():
 		return s.pod.UID
-	case !s.inMemory() && s.ownsClaim():
-		return s.claim.UID
+	case !s.inMemory() && s.ownsPVC():
+		return s.pvc.UID
 	default:
 		return ""
 	}
@@ -304,8 +304,8 @@ func (s *memberState) previousOwnsPod() bool {
 	return owner != nil && owner.Kind == "EtcdMember" && owner.Name == s.member.Name && owner.UID != s.member.UID
 }
 
-func (s *memberState) ownsClaim() bool {
-	return s.claim != nil && resource.OwnedClaim(s.claim, resource.ClusterUID(s.member))
+func (s *memberState) ownsPVC() bool {
+	return s.pvc != nil && resource.OwnedPVC(s.pvc, resource.ClusterUID(s.member))
 }
 
 func (s *memberState) stopsForRecovery() bool {

@@ -68,8 +68,8 @@ func (s *memberState) setFacts(st *v1alpha2.EtcdMemberStatus) {
 	st.NodeName = s.lastNodeName()
 	st.PVCName = ""
 	st.VolumeUID = string(s.volumeUID())
-	if s.ownsClaim() && !s.inMemory() {
-		st.PVCName = s.claim.Name
+	if s.ownsPVC() && !s.inMemory() {
+		st.PVCName = s.pvc.Name
 	}
 	st.PodName = ""
 	st.PodUID = ""

@@ -24,7 +24,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.Nothing:
 		return nil
 	case provision.CreateVolume:
-		return s.recordRejection(r.createObject(ctx, m, resource.Claim(m), next))
+		return s.recordRejection(r.createObject(ctx, m, resource.PVC(m), next))
 	case provision.CreatePod:
 		return r.createPod(ctx, s, resource.GrantNone, next)
 	case provision.CreateGrantedPod:
@@ -44,7 +44,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.ForceDeletePod:
 		return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(0))
 	case provision.DeleteVolume:
-		return r.deleteObject(ctx, s.member, s.claim, next)
+		return r.deleteObject(ctx, s.member, s.pvc, next)
 	case provision.ExpandVolume:
 		return r.expandVolume(ctx, s)
 	case provision.ReleasePod:
@@ -58,7 +58,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 		wanted := s.refreshedPod()
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.RefreshPod(wanted, o) })
 	case provision.TakeOverVolume:
-		return r.patchObject(ctx, s.claim, func(o client.Object) { resource.HandOver(s.member, o.(*corev1.PersistentVolumeClaim)) })
+		return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.HandOver(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	case provision.SetVolumeAside:
 		return r.setVolumeAside(ctx, s)
 	case provision.LabelVolume:
@@ -68,11 +68,11 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 }
 
 func (r *Reconciler) labelVolume(ctx context.Context, s *memberState) error {
-	return r.patchObject(ctx, s.claim, func(o client.Object) { resource.MarkClaim(s.member, o.(*corev1.PersistentVolumeClaim)) })
+	return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.MarkPVC(s.member, o.(*corev1.PersistentVolumeClaim)) })
 }
 
 func (r *Reconciler) setVolumeAside(ctx context.Context, s *memberState) error {
-	return r.patchObject(ctx, s.claim, func(o client.Object) {
+	return r.patchObject(ctx, s.pvc, func(o client.Object) {
 		resource.SetAside(o, s.member.Spec.Removal.Reason, r.Now())
 		o.GetAnnotations()[v1alpha2.AnnotationClusterToken] = s.member.Spec.ClusterToken
 		if f := s.member.Status.Failure; f != nil && f.EmptyVolumeUID == string(o.GetUID()) && !resource.HasPreviousData(o) {

@@ -15,18 +15,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// volumeSize returns the size that the member wants, that its claim requests, and that its volume has. It is empty without a bound volume.
+// volumeSize returns the size that the member wants, that its PVC requests, and that its volume has. It is empty without a bound volume.
 func (s *memberState) volumeSize() resource.VolumeSize {
-	if s.inMemory() || !s.ownsClaim() {
+	if s.inMemory() || !s.ownsPVC() {
 		return resource.VolumeSize{}
 	}
-	return resource.SizeOf(s.claim, resource.RequestedSize(s.member))
+	return resource.SizeOf(s.pvc, resource.RequestedSize(s.member))
 }
 
 // expandVolume changes the claim to request the member's size. If the API server refuses, because of a quota or the
 // StorageClass, the status reports it. That is not a failure of the member, which continues with its current volume.
 func (r *Reconciler) expandVolume(ctx context.Context, s *memberState) error {
-	err := r.patchObject(ctx, s.claim, func(o client.Object) { resource.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
+	err := r.patchObject(ctx, s.pvc, func(o client.Object) { resource.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	if kube.IsRefusal(err) {
 		s.expansionRefused = kube.Message(err)
 		return nil
@@ -44,7 +44,7 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 		return
 	}
 	c := metav1.Condition{Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue}
-	switch { // Unasked: the claim does not request the wanted size yet
+	switch { // Unasked: the PVC does not request the wanted size yet
 	case s.expansionRefused != "":
 		c.Reason = v1alpha2.ReasonExpansionRefused
 		c.Message = s.expansionRefused
@@ -55,7 +55,7 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 		c.Reason = v1alpha2.ReasonExpansionRequested
 		c.Message = "the PersistentVolumeClaim is about to request " + size.Wanted.String()
 	default:
-		c.Reason, c.Message = resource.Expansion(s.claim)
+		c.Reason, c.Message = resource.Expansion(s.pvc)
 	}
 	conditions.Put(c)
 }
@@ -65,13 +65,13 @@ func (r *Reconciler) recordExpansionEvent(s *memberState, changed *v1alpha2.Etcd
 	before := meta.FindStatusCondition(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 	after := meta.FindStatusCondition(changed.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
 	switch {
-	case before != nil && after == nil && s.ownsClaim():
-		capacity := s.claim.Status.Capacity[corev1.ResourceStorage]
-		r.Recorder.Eventf(s.member, s.claim, corev1.EventTypeNormal, "VolumeExpanded", "Observe",
-			"PersistentVolumeClaim %s now has %s", s.claim.Name, capacity.String())
+	case before != nil && after == nil && s.ownsPVC():
+		capacity := s.pvc.Status.Capacity[corev1.ResourceStorage]
+		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeNormal, "VolumeExpanded", "Observe",
+			"PersistentVolumeClaim %s now has %s", s.pvc.Name, capacity.String())
 	case after == nil || (before != nil && before.Reason == after.Reason):
 	case after.Reason == v1alpha2.ReasonExpansionRefused || after.Reason == v1alpha2.ReasonExpansionFailed:
-		r.Recorder.Eventf(s.member, s.claim, corev1.EventTypeWarning, "VolumeExpansion"+after.Reason, "Observe", "%s",
-			fmt.Sprintf("PersistentVolumeClaim %s: %s", s.claim.Name, after.Message))
+		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeWarning, "VolumeExpansion"+after.Reason, "Observe", "%s",
+			fmt.Sprintf("PersistentVolumeClaim %s: %s", s.pvc.Name, after.Message))
 	}
 }

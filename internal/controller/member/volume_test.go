@@ -21,7 +21,7 @@ func newBoundMember(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t, nil)
 	w.settle()
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 		c.Status.Phase = corev1.ClaimBound
 		c.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")}
 	})
@@ -35,7 +35,7 @@ func (w *world) requestSize(size string) {
 }
 
 func (w *world) requestedSize() string {
-	size := w.claim().Spec.Resources.Requests[corev1.ResourceStorage]
+	size := w.pvc().Spec.Resources.Requests[corev1.ResourceStorage]
 	return size.String()
 }
 
@@ -69,12 +69,12 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 	if w.requestedSize() != "2Gi" || !strings.HasPrefix(w.expandingCondition(), "Requested: the storage has not answered") {
 		t.Fatalf("the claim requests %s, the condition is %s", w.requestedSize(), w.expandingCondition())
 	}
-	for _, stage := range []struct{ kind, want string }{ // a condition of the claim, and the resulting one of the member
+	for _, stage := range []struct{ kind, want string }{ // a condition of the PVC, and the resulting one of the member
 		{"Resizing", "Resizing: text from the storage"},
 		{"FileSystemResizePending", "FileSystemResizePending: text from the storage"},
 		{"NodeResizeError", "Failed: text from the storage"},
 	} {
-		edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+		edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 			c.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
 				Type: corev1.PersistentVolumeClaimConditionType(stage.kind), Status: corev1.ConditionTrue, Message: "text from the storage",
 			}}
@@ -92,7 +92,7 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 	if w.now.Sub(since.Time) != 3*time.Minute {
 		t.Errorf("the expansion started %s ago", w.now.Sub(since.Time))
 	}
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 		c.Status.Conditions = nil
 		c.Status.Capacity[corev1.ResourceStorage] = apiresource.MustParse("2Gi")
 	})
@@ -136,7 +136,7 @@ func TestARefusedExpansionIsReportedAndBlocksNothing(t *testing.T) {
 	}
 }
 
-// The volume has 1Gi and does not grow to the requested 100Gi. The claim follows a correction to 2Gi. It does not follow one to 1Gi,
+// The volume has 1Gi and does not grow to the requested 100Gi. The PVC follows a correction to 2Gi. It does not follow one to 1Gi,
 // because Kubernetes accepts a lower request only if it is still above the capacity.
 func TestAPendingExpansionCanBeLoweredButOnlyToMoreThanTheCurrentCapacity(t *testing.T) {
 	w := newBoundMember(t)
@@ -154,12 +154,12 @@ func TestAPendingExpansionCanBeLoweredButOnlyToMoreThanTheCurrentCapacity(t *tes
 	}
 }
 
-// A claim that has to outlive its cluster has no owner reference. Its labels alone then show that it belongs to the cluster.
-func TestAMemberUsesAClaimWithoutAnOwnerButNotOneWithAForeignOwner(t *testing.T) {
+// A PVC that has to outlive its cluster has no owner reference. Its labels alone then show that it belongs to the cluster.
+func TestAMemberUsesAPVCWithoutAnOwnerButNotOneWithAForeignOwner(t *testing.T) {
 	w := newBoundMember(t)
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) { c.OwnerReferences = nil })
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) { c.OwnerReferences = nil })
 	w.wantWrites(nil)
-	edit(w, w.claim(), func(c *corev1.PersistentVolumeClaim) {
+	edit(w, w.pvc(), func(c *corev1.PersistentVolumeClaim) {
 		c.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "x", UID: "x", Controller: new(true)}}
 	})
 	w.settle()

@@ -222,12 +222,12 @@ func (w *world) pod() *corev1.Pod {
 	return pod
 }
 
-func (w *world) claim() *corev1.PersistentVolumeClaim {
-	claim := &corev1.PersistentVolumeClaim{}
-	if !w.get(claim, resource.ClaimName(w.key.Name)) {
+func (w *world) pvc() *corev1.PersistentVolumeClaim {
+	pvc := &corev1.PersistentVolumeClaim{}
+	if !w.get(pvc, resource.PVCName(w.key.Name)) {
 		return nil
 	}
-	return claim
+	return pvc
 }
 
 // edit changes an object as another client would. The change does not count as a write of the operator.

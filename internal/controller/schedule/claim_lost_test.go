@@ -13,15 +13,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
-// The claim for the snapshots has lost its volume (phase Lost), and a snapshot that waits for it reports ClaimMissing. The claim still
+// The PVC for the snapshots has lost its volume (phase Lost), and a snapshot that waits for it reports ClaimMissing. The PVC still
 // exists, so the schedule must not try to create it in every pass.
-func TestLostClaimDoesNotCauseEndlessWrites(t *testing.T) {
+func TestLostPVCDoesNotCauseEndlessWrites(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	w.pass()
-	claim, err := w.claim()
+	pvc, err := w.pvc()
 	kubetest.Must(t, err)
-	claim.Status.Phase = corev1.ClaimLost
-	kubetest.Must(t, w.store.Status().Update(t.Context(), claim))
+	pvc.Status.Phase = corev1.ClaimLost
+	kubetest.Must(t, w.store.Status().Update(t.Context(), pvc))
 	w.now = w.now.Add(time.Minute)
 	w.pass()
 	s := w.snapshots()[0]
@@ -40,15 +40,15 @@ func TestLostClaimDoesNotCauseEndlessWrites(t *testing.T) {
 	}
 }
 
-func TestADeletedClaimIsNoticedBetweenTwoSnapshots(t *testing.T) {
+func TestADeletedPVCIsNoticedBetweenTwoSnapshots(t *testing.T) {
 	g, w := NewWithT(t), newWorld(t, "0 * * * *", withoutDestination)
 	w.snapshotDuration = time.Minute
 	w.run(65 * time.Minute)
 	g.Expect(w.listSnapshots()).To(Equal("09:00C"))
-	claim, err := w.claim()
+	pvc, err := w.pvc()
 	g.Expect(err).To(Succeed())
-	g.Expect(w.store.Delete(t.Context(), claim)).To(Succeed())
+	g.Expect(w.store.Delete(t.Context(), pvc)).To(Succeed())
 	w.run(30 * time.Minute)
-	g.Expect(w.claim()).Error().To(Succeed())
+	g.Expect(w.pvc()).Error().To(Succeed())
 	g.Expect(w.verified).To(Equal([]string{"09:00:00"}), "one verification shows whether the new claim has the snapshot")
 }

@@ -20,9 +20,9 @@ func withoutDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 	spec.Destination, spec.Retention = v1alpha2.SnapshotLocation{}, keepLast(3)
 }
 
-func (w *world) claim() (*corev1.PersistentVolumeClaim, error) {
-	claim := &corev1.PersistentVolumeClaim{}
-	return claim, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: "ns", Name: "nightly-snapshots"}, claim)
+func (w *world) pvc() (*corev1.PersistentVolumeClaim, error) {
+	pvc := &corev1.PersistentVolumeClaim{}
+	return pvc, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: "ns", Name: "nightly-snapshots"}, pvc)
 }
 
 func (w *world) growDatabase(size string) {
@@ -33,32 +33,32 @@ func (w *world) growDatabase(size string) {
 	kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), &cluster))
 }
 
-// TestScheduleWithoutADestinationGetsAClaim also checks that the claim outlives the schedule, and grows with the database.
+// TestScheduleWithoutADestinationGetsAPVC also checks that the PVC outlives the schedule, and grows with the database.
 // Its size is twice the room for the three kept snapshots and one more, in whole GiB: 4Gi for a database of 400Mi, and 16Gi for 2Gi.
-func TestScheduleWithoutADestinationGetsAClaim(t *testing.T) {
+func TestScheduleWithoutADestinationGetsAPVC(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	w.growDatabase("400Mi")
 	w.pass()
-	claim, err := w.claim()
+	pvc, err := w.pvc()
 	kubetest.Must(t, err)
-	if size := claim.Spec.Resources.Requests.Storage().String(); size != "4Gi" || len(claim.OwnerReferences) > 0 {
-		t.Errorf("the claim has the size %s and the owners %v, want 4Gi and no owner", size, claim.OwnerReferences)
+	if size := pvc.Spec.Resources.Requests.Storage().String(); size != "4Gi" || len(pvc.OwnerReferences) > 0 {
+		t.Errorf("the claim has the size %s and the owners %v, want 4Gi and no owner", size, pvc.OwnerReferences)
 	}
 	if got := w.conditions(); got != "Ready=True(NoSnapshotYet)" {
 		t.Errorf("got %s", got)
 	}
 	w.run(time.Minute)
-	if s := w.snapshots(); len(s) != 1 || s[0].Spec.Destination.PVC.ClaimName != claim.Name {
+	if s := w.snapshots(); len(s) != 1 || s[0].Spec.Destination.PVC.ClaimName != pvc.Name {
 		t.Fatalf("got %+v", s)
 	}
 	w.growDatabase("2Gi")
 	w.run(time.Minute)
-	if claim, err = w.claim(); err != nil || claim.Spec.Resources.Requests.Storage().String() != "16Gi" {
-		t.Errorf("the claim has %+v, %v", claim.Spec.Resources, err)
+	if pvc, err = w.pvc(); err != nil || pvc.Spec.Resources.Requests.Storage().String() != "16Gi" {
+		t.Errorf("the claim has %+v, %v", pvc.Spec.Resources, err)
 	}
 }
 
-func TestScheduleReportsARefusedClaim(t *testing.T) {
+func TestScheduleReportsARefusedPVC(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	allowed := w.Client
 	quota := kubetest.Forbidden("persistentvolumeclaims", "exceeded quota")
@@ -73,20 +73,20 @@ func TestScheduleReportsARefusedClaim(t *testing.T) {
 	}
 	w.Client = allowed
 	w.run(2 * time.Minute)
-	if _, err := w.claim(); err != nil || len(w.snapshots()) == 0 {
+	if _, err := w.pvc(); err != nil || len(w.snapshots()) == 0 {
 		t.Errorf("no snapshot after the quota was raised: %v", err)
 	}
 }
 
 // A GitOps tool creates the schedule before its cluster.
-func TestClaimIsCreatedAsSoonAsThereIsACluster(t *testing.T) {
+func TestPVCIsCreatedAsSoonAsThereIsACluster(t *testing.T) {
 	w := newWorld(t, "@yearly", withoutDestination)
 	cluster := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo"}}
 	kubetest.Must(t, w.store.Delete(t.Context(), cluster))
 	w.pass()
 	w.create(&v1alpha2.EtcdCluster{ObjectMeta: cluster.ObjectMeta})
 	w.pass()
-	if _, err := w.claim(); err != nil {
+	if _, err := w.pvc(); err != nil {
 		t.Error(err)
 	}
 }

@@ -31,8 +31,8 @@ type Reconciler struct {
 	Metrics  *metrics.Metrics
 	Now      func() time.Time
 
-	keys   sync.Map // knownKeys for each schedule
-	claims sync.Map // a seenClaim for each schedule
+	keys sync.Map // knownKeys for each schedule
+	pvcs sync.Map // a seenPVC for each schedule
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
@@ -50,7 +50,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if apierrors.IsNotFound(err) {
 		r.Metrics.ForgetSchedule(req.NamespacedName)
 		r.keys.Delete(req.NamespacedName)
-		r.claims.Delete(req.NamespacedName)
+		r.pvcs.Delete(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
@@ -84,10 +84,10 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 	switch step := d.Step.(type) {
 	case backup.Nothing, backup.SkipRun, backup.ResetRuns:
 		return d, nil
-	case backup.ProvideClaim:
-		return r.createClaim(ctx, s, d)
+	case backup.ProvidePVC:
+		return r.createPVC(ctx, s, d)
 	case backup.TakeSnapshot:
-		r.enlargeClaim(ctx, s)
+		r.enlargePVC(ctx, s)
 		return r.createSnapshot(ctx, s, d, step)
 	case backup.MarkForDeletion:
 		about, err = s.snapshots[step.Snapshot], r.markForDeletion(ctx, s.snapshots[step.Snapshot])

@@ -143,9 +143,9 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 	return nil
 }
 
-// checkStore checks that the Secrets or the claim of the destination exist. The operator does not watch these objects, so it reads
+// checkStore checks that the Secrets or the PVC of the destination exist. The operator does not watch these objects, so it reads
 // them only after a change of the spec, and while the schedule or one of its snapshots reports something as missing. A missing cluster
-// counts too, because the operator creates a claim for snapshots only once the cluster exists.
+// counts too, because the operator creates a PVC for snapshots only once the cluster exists.
 func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	doubt := s.schedule.Status.ObservedGeneration != s.schedule.Generation || isStoreMissing(s.schedule.Status.Conditions)
 	for _, snapshot := range s.snapshots {
@@ -153,16 +153,16 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	}
 	destination, operatorProvides := task.DestinationOf(s.schedule)
 	if destination.PVC != nil {
-		claim := r.lookAtClaim(ctx, s, doubt)
-		doubt, s.plan.StoreCreated = doubt || claim.isMissing, claim.created
+		pvc := r.lookAtPVC(ctx, s, doubt)
+		doubt, s.plan.StoreCreated = doubt || pvc.isMissing, pvc.created
 	}
 	if !doubt {
 		return
 	}
 	s.plan.Obstacle = prerequisite.MissingFor(ctx, r.APIReader, s.schedule.Namespace, destination)
-	if operatorProvides && s.plan.Obstacle.Reason == v1alpha2.ReasonClaimMissing { // a claim that has lost its volume has this reason too
+	if operatorProvides && s.plan.Obstacle.Reason == v1alpha2.ReasonClaimMissing { // a PVC that has lost its volume has this reason too
 		exists, err := prerequisite.Exists(ctx, r.APIReader, &corev1.PersistentVolumeClaim{}, s.schedule.Namespace, destination.PVC.ClaimName)
-		s.plan.LacksClaim = err == nil && !exists
+		s.plan.LacksPVC = err == nil && !exists
 	}
 }
 

@@ -15,16 +15,16 @@ import (
 // copiedWorld completes a snapshot at noon. It returns a world with a copy of the EtcdSnapshot a day later, whose cluster has not formed.
 func copiedWorld(t *testing.T, change func(*v1alpha2.EtcdSnapshot)) *world {
 	t.Helper()
-	withClaim := func(w *world) *world {
+	withPVC := func(w *world) *world {
 		kubetest.Must(t, w.store.Create(t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}))
 		return w
 	}
-	first := withClaim(newWorld(t, change))
+	first := withPVC(newWorld(t, change))
 	first.settle()
 	first.endAgent("now-1", successReport())
 	first.settle()
 	original := first.snapshot()
-	w := withClaim(newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
+	w := withPVC(newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
 		s.UID, s.Annotations, s.Spec = "s2", original.Annotations, original.Spec
 	}))
 	c := &v1alpha2.EtcdCluster{}
@@ -58,7 +58,7 @@ func (w *world) adopt(want time.Time) {
 	}
 }
 
-func TestCopyAdoptsItsDataAndOwnsItOnlyOnAClaim(t *testing.T) {
+func TestCopyAdoptsItsDataAndOwnsItOnlyOnAPVC(t *testing.T) {
 	for owner, change := range map[string]func(*v1alpha2.EtcdSnapshot){
 		"s2": nil, // the object in S3 has the UID s1, so it stays
 		"s1": func(s *v1alpha2.EtcdSnapshot) {

@@ -203,13 +203,13 @@ func TestABlankValueInTheSecretCountsAsMissing(t *testing.T) {
 	w.expectStatus(v1alpha2.SnapshotPending, "SecretMissing", "Secret creds", "AWS_SECRET_ACCESS_KEY")
 }
 
-func TestAPodWhoseClaimGetsNoVolumeSaysWhy(t *testing.T) {
+func TestAPodWhosePVCGetsNoVolumeSaysWhy(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
 		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backup"}}
 	})
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}}
-	claim.Spec.StorageClassName, claim.Status.Phase = new("fsat"), corev1.ClaimPending // a typo for "fast"
-	kubetest.Must(t, w.store.Create(t.Context(), claim))
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backup"}}
+	pvc.Spec.StorageClassName, pvc.Status.Phase = new("fsat"), corev1.ClaimPending // a typo for "fast"
+	kubetest.Must(t, w.store.Create(t.Context(), pvc))
 	w.settle()
 	w.pod("now-1", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{
 		Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes are available",

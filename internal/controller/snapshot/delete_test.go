@@ -220,8 +220,8 @@ func TestFinishedJobsReleaseThePVC(t *testing.T) {
 	w := newWorld(t, func(s *v1alpha2.EtcdSnapshot) {
 		s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}
 	})
-	claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backups"}}
-	kubetest.Must(t, w.store.Create(t.Context(), claim))
+	pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "backups"}}
+	kubetest.Must(t, w.store.Create(t.Context(), pvc))
 	w.settle()
 	w.endAgent("now-1", failedReport(task.StoreFull, "no space"))
 	w.settle()

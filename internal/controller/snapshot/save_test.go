@@ -218,8 +218,8 @@ func TestMissingPrerequisites(t *testing.T) {
 		{"a PersistentVolumeClaim", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}
 		}, nil, "ClaimMissing", "PersistentVolumeClaim disk does not exist", func(w *world) {
-			claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}
-			kubetest.Must(w.t, w.store.Create(w.t.Context(), claim))
+			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "disk"}}
+			kubetest.Must(w.t, w.store.Create(w.t.Context(), pvc))
 		}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -123,7 +123,7 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 		Now: now, Created: s.CreationTimestamp.Time, Deadline: defaultDeadline,
 		Deleting: !s.DeletionTimestamp.IsZero(), HasFinalizer: controllerutil.ContainsFinalizer(s, v1alpha2.FinalizerSnapshot),
 		DeleteStored: s.Spec.DeletionPolicy == v1alpha2.SnapshotDelete,
-		OnClaim:      s.Spec.Destination.PVC != nil,
+		OnPVC:        s.Spec.Destination.PVC != nil,
 		Record:       backup.SnapshotRecord{Phase: backup.SnapshotPhase(st.Phase), Attempts: int(st.Attempts)},
 		Request:      s.Annotations[v1alpha2.AnnotationVerify],
 	}

@@ -60,17 +60,17 @@ func (r Retention) String() string {
 }
 
 const (
-	// keptWithoutRule is how many snapshots ClaimSize assumes if retention does not limit their number.
+	// keptWithoutRule is how many snapshots PVCSize assumes if retention does not limit their number.
 	keptWithoutRule = 10
 	gib             = 1 << 30
 	// minExpected is the size that a new database is expected to reach, in bytes.
 	minExpected = 128 << 20
 )
 
-// ClaimSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. minimum
-// holds the snapshots that retention keeps, plus one. target is at least twice that, in whole GiB. The controller creates a new claim with
+// PVCSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. minimum
+// holds the snapshots that retention keeps, plus one. target is at least twice that, in whole GiB. The controller creates a new PVC with
 // the target size, and enlarges an existing claim to it once that claim is below the minimum.
-func (s Schedule) ClaimSize(database int64) (target, minimum int64) {
+func (s Schedule) PVCSize(database int64) (target, minimum int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
 		for due := s.Next(s.Now); !due.IsZero() && due.Sub(s.Now) <= s.Retention.KeepFor && young < progress.MaxCountedRuns; due = s.Next(due) {
@@ -260,7 +260,7 @@ func verifyNewest(s Schedule) (ScheduleDecision, bool) {
 		Message: fmt.Sprintf("requesting the verification of %s: verify.period is %s", newest.Name, s.VerificationPeriod)}, true
 }
 
-// verifyInNewStore verifies the snapshots that are older than their claim, one at a time. The claim may be empty, or be bound to the old
+// verifyInNewStore verifies the snapshots that are older than their PVC, one at a time. The PVC may be empty, or be bound to the old
 // volume again. Those that fail count no more.
 func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
 	isPending := func(o ScheduledSnapshot) bool { return o.Verification.Pending }

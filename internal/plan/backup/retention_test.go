@@ -286,9 +286,9 @@ func TestLastGoodSnapshotsNeverExpire(t *testing.T) {
 	})
 }
 
-// TestClaimHasRoomForTheSnapshotsThatRetentionKeeps checks the size of the PersistentVolumeClaim of a schedule that runs every minute.
-// The minimum holds the kept snapshots and one more, and a new claim is twice as large.
-func TestClaimHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
+// TestPVCHasRoomForTheSnapshotsThatRetentionKeeps checks the size of the PersistentVolumeClaim of a schedule that runs every minute.
+// The minimum holds the kept snapshots and one more, and a new PVC is twice as large.
+func TestPVCHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 	const database = 1 << 30
 	for name, tc := range map[string]struct {
 		keep      Retention
@@ -303,7 +303,7 @@ func TestClaimHasRoomForTheSnapshotsThatRetentionKeeps(t *testing.T) {
 	} {
 		s := Schedule{Now: at(0), Retention: tc.keep, Snapshots: parseSnapshots(t, tc.snapshots)}
 		s.Next = func(after time.Time) time.Time { return after.Truncate(time.Minute).Add(time.Minute) }
-		if size, minimum := s.ClaimSize(database); minimum != (tc.kept+1)*database || size != 2*minimum {
+		if size, minimum := s.PVCSize(database); minimum != (tc.kept+1)*database || size != 2*minimum {
 			t.Errorf("%s: got a size of %d GiB and a minimum of %d GiB", name, size>>30, minimum>>30)
 		}
 	}

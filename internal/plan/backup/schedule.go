@@ -37,9 +37,9 @@ type Schedule struct {
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
 	// OfOriginal says that the schedule is a copy with the prefix of its original, and what to do. Nothing is written or deleted there.
 	OfOriginal string
-	// LacksClaim means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
-	LacksClaim bool
-	// StoreCreated is when the claim for the snapshots was created, by the clock of the API server. It is zero for a bucket.
+	// LacksPVC means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
+	LacksPVC bool
+	// StoreCreated is when the PVC for the snapshots was created, by the clock of the API server. It is zero for a bucket.
 	StoreCreated time.Time
 	Refused      string // why Kubernetes rejected a new EtcdSnapshot in this pass
 	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this pass.
@@ -123,8 +123,8 @@ func (s Schedule) isDeletionOverdue(o ScheduledSnapshot) bool {
 type ScheduleStep interface{ scheduleStep() }
 
 type (
-	// ProvideClaim creates the claim for the snapshots.
-	ProvideClaim struct{}
+	// ProvidePVC creates the PVC for the snapshots.
+	ProvidePVC struct{}
 	// TakeSnapshot creates the EtcdSnapshot of a run.
 	TakeSnapshot struct{ Due time.Time }
 	// SkipRun records that no snapshot is taken for this run and those before it.
@@ -146,7 +146,7 @@ type (
 )
 
 func (Nothing) scheduleStep()             {}
-func (ProvideClaim) scheduleStep()        {}
+func (ProvidePVC) scheduleStep()          {}
 func (TakeSnapshot) scheduleStep()        {}
 func (SkipRun) scheduleStep()             {}
 func (ResetRuns) scheduleStep()           {}
@@ -179,7 +179,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 		name   string
 		decide func(Schedule) (ScheduleDecision, bool)
 	}{
-		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", keepFinalizer}, {"claim", provideClaim}, {"run", runSchedule},
+		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", keepFinalizer}, {"claim", providePVC}, {"run", runSchedule},
 		{"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
 	}
 	for _, rule := range rules {
@@ -233,12 +233,12 @@ func keepFinalizer(s Schedule) (ScheduleDecision, bool) {
 	return ScheduleDecision{}, false
 }
 
-// provideClaim creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
-func provideClaim(s Schedule) (ScheduleDecision, bool) {
-	if !s.LacksClaim || s.ClusterMissing || s.Suspended || s.Refused != "" {
+// providePVC creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
+func providePVC(s Schedule) (ScheduleDecision, bool) {
+	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.Refused != "" {
 		return ScheduleDecision{}, false
 	}
-	return ScheduleDecision{Step: ProvideClaim{}, Reason: "ClaimCreated", Message: "creating a PersistentVolumeClaim for the snapshots"}, true
+	return ScheduleDecision{Step: ProvidePVC{}, Reason: "ClaimCreated", Message: "creating a PersistentVolumeClaim for the snapshots"}, true
 }
 
 // updateAccess lets older snapshots outlive the Secrets that they were taken with. Without it they could neither be restored nor expire.

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// SnapshotRefused is the reason if Kubernetes refuses a new EtcdSnapshot, the claim for it, or a change.
+// SnapshotRefused is the reason if Kubernetes refuses a new EtcdSnapshot, the PVC for it, or a change.
 const SnapshotRefused = "SnapshotRefused"
 
 // PrefixOfOriginal is the reason if a copy in another namespace would write among the backups of its original.

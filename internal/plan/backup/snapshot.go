@@ -113,7 +113,7 @@ type Snapshot struct {
 	MarkedForDeletion      time.Time     // when its schedule marked it for deletion, zero if it did not
 	Replaced               bool          // the cluster to save is gone, and another one has its name
 	Adopts                 bool          // it takes no new snapshot: its attempts read the one that is stored already
-	OnClaim                bool          // its Jobs mount a PVC
+	OnPVC                  bool          // its Jobs mount a PVC
 	Record                 SnapshotRecord
 	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
 	Saves, Deletes, Verifications []Attempt
@@ -195,7 +195,7 @@ var snapshotRules = []snapshotRule{
 	{"verify", verifySnapshot},
 	{"delete-old-verifications", deleteOldVerifications},
 	{"delete-old-attempts", deleteOldSaves},
-	{"release-claim", releaseClaim},
+	{"release-claim", releasePVC},
 	{"report-result", reportEnd},
 	{"running", saveRunning},
 	{"succeeded", saveSucceeded},

@@ -168,11 +168,11 @@ func (s Snapshot) waitAfter(t *Attempt, pause time.Duration) time.Duration {
 // failedLogTime is how long a failed Job on a PVC is kept for its log.
 const failedLogTime = 5 * time.Minute
 
-// releaseClaim deletes the finished Jobs of a snapshot on a PVC, whose results are recorded by now. Kubernetes keeps a deleted PVC while
+// releasePVC deletes the finished Jobs of a snapshot on a PVC, whose results are recorded by now. Kubernetes keeps a deleted PVC while
 // any Pod refers to it, even a finished one.
-func releaseClaim(s Snapshot) (SnapshotDecision, bool) {
+func releasePVC(s Snapshot) (SnapshotDecision, bool) {
 	d, hasEnded := reportEnd(s)
-	if !s.OnClaim || !hasEnded {
+	if !s.OnPVC || !hasEnded {
 		return SnapshotDecision{}, false
 	}
 	for _, t := range slices.Concat(s.Saves, s.Verifications) {

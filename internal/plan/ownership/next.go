@@ -1,7 +1,7 @@
 // Package ownership decides which installation of the operator, called a shard, acts on a cluster.
 //
 // Only the owner in the cluster's status acts, and each change of the owner fails if the cluster has changed since it was read. An owner
-// releases a cluster after its last pass has ended. If the owner has stopped, another shard first records a claim, and then reads the
+// releases a cluster after its last pass has ended. If the owner has stopped, another shard first records a PVC, and then reads the
 // owner's Lease again. An owner that starts first takes its Lease, and then reads the cluster. So at least one of them notices the other.
 package ownership
 
@@ -38,7 +38,7 @@ const (
 	Drain           // wait until the running passes have ended
 	Release         // record that the cluster has no owner
 	AwaitOwner      // wait until another shard releases the cluster, or stops
-	Claim           // record the wish to take over from a stopped shard
+	PVC             // record the wish to take over from a stopped shard
 	Take            // record this shard as the owner, and remove any claim
 )
 
@@ -74,7 +74,7 @@ func nextOfSuccessor(f Facts) Step {
 	case f.Owner == RunningShard:
 		return AwaitOwner
 	case f.Owner == StoppedShard && !f.Claimed:
-		return Claim
+		return PVC
 	}
 	return Take
 }

@@ -8,14 +8,14 @@ import (
 // overdueAfter is the wait after which work ranks with the most urgent. New work could otherwise overtake it for ever.
 const overdueAfter = 30 * time.Minute
 
-// OfCluster returns the claim of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
+// OfCluster returns the PVC of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
 // cluster that is ready.
-func OfCluster(rank int, unreadySince, now time.Time) Claim {
+func OfCluster(rank int, unreadySince, now time.Time) PVC {
 	since := cmp.Or(unreadySince, now)
 	if now.Sub(since) >= overdueAfter {
 		rank = min(rank, 0)
 	}
-	return Claim{rank, since}
+	return PVC{rank, since}
 }
 
 // Snapshot is an attempt to save or verify a snapshot.
@@ -28,20 +28,20 @@ type Snapshot struct {
 
 // OfSnapshot puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
 // own time, so that broken stores cannot fill all places.
-func OfSnapshot(s Snapshot, now time.Time) Claim {
+func OfSnapshot(s Snapshot, now time.Time) PVC {
 	switch {
 	case now.Sub(s.Due) >= overdueAfter:
-		return Claim{Rank: -2, Since: s.Due}
+		return PVC{Rank: -2, Since: s.Due}
 	case !s.IsFirstSave:
-		return Claim{Since: s.Due}
+		return PVC{Since: s.Due}
 	case s.Degraded:
-		return Claim{Rank: -1, Since: s.Due}
+		return PVC{Rank: -1, Since: s.Due}
 	}
-	return Claim{Since: s.LastSnapshot}
+	return PVC{Since: s.LastSnapshot}
 }
 
-// Renewing returns the claim of work that has asked before, with last. Asking again must not send it to the end of the line.
-func (c Claim) Renewing(last Claim) Claim {
+// Renewing returns the PVC of work that has asked before, with last. Asking again must not send it to the end of the line.
+func (c PVC) Renewing(last PVC) PVC {
 	if c.Rank == last.Rank && last.Since.Before(c.Since) {
 		return last
 	}

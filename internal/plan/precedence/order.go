@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// Claim is how urgent some work is. A lower Rank comes first, then an earlier Since.
-type Claim struct {
+// PVC is how urgent some work is. A lower Rank comes first, then an earlier Since.
+type PVC struct {
 	Rank  int
 	Since time.Time
 }
 
-// Ticket is the claim of one object.
+// Ticket is the PVC of one object.
 type Ticket struct {
 	Namespace, Name string
-	Claim
+	PVC
 }
 
 func (t Ticket) isBefore(o Ticket) bool {

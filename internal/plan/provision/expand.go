@@ -10,9 +10,9 @@ func (v Volume) canGrow() bool {
 	return v.Exists && v.Ours && !v.Deleting && !v.SetAside && !v.Lost && v.NeedsExpansion
 }
 
-// expandClaim replaces the decision r by an expansion of the volume, but only if r has no step and no failure. The expansion comes last
+// expandPVC replaces the decision r by an expansion of the volume, but only if r has no step and no failure. The expansion comes last
 // because the API server may refuse it again and again, which must not keep the member from starting.
-func expandClaim(p Objects, r Decision) Decision {
+func expandPVC(p Objects, r Decision) Decision {
 	if r.Step != Nothing || r.Failure != "" || !p.Wanted || p.Disabled || p.RemovalConfirmed || !p.Volume.canGrow() {
 		return r
 	}

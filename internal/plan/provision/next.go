@@ -28,7 +28,7 @@ const (
 	ForceDeletePod   Step = "ForceDeletePod" // delete the Pod without waiting for its node
 	SetVolumeAside   Step = "SetVolumeAside"
 	DeleteVolume     Step = "DeleteVolume"
-	ExpandVolume     Step = "ExpandVolume" // request the wanted size in its claim
+	ExpandVolume     Step = "ExpandVolume" // request the wanted size in its PVC
 )
 
 // Failures that follow from the state of the objects of one member.
@@ -68,7 +68,7 @@ func Next(p Objects) Decision {
 	if r.IfReplaceable && p.NextPodRefused {
 		r = Decision{}
 	}
-	r = expandClaim(p, r)
+	r = expandPVC(p, r)
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
 		r.RequeueAfter = progress.RepairDelay
 	}
@@ -328,18 +328,18 @@ func (p Objects) isVolumeLost() bool {
 }
 
 func (p Objects) reportMissingVolume() Decision {
-	claim := "the PersistentVolumeClaim " + p.Volume.Name
+	pvc := "the PersistentVolumeClaim " + p.Volume.Name
 	switch {
 	case p.Volume.SetAside:
-		return Decision{Failure: VolumeMissing, Message: claim + " was set aside"}
+		return Decision{Failure: VolumeMissing, Message: pvc + " was set aside"}
 	case p.isVolumeReplaced() && !p.Volume.Deleting:
-		return Decision{Failure: VolumeMissing, Message: claim + " was replaced by another one"}
+		return Decision{Failure: VolumeMissing, Message: pvc + " was replaced by another one"}
 	case p.Volume.Lost:
-		return Decision{Failure: VolumeLost, Message: "the PersistentVolume behind " + claim + " is gone"}
+		return Decision{Failure: VolumeLost, Message: "the PersistentVolume behind " + pvc + " is gone"}
 	case p.Volume.Deleting:
-		return Decision{Failure: VolumeMissing, Message: claim + " is being deleted"}
+		return Decision{Failure: VolumeMissing, Message: pvc + " is being deleted"}
 	default:
-		return Decision{Failure: VolumeMissing, Message: claim + " is gone"}
+		return Decision{Failure: VolumeMissing, Message: pvc + " is gone"}
 	}
 }
 

@@ -114,7 +114,7 @@ func checkMemberObjects(t *testing.T, p Objects) {
 	r := Next(p)
 	for i := range memberDecisionClaims {
 		if memberDecisionClaims[i].broken(p, r) {
-			t.Errorf("not true that %s: %+v for %+v", memberDecisionClaims[i].claim, r, p)
+			t.Errorf("not true that %s: %+v for %+v", memberDecisionClaims[i].pvc, r, p)
 			runtime.Goexit()
 		}
 	}
@@ -172,11 +172,11 @@ func everyPod() []Pod {
 	return pods
 }
 
-// memberDecisionClaims have to be true for every decision of Next. broken reports a decision that violates the claim.
+// memberDecisionClaims have to be true for every decision of Next. broken reports a decision that violates the PVC.
 // A grant is the permission to start on an empty volume. A member is recorded once its status has its member ID and volume, admitted once
 // it has the list of members to join, and adopted if its EtcdMember was created again for an existing volume.
 var memberDecisionClaims = []struct {
-	claim  string
+	pvc    string
 	broken func(Objects, Decision) bool
 }{
 	{"nothing is done for a member that is not wanted", func(p Objects, r Decision) bool {

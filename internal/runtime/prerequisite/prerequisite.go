@@ -22,7 +22,7 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=secrets;persistentvolumeclaims,verbs=get
 
-// MissingFor checks the Secrets or the claim that a snapshot store needs. The result has an empty Reason if nothing is missing. live reads
+// MissingFor checks the Secrets or the PVC that a snapshot store needs. The result has an empty Reason if nothing is missing. live reads
 // past the cache, which does not hold the objects of users. An object that cannot be read counts as missing: an error would end the
 // reconcile pass before it checks its deadlines.
 func MissingFor(ctx context.Context, apiReader client.Reader, namespace string, at v1alpha2.SnapshotLocation) backup.Obstacle {
@@ -52,7 +52,7 @@ func findMissing(ctx context.Context, apiReader client.Reader, namespace string,
 		}
 	}
 	if at.PVC != nil {
-		return missingClaim(ctx, apiReader, namespace, at.PVC.ClaimName)
+		return missingPVC(ctx, apiReader, namespace, at.PVC.ClaimName)
 	}
 	return backup.Obstacle{}, nil
 }
@@ -91,18 +91,18 @@ func Keys(ctx context.Context, from client.Reader, namespace string, at v1alpha2
 	return keys, nil
 }
 
-func missingClaim(ctx context.Context, apiReader client.Reader, namespace, name string) (backup.Obstacle, error) {
-	claim := &corev1.PersistentVolumeClaim{}
-	there, err := Exists(ctx, apiReader, claim, namespace, name)
+func missingPVC(ctx context.Context, apiReader client.Reader, namespace, name string) (backup.Obstacle, error) {
+	pvc := &corev1.PersistentVolumeClaim{}
+	there, err := Exists(ctx, apiReader, pvc, namespace, name)
 	var missing string
 	switch {
 	case err != nil:
 		return backup.Obstacle{}, err
 	case !there:
 		missing = "does not exist"
-	case claim.Status.Phase == corev1.ClaimLost:
+	case pvc.Status.Phase == corev1.ClaimLost:
 		missing = "has lost its volume"
-	case !claim.DeletionTimestamp.IsZero():
+	case !pvc.DeletionTimestamp.IsZero():
 		missing = "is being deleted, and waits for the deletion of the Pods that have used it, also finished ones"
 	default:
 		return backup.Obstacle{}, nil

@@ -13,37 +13,37 @@ import (
 
 // +kubebuilder:rbac:groups=storage.k8s.io,resources=storageclasses,verbs=get
 
-// annotationSelectedNode is on a claim whose volume is being created for a Pod.
+// annotationSelectedNode is on a PVC whose volume is being created for a Pod.
 const annotationSelectedNode = "volume.kubernetes.io/selected-node"
 
-// ExplainUnscheduled returns why no node accepts a Pod. message is the scheduler's explanation, which does not say why a claim of the Pod
+// ExplainUnscheduled returns why no node accepts a Pod. message is the scheduler's explanation, which does not say why a PVC of the Pod
 // has no volume. ExplainUnscheduled adds that, or names the missing StorageClass instead.
 func ExplainUnscheduled(ctx context.Context, apiReader client.Reader, pod *corev1.Pod, message string) string {
 	for _, v := range pod.Spec.Volumes {
 		if v.PersistentVolumeClaim == nil {
 			continue
 		}
-		claim := &corev1.PersistentVolumeClaim{}
+		pvc := &corev1.PersistentVolumeClaim{}
 		key := types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName}
-		if apiReader.Get(ctx, key, claim) != nil || claim.Status.Phase != corev1.ClaimPending {
+		if apiReader.Get(ctx, key, pvc) != nil || pvc.Status.Phase != corev1.ClaimPending {
 			continue
 		}
-		missing, waits := missingClass(ctx, apiReader, claim)
+		missing, waits := missingClass(ctx, apiReader, pvc)
 		switch {
 		case missing != "":
-			return fmt.Sprintf("PersistentVolumeClaim %s gets no volume: %s", claim.Name, missing)
+			return fmt.Sprintf("PersistentVolumeClaim %s gets no volume: %s", pvc.Name, missing)
 		case !waits:
 			return fmt.Sprintf("%s; PersistentVolumeClaim %s has no volume: \"kubectl -n %s describe pvc %[2]s\" shows why",
-				message, claim.Name, claim.Namespace)
+				message, pvc.Name, pvc.Namespace)
 		}
 	}
 	return message
 }
 
-// missingClass returns a message if a pending claim has no StorageClass that exists. waits is true if the claim only waits for its Pod to
-// get a node (WaitForFirstConsumer), so the claim is not why the Pod has none.
-func missingClass(ctx context.Context, apiReader client.Reader, claim *corev1.PersistentVolumeClaim) (missing string, waits bool) {
-	name := claim.Spec.StorageClassName
+// missingClass returns a message if a pending claim has no StorageClass that exists. waits is true if the PVC only waits for its Pod to
+// get a node (WaitForFirstConsumer), so the PVC is not why the Pod has none.
+func missingClass(ctx context.Context, apiReader client.Reader, pvc *corev1.PersistentVolumeClaim) (missing string, waits bool) {
+	name := pvc.Spec.StorageClassName
 	if name == nil { // Kubernetes would have set the default one
 		return "it names no StorageClass, and none is the default: annotate a StorageClass with " +
 			"storageclass.kubernetes.io/is-default-class=true", false
@@ -57,5 +57,5 @@ func missingClass(ctx context.Context, apiReader client.Reader, claim *corev1.Pe
 		return fmt.Sprintf("the StorageClass %s does not exist: check the name, or create it", *name), false
 	}
 	return "", err == nil && c.VolumeBindingMode != nil && *c.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer &&
-		claim.Annotations[annotationSelectedNode] == ""
+		pvc.Annotations[annotationSelectedNode] == ""
 }

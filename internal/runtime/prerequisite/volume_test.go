@@ -12,8 +12,8 @@ import (
 )
 
 // The StorageClass "fast" binds at once, "late" waits for the Pod's node, and "fsat" is a typo that does not exist. "0/3 nodes" is the
-// scheduler's message, which stays unchanged if the claim is not the obstacle. In the names of the cases, "it" is the claim.
-func TestAPendingClaimExplainsWhyAPodHasNoNode(t *testing.T) {
+// scheduler's message, which stays unchanged if the PVC is not the obstacle. In the names of the cases, "it" is the PVC.
+func TestAPendingPVCExplainsWhyAPodHasNoNode(t *testing.T) {
 	const none = "PersistentVolumeClaim data gets no volume: "
 	const describe = `0/3 nodes; PersistentVolumeClaim data has no volume: "kubectl -n prod describe pvc data" shows why`
 	late, immediate := storagev1.VolumeBindingWaitForFirstConsumer, storagev1.VolumeBindingImmediate
@@ -34,15 +34,15 @@ func TestAPendingClaimExplainsWhyAPodHasNoNode(t *testing.T) {
 		"it is bound":                   {class: new("fsat"), bound: true, want: "0/3 nodes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "data"}}
-			claim.Spec.StorageClassName, claim.Status.Phase = tt.class, corev1.ClaimPending
+			pvc := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "data"}}
+			pvc.Spec.StorageClassName, pvc.Status.Phase = tt.class, corev1.ClaimPending
 			if tt.bound {
-				claim.Status.Phase = corev1.ClaimBound
+				pvc.Status.Phase = corev1.ClaimBound
 			}
 			if tt.node != "" {
-				claim.Annotations = map[string]string{annotationSelectedNode: tt.node}
+				pvc.Annotations = map[string]string{annotationSelectedNode: tt.node}
 			}
-			api := kubetest.NewClient(claim,
+			api := kubetest.NewClient(pvc,
 				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "fast"}, VolumeBindingMode: &immediate},
 				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "late"}, VolumeBindingMode: &late},
 			)

@@ -245,7 +245,7 @@ func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step
 	switch {
 	case step == ownership.Release:
 		c.Status.Shard = &v1alpha2.ShardStatus{}
-	case step == ownership.Claim:
+	case step == ownership.PVC:
 		c.Status.Shard = &v1alpha2.ShardStatus{Owner: kube.OwnerOf(c), Claimant: k.Name}
 	case k.Name == v1alpha2.DefaultShard:
 		c.Status.Shard = nil

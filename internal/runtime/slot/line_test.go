@@ -14,7 +14,7 @@ import (
 )
 
 func ticket(n int) Ticket {
-	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Claim: precedence.Claim{Rank: -n}}
+	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, PVC: precedence.PVC{Rank: -n}}
 }
 
 func newLine(places int, work Work, now func() time.Time) *Line {
@@ -58,7 +58,7 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	line := newLine(1, Work{ticket(9).Key: now}, func() time.Time { return now })
 	for _, step := range []struct {
-		claim  string
+		pvc    string
 		after  time.Duration
 		ticket int
 		begins bool
@@ -71,7 +71,7 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		if begins := line.Ask(t.Context(), ticket(step.ticket)) == 0; begins != step.begins {
-			t.Fatalf("%s: the work begins: %t", step.claim, begins)
+			t.Fatalf("%s: the work begins: %t", step.pvc, begins)
 		}
 	}
 }
@@ -82,11 +82,11 @@ func TestOneNamespaceDoesNotKeepAllPlaces(t *testing.T) {
 	now := began
 	work := Work{}
 	line := newLine(20, work, func() time.Time { return now })
-	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.Claim{Since: began.Add(time.Second)}}
+	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.PVC{Since: began.Add(time.Second)}}
 	for ; now.Sub(began) <= line.MaxTurn; now = now.Add(20 * time.Second) {
 		for n := range 100 {
 			key := types.NamespacedName{Namespace: "shop", Name: fmt.Sprint(n)}
-			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.Claim{Since: began}}) == 0 {
+			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.PVC{Since: began}}) == 0 {
 				work[key] = now
 			}
 		}

@@ -26,8 +26,8 @@ type leases struct {
 	isListed bool            // the last archived list is still true
 }
 
-// claim reports whether the lease is new. The caller then has to look it up.
-func (l *leases) claim(id int64) bool {
+// pvc reports whether the lease is new. The caller then has to look it up.
+func (l *leases) pvc(id int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, isKnown := l.known[id]
@@ -113,7 +113,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 	lookups.SetLimit(maxLookups)
 	for _, id := range ids {
 		delete(gone, id)
-		if s.leases.claim(id) {
+		if s.leases.pvc(id) {
 			lookups.Go(func() error { return s.lookUp(looking, id) })
 		}
 	}

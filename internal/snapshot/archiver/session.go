@@ -88,7 +88,7 @@ type arrival struct {
 func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *arrival {
 	a := &arrival{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
 	for i, e := range events {
-		if a.Rows[i] = rowOf(e); e.Lease == 0 || !s.leases.claim(e.Lease) {
+		if a.Rows[i] = rowOf(e); e.Lease == 0 || !s.leases.pvc(e.Lease) {
 			continue
 		}
 		a.leases.Add(1)

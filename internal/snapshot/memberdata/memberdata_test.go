@@ -66,7 +66,7 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 	tornAt := func(bytes int) func([]byte) []byte {
 		return func(log []byte) []byte { return log[:len(log)-bytes] }
 	}
-	for claim, c := range map[string]struct {
+	for pvc, c := range map[string]struct {
 		change      func([]byte) []byte
 		term, index uint64 // of the last complete entry
 		err         error
@@ -76,7 +76,7 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 		"a flipped bit is an error":            {func(log []byte) []byte { log[len(log)/2] ^= 1; return log }, 0, 0, ErrDamaged},
 		"a file without an entry is an error":  {func([]byte) []byte { return []byte("text") }, 0, 0, ErrDamaged},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			dir := writeLog(t, 2, 2, 2, 3, 3)
 			changeLog(t, dir, c.change)
 			end, err := readLog(dir)
@@ -132,11 +132,11 @@ func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
 }
 
 func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
-	for claim, change := range map[string]func([]byte) []byte{
+	for pvc, change := range map[string]func([]byte) []byte{
 		"of a whole log":             func(log []byte) []byte { return log },
 		"of a log with a torn write": func(log []byte) []byte { return log[:len(log)-100] },
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			dir, to := writeLog(t, 2, 2, 2, 3, 3), filepath.Join(t.TempDir(), "copy")
 			changeLog(t, dir, change)
 			var before []byte
@@ -192,7 +192,7 @@ func TestACopyGoesOnWhereEtcdWould(t *testing.T) {
 		return err
 	}
 	snapshot := &walpb.Snapshot{Term: new(uint64(2)), Index: new(uint64(500)), ConfState: &raftpb.ConfState{}}
-	for claim, c := range map[string]struct {
+	for pvc, c := range map[string]struct {
 		then func(*wal.WAL) error
 		last uint64
 	}{
@@ -207,7 +207,7 @@ func TestACopyGoesOnWhereEtcdWould(t *testing.T) {
 		},
 		"before a snapshot that no state commits": {func(w *wal.WAL) error { return w.SaveSnapshot(snapshot) }, 70},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			dir, to := t.TempDir(), filepath.Join(t.TempDir(), "copy")
 			w, err := wal.Create(zap.NewNop(), logDir(dir), nil)
 			if err != nil {

@@ -113,7 +113,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 	server := httptest.NewServer(c)
 	t.Cleanup(server.Close)
 	token := tokenFile(t)
-	for claim, tc := range map[string]struct {
+	for pvc, tc := range map[string]struct {
 		variables map[string]string
 		asks      int32 // expected requests to the cloud
 	}{
@@ -126,7 +126,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 		}, 1},
 		"from the node": {nil, 3}, // one request each for a token, the name of the role, and its credentials
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			setVariables(t, tc.variables)
 			b, before := newIdentityStore(t), c.asked.Load()
 			b.identity.Endpoint = server.URL
@@ -143,7 +143,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 }
 
 func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
-	for claim, tc := range map[string]struct {
+	for pvc, tc := range map[string]struct {
 		serve  func(http.Handler) *httptest.Server
 		reason string
 	}{
@@ -151,7 +151,7 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 		// All TLS servers of httptest have the same certificate, so the CA of the store would verify this server too.
 		"the store's CA is not trusted for the cloud": {httptest.NewTLSServer, "certificate"},
 	} {
-		t.Run(claim, func(t *testing.T) {
+		t.Run(pvc, func(t *testing.T) {
 			c := &fakeCloud{}
 			c.down.Store(true)
 			server := tc.serve(c)

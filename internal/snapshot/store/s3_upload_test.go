@@ -68,7 +68,7 @@ func answer(w http.ResponseWriter, code int, format string, args ...any) {
 
 // TestAStoreGetsAChecksumThatItSupports: AWS requires CRC32C for buckets with Object Lock, but other stores reject it.
 func TestAStoreGetsAChecksumThatItSupports(t *testing.T) {
-	for claim, v := range map[string]*checksumStore{
+	for pvc, v := range map[string]*checksumStore{
 		"a bucket with Object Lock":              {locked: true},
 		"a store that finds the header invalid":  {refuses: "InvalidArgument"},
 		"a store without support for the header": {refuses: "NotImplemented"},
@@ -78,10 +78,10 @@ func TestAStoreGetsAChecksumThatItSupports(t *testing.T) {
 		for _, size := range []int{100, 2*partBytes + 7} {
 			data := string(randomData(size))
 			if err := newTestStore(t, v.ServeHTTP).Write(t.Context(), Mark{UID: ownUID}, nil, newData(data)); err != nil {
-				t.Errorf("%s, %d bytes: %v", claim, size, err)
+				t.Errorf("%s, %d bytes: %v", pvc, size, err)
 			}
 			if !bytes.Equal(v.object, []byte(data)) {
-				t.Errorf("%s has %d bytes of %d", claim, len(v.object), size)
+				t.Errorf("%s has %d bytes of %d", pvc, len(v.object), size)
 			}
 			v.object = nil
 		}

@@ -19,9 +19,9 @@ import (
 
 // Volume is the place of a file on a mounted PersistentVolumeClaim. A second file, the record <Path>.json, says which snapshot owns it.
 type Volume struct {
-	Root  string // directory in which the claim is mounted
-	Claim string // name of the claim, for messages
-	Path  string // of the file, relative to Root
+	Root string // directory in which the PVC is mounted
+	PVC  string // name of the PVC, for messages
+	Path string // of the file, relative to Root
 }
 
 var _ Local = Volume{}
@@ -32,7 +32,7 @@ const (
 )
 
 // URI implements Place.
-func (v Volume) URI() string { return "pvc://" + v.Claim + "/" + v.Path }
+func (v Volume) URI() string { return "pvc://" + v.PVC + "/" + v.Path }
 
 // open returns the root of the volume. Paths cannot lead out of it, not even through symbolic links.
 func (v Volume) open() (*os.Root, error) {

@@ -33,7 +33,7 @@ func newData(data string) dataWithSum {
 
 func newVolume(t *testing.T) Volume {
 	t.Helper()
-	return Volume{Root: t.TempDir(), Claim: "claim", Path: "a/b/nightly.db"}
+	return Volume{Root: t.TempDir(), PVC: "claim", Path: "a/b/nightly.db"}
 }
 
 func (v Volume) at(name string) string { return filepath.Join(v.Root, filepath.FromSlash(name)) }

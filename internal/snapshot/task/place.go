@@ -68,7 +68,7 @@ func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	return WithKey(at, key)
 }
 
-// DestinationOf returns where the snapshots of a schedule are stored. The operator provides a claim if the schedule names no destination.
+// DestinationOf returns where the snapshots of a schedule are stored. The operator provides a PVC if the schedule names no destination.
 func DestinationOf(s *v1alpha2.EtcdSnapshotSchedule) (at v1alpha2.SnapshotLocation, operatorProvides bool) {
 	if at = s.Spec.Destination; InBucket(at) || at.PVC != nil {
 		return at, false
@@ -84,7 +84,7 @@ func Exact(s *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	return StoredAt(s.Name, s.Spec.Destination, s.Spec.Compression)
 }
 
-// inheritedVolume is how version 0.5 of the operator began the URI of a snapshot on a claim.
+// inheritedVolume is how version 0.5 of the operator began the URI of a snapshot on a PVC.
 const inheritedVolume = "file:///snapshot/data/"
 
 // URI returns a place as text: s3://<bucket>/<key>, az://<container>/<key>, gs://<bucket>/<key> or pvc://<claim>/<path>.

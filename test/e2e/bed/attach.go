@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// WithholdVolume keeps further Pods from mounting a bound claim, as a slow attachment does. A running Pod keeps the volume. After handOver,
+// WithholdVolume keeps further Pods from mounting a bound PVC, as a slow attachment does. A running Pod keeps the volume. After handOver,
 // the kubelet's back-off can last as long as the Pod has waited, up to two minutes. It works for ZonalVolumes, LocalVolumes and the default
 // StorageClass.
 func (b *Bed) WithholdVolume(t testing.TB, namespace, claim string) (handOver func()) {
@@ -62,7 +62,7 @@ func (b *Bed) watchAttachments(ctx context.Context, t testing.TB, namespace stri
 			delete(live, pod.Name)
 		case live[pod.Name] == nil:
 			for _, other := range live {
-				if claim := b.contestedClaim(ctx, pod, other); claim != "" {
+				if claim := b.contestedPVC(ctx, pod, other); claim != "" {
 					t.Errorf("the ReadWriteOnce claim %s cannot attach to %s for the Pod %s: the Pod %s uses it on %s",
 						claim, pod.Spec.NodeName, pod.Name, other.Name, other.Spec.NodeName)
 				}
@@ -77,8 +77,8 @@ func isLive(pod *corev1.Pod) bool {
 	return pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil && !hasEnded
 }
 
-// contestedClaim returns a ReadWriteOnce claim that two Pods need on different nodes, or an empty string.
-func (b *Bed) contestedClaim(ctx context.Context, pod, other *corev1.Pod) string {
+// contestedPVC returns a ReadWriteOnce claim that two Pods need on different nodes, or an empty string.
+func (b *Bed) contestedPVC(ctx context.Context, pod, other *corev1.Pod) string {
 	for _, name := range claimsOf(pod) {
 		var claim corev1.PersistentVolumeClaim
 		if pod.Spec.NodeName != other.Spec.NodeName && slices.Contains(claimsOf(other), name) &&

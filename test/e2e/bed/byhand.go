@@ -14,7 +14,7 @@ import (
 
 func conflict(err error) bool { return apierrors.IsConflict(err) }
 
-// Unlock annotates an EtcdMember or its claim so that it can be deleted. Without the annotation, an admission policy of the operator's
+// Unlock annotates an EtcdMember or its PVC so that it can be deleted. Without the annotation, an admission policy of the operator's
 // Helm chart rejects the deletion.
 func (b *Bed) Unlock(ctx context.Context, o client.Object) error {
 	key := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"`+v1alpha2.AnnotationAllowDeletion+`":"true"}}}`))
@@ -35,7 +35,7 @@ func (b *Bed) DeleteByHand(ctx context.Context, o client.Object, options ...clie
 	return nil
 }
 
-// RemovePersistentVolume deletes the PersistentVolume of a claim, which the admission policy does not protect. The claim is Lost
+// RemovePersistentVolume deletes the PersistentVolume of a PVC, which the admission policy does not protect. The PVC is Lost
 // afterwards.
 func (b *Bed) RemovePersistentVolume(ctx context.Context, namespace, claim string) error {
 	var c corev1.PersistentVolumeClaim

@@ -38,7 +38,7 @@ const (
 	annotationSelectedNode = "volume.kubernetes.io/selected-node"
 )
 
-// ZonalVolumes returns the name of a StorageClass that makes a zonal volume for each claim, until the test ends. With the mode Immediate,
+// ZonalVolumes returns the name of a StorageClass that makes a zonal volume for each PVC, until the test ends. With the mode Immediate,
 // the zones take turns. With WaitForFirstConsumer, the first Pod decides.
 func (b *Bed) ZonalVolumes(t testing.TB, mode storagev1.VolumeBindingMode, zones Zones) (class string) {
 	t.Helper()
@@ -101,7 +101,7 @@ func (d *disks) start(t testing.TB, provisioner string, provide func(context.Con
 	})
 }
 
-// reclaim removes the volumes whose claims are gone, and returns all that existed before.
+// reclaim removes the volumes whose PVCs are gone, and returns all that existed before.
 func (d *disks) reclaim(ctx context.Context) ([]corev1.PersistentVolume, error) {
 	var volumes corev1.PersistentVolumeList
 	err := d.bed.List(ctx, &volumes, client.MatchingLabels{labelClass: d.class})
@@ -144,7 +144,7 @@ func (d *disks) provideZonal(ctx context.Context, volumes []corev1.PersistentVol
 	return err
 }
 
-// zoneFor returns the index of the zone for the volume of a claim, or -1 if it is not known yet.
+// zoneFor returns the index of the zone for the volume of a PVC, or -1 if it is not known yet.
 func (d *disks) zoneFor(ctx context.Context, claim *corev1.PersistentVolumeClaim) int {
 	if d.mode == storagev1.VolumeBindingImmediate {
 		return len(d.made) % len(d.zones)

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// VolumeDir returns the folder on this machine that holds the data of a claim.
+// VolumeDir returns the folder on this machine that holds the data of a PVC.
 func (b *Bed) VolumeDir(ctx context.Context, namespace, claim string) (string, error) {
 	var c corev1.PersistentVolumeClaim
 	if err := b.Get(ctx, client.ObjectKey{Namespace: namespace, Name: claim}, &c); err != nil {

@@ -117,9 +117,9 @@ func (c *createRequest) preview(ctx context.Context, cluster *v1alpha2.EtcdClust
 		return err
 	}
 	when := ""
-	switch claim := missingClaim(ctx, c.kube, o.Namespace, o.Spec.Destination); {
-	case claim != "":
-		when = ", as soon as the PersistentVolumeClaim " + claim + " exists"
+	switch pvc := missingPVC(ctx, c.kube, o.Namespace, o.Spec.Destination); {
+	case pvc != "":
+		when = ", as soon as the PersistentVolumeClaim " + pvc + " exists"
 	case meta.IsStatusConditionFalse(cluster.Status.Conditions, v1alpha2.ConditionAvailable):
 		when = ", as soon as " + cluster.Name + " serves"
 	}

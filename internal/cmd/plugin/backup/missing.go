@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// missingClaim returns the name of the claim of a location, if that is known not to exist. Many users may not read claims.
-func missingClaim(ctx context.Context, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) string {
+// missingPVC returns the name of the PVC of a location, if that is known not to exist. Many users may not read claims.
+func missingPVC(ctx context.Context, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) string {
 	if at.PVC == nil {
 		return ""
 	}

@@ -208,7 +208,7 @@ func NextRun(schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) time.Time {
 	return next(now)
 }
 
-// check returns an error if the schedule could take no snapshot: its times are invalid or never come, or its claim is missing. The claim
+// check returns an error if the schedule could take no snapshot: its times are invalid or never come, or its PVC is missing. The PVC
 // could be created later, but that is easy to forget.
 func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	next, err := timetable.Parse(schedule.Spec.Schedule, schedule.Spec.TimeZone, r.Clock.Now())
@@ -218,8 +218,8 @@ func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedul
 	if next(r.Clock.Now()).IsZero() {
 		return fmt.Errorf("the schedule %q names a date that never comes: correct --cron", schedule.Spec.Schedule)
 	}
-	if claim := missingClaim(ctx, kube, schedule.Namespace, schedule.Spec.Destination); claim != "" {
-		return fmt.Errorf("there is no PersistentVolumeClaim %s: create it first, or leave out --to", claim)
+	if pvc := missingPVC(ctx, kube, schedule.Namespace, schedule.Spec.Destination); pvc != "" {
+		return fmt.Errorf("there is no PersistentVolumeClaim %s: create it first, or leave out --to", pvc)
 	}
 	return nil
 }

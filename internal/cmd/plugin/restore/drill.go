@@ -187,12 +187,12 @@ func (r *recoverRequest) destroyMajority(ctx context.Context) error {
 		return fmt.Errorf("list the members of the copy: %w", err)
 	}
 	for _, m := range members.Items[:quorum.Size(len(members.Items))] {
-		claim := &corev1.PersistentVolumeClaim{}
-		if err := r.annotate(ctx, claim, resource.ClaimNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
+		pvc := &corev1.PersistentVolumeClaim{}
+		if err := r.annotate(ctx, pvc, resource.PVCNameOf(&m), v1alpha2.AnnotationAllowDeletion, "true"); err != nil {
 			return err
 		}
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: m.Namespace, Name: m.Name}}
-		if err := errors.Join(r.kube.Delete(ctx, claim), r.kube.Delete(ctx, pod, client.GracePeriodSeconds(0))); err != nil {
+		if err := errors.Join(r.kube.Delete(ctx, pvc), r.kube.Delete(ctx, pod, client.GracePeriodSeconds(0))); err != nil {
 			return fmt.Errorf("destroy %s: %w", m.Name, err)
 		}
 	}

@@ -228,12 +228,12 @@ func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan)
 // usePreviousData makes the data that the last recovery has replaced the source of the plan.
 func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan) error {
 	c := plan.cluster
-	var claims corev1.PersistentVolumeClaimList
-	err := r.kube.List(ctx, &claims, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
+	var pvcs corev1.PersistentVolumeClaimList
+	err := r.kube.List(ctx, &pvcs, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
 	if err != nil {
 		return fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
-	names, before := resource.PreviousData(claims.Items)
+	names, before := resource.PreviousData(pvcs.Items)
 	switch {
 	case len(names) == 0 && isInMemory(c):
 		return fmt.Errorf("%[1]s has no previous data, because its members are in memory: look for a snapshot %[1]s%[2]sNUMBER with: "+
@@ -260,7 +260,7 @@ func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan)
 	var names []string
 	for i := range members.Items {
 		if m := &members.Items[i]; m.Status.IsVoter {
-			names = append(names, resource.ClaimNameOf(m))
+			names = append(names, resource.PVCNameOf(m))
 		}
 	}
 	if len(names) == 0 {

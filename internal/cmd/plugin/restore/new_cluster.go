@@ -148,7 +148,7 @@ func (r *restoreRequest) adviseForExisting() string {
 		return "use another name, because a file can only be restored into a new cluster"
 	}
 	if r.volumes != nil {
-		return "it does not wait for its first data, so use another name, with --from " + volumePrefix + strings.Join(claimNames(r.volumes), ",")
+		return "it does not wait for its first data, so use another name, with --from " + volumePrefix + strings.Join(pvcNames(r.volumes), ",")
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	if backup.IsLocation(r.from) {

@@ -53,8 +53,8 @@ func hintAtVolumes(err error, from string) error {
 }
 
 func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
-	var claims corev1.PersistentVolumeClaimList
-	err := r.kube.List(ctx, &claims, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
+	var pvcs corev1.PersistentVolumeClaimList
+	err := r.kube.List(ctx, &pvcs, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
 	if err != nil {
 		return nil, fmt.Errorf("list PersistentVolumeClaims: %w", err)
 	}
@@ -62,7 +62,7 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	if err := r.kube.List(ctx, &members, client.InNamespace(r.cluster.Namespace)); err != nil {
 		return nil, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	all := slices.DeleteFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool { return c.DeletionTimestamp != nil })
+	all := slices.DeleteFunc(pvcs.Items, func(c corev1.PersistentVolumeClaim) bool { return c.DeletionTimestamp != nil })
 	if r.from == allVolumes {
 		r.volumes, err = lastVolumes(all, members.Items, r.cluster.Name)
 	} else {
@@ -71,10 +71,10 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	if err != nil {
 		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc -l %s", err, r.cluster.Namespace, v1alpha2.LabelMember)
 	}
-	names := claimNames(r.volumes)
+	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, and changes nothing there", strings.Join(names, ", "))
 	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
-		r.note("the last writes may be only on another of %s", strings.Join(claimNames(last), ", "))
+		r.note("the last writes may be only on another of %s", strings.Join(pvcNames(last), ", "))
 	}
 	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
 }
@@ -83,14 +83,14 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 func (r *restoreRequest) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
 	for i := range members {
 		m := &members[i]
-		claim := resource.ClaimNameOf(m)
+		pvc := resource.PVCNameOf(m)
 		switch {
-		case !slices.Contains(names, claim), resource.IsCopiedMember(m):
+		case !slices.Contains(names, pvc), resource.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
 			return fmt.Errorf("%s belongs to a member of EtcdCluster %s: restore a snapshot of that, or wait until its deletion is complete",
-				claim, m.Spec.ClusterName)
+				pvc, m.Spec.ClusterName)
 		case m.Spec.ClusterName != r.cluster.Name:
-			return fmt.Errorf("the orphaned member %s may still write to %s: restore it under the name %s", m.Name, claim, m.Spec.ClusterName)
+			return fmt.Errorf("the orphaned member %s may still write to %s: restore it under the name %s", m.Name, pvc, m.Spec.ClusterName)
 		default:
 			r.note("the orphaned member %s stops, and its clients wait until the new cluster serves", m.Name)
 		}
@@ -104,11 +104,11 @@ func lastVolumes(
 	all []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember, cluster string,
 ) ([]corev1.PersistentVolumeClaim, error) {
 	byUID := map[string][]corev1.PersistentVolumeClaim{}
-	for _, claim := range all {
-		hasServed := claim.Annotations[v1alpha2.AnnotationMemberID] != ""
-		if claim.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsAside(&claim) {
-			uid := claim.Labels[v1alpha2.LabelClusterUID]
-			byUID[uid] = append(byUID[uid], claim)
+	for _, pvc := range all {
+		hasServed := pvc.Annotations[v1alpha2.AnnotationMemberID] != ""
+		if pvc.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsAside(&pvc) {
+			uid := pvc.Labels[v1alpha2.LabelClusterUID]
+			byUID[uid] = append(byUID[uid], pvc)
 		}
 	}
 	groups := slices.Collect(maps.Values(byUID))
@@ -121,7 +121,7 @@ func lastVolumes(
 	var choices []string
 	for _, g := range groups {
 		choices = append(choices, fmt.Sprintf("created %s, %s: --from %s%s",
-			ui.Time(g[0].CreationTimestamp.Time), useOf(g, members), volumePrefix, strings.Join(claimNames(g), ",")))
+			ui.Time(g[0].CreationTimestamp.Time), useOf(g, members), volumePrefix, strings.Join(pvcNames(g), ",")))
 	}
 	slices.Sort(choices)
 	return nil, fmt.Errorf("%d clusters with the name %s have volumes, and a later one may have started empty. Choose one:\n%s",
@@ -129,10 +129,10 @@ func lastVolumes(
 }
 
 // useOf says who uses the volumes of one cluster.
-func useOf(claims []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) string {
+func useOf(pvcs []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) string {
 	for i := range members {
 		switch m := &members[i]; {
-		case !slices.Contains(claimNames(claims), resource.ClaimNameOf(m)), resource.IsCopiedMember(m):
+		case !slices.Contains(pvcNames(pvcs), resource.PVCNameOf(m)), resource.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
 			return "in use by the present cluster"
 		default:
@@ -156,9 +156,9 @@ func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []c
 	return named, nil
 }
 
-func claimNames(claims []corev1.PersistentVolumeClaim) (names []string) {
-	for i := range claims {
-		names = append(names, claims[i].Name)
+func pvcNames(pvcs []corev1.PersistentVolumeClaim) (names []string) {
+	for i := range pvcs {
+		names = append(names, pvcs[i].Name)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -170,9 +170,9 @@ func (r *restoreRequest) specForVolumes() error {
 		return errors.New("a volume does not record the spec of its cluster: apply the manifest of the cluster first, or add " +
 			"--like CLUSTER, or --version VERSION")
 	}
-	spec, claim := &r.cluster.Spec, r.volumes[0].Spec
-	spec.Storage.Size = *claim.Resources.Requests.Storage()
-	spec.Storage.StorageClassName = claim.StorageClassName
+	spec, pvc := &r.cluster.Spec, r.volumes[0].Spec
+	spec.Storage.Size = *pvc.Resources.Requests.Storage()
+	spec.Storage.StorageClassName = pvc.StorageClassName
 	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
 		"if you have the old manifest, apply it with deletionProtection before this command")
 	r.requireCertificates("the data may have authentication on")

@@ -11,15 +11,15 @@ import (
 )
 
 func TestTheChoiceOfVolumesSaysWhoUsesThem(t *testing.T) {
-	var claims []corev1.PersistentVolumeClaim
+	var pvcs []corev1.PersistentVolumeClaim
 	for _, member := range []string{"a", "b", "c"} {
-		claims = append(claims, corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		pvcs = append(pvcs, corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 			Name:        "data-" + member,
 			Labels:      map[string]string{v1alpha2.LabelCluster: "demo", v1alpha2.LabelClusterUID: member},
 			Annotations: map[string]string{v1alpha2.AnnotationMemberID: member},
 		}})
 	}
-	_, err := lastVolumes(claims, []v1alpha2.EtcdMember{
+	_, err := lastVolumes(pvcs, []v1alpha2.EtcdMember{
 		{ObjectMeta: metav1.ObjectMeta{Name: "b"}},
 		{ObjectMeta: metav1.ObjectMeta{Name: "c", OwnerReferences: []metav1.OwnerReference{{Controller: new(true)}}}},
 	}, "demo")
