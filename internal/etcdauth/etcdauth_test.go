@@ -24,13 +24,13 @@ const (
 // operator simulates an operator that may restart after every call to etcd. Between two reconcile passes it keeps only auth.Record: its
 // notes of the users, roles and passwords that it has set.
 type operator struct {
-	world      *etcdfake.World
-	connection etcdauth.Connection
-	auth       auth.State
-	inPass     bool // false while the test itself calls etcd
-	calls      int  // calls in passes
-	failAt     int  // the number of the call that fails
-	applied    bool // the failing call takes effect in etcd anyway
+	world       *etcdfake.World
+	connection  etcdauth.Connection
+	auth        auth.State
+	inReconcile bool // false while the test itself calls etcd
+	calls       int  // calls in passes
+	failAt      int  // the number of the call that fails
+	applied     bool // the failing call takes effect in etcd anyway
 }
 
 func newOperator(t *testing.T, version string) *operator {
@@ -47,10 +47,10 @@ func newOperator(t *testing.T, version string) *operator {
 		Dialer: world.Dialer(), Target: etcd.Target{Endpoint: endpoint, TLS: &tls.Config{}}, Passwords: etcdauth.Passwords{},
 	}
 	world.Inject(func(c etcdfake.Call) etcdfake.Fault {
-		if o.inPass {
+		if o.inReconcile {
 			o.calls++
 		}
-		if !o.inPass || o.calls != o.failAt {
+		if !o.inReconcile || o.calls != o.failAt {
 			return etcdfake.Fault{}
 		}
 		return etcdfake.Fault{Err: fmt.Errorf("%w: %s was cut off", etcd.ErrAmbiguous, c.Method), Done: o.applied}
@@ -63,11 +63,11 @@ func (o *operator) password(text string) string {
 	return o.connection.Passwords.Add([]byte("key"), etcd.NewSecret(text))
 }
 
-// pass observes once and takes one step. After an error, the next pass starts again from the record.
+// pass observes once and takes one step. After an error, the next reconcile starts again from the record.
 func (o *operator) pass(t *testing.T) (d auth.Decision, err error) {
 	t.Helper()
-	o.inPass = true
-	defer func() { o.inPass = false }()
+	o.inReconcile = true
+	defer func() { o.inReconcile = false }()
 	seen, client, err := o.connection.Observe(t.Context(), o.auth)
 	if err != nil {
 		return d, err
@@ -192,7 +192,7 @@ func TestOperatorKeepsAccessAfterAnyInterruptedCall(t *testing.T) {
 	t.Logf("%d calls", complete.calls)
 }
 
-// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a pass takes the same number of requests however many unmanaged users etcd has.
+// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a reconcile takes the same number of requests however many unmanaged users etcd has.
 func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 	o := newOperator(t, "3.6.16")
 	o.auth.Want = auth.Want{
@@ -200,21 +200,21 @@ func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 		Users: []auth.User{{Name: "app", Roles: []string{"role"}, Password: o.password("app's")}},
 	}
 	o.expectReady(t)
-	callsInPass := func() int {
+	callsInReconcile := func() int {
 		before := o.calls
 		if d, err := o.pass(t); err != nil || d.Status != progress.Ready {
 			t.Fatalf("got %+v, %v", d, err)
 		}
 		return o.calls - before
 	}
-	alone, root := callsInPass(), o.dialAs(t, "root", "root's")
+	alone, root := callsInReconcile(), o.dialAs(t, "root", "root's")
 	for i := range 300 {
 		if err := errors.Join(root.AddUser(t.Context(), fmt.Sprint("user", i), etcd.NewSecret("theirs")),
 			root.AddRole(t.Context(), fmt.Sprint("role", i))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := callsInPass(); n != alone {
+	if n := callsInReconcile(); n != alone {
 		t.Errorf("%d requests with 300 users and roles of others, %d without", n, alone)
 	}
 }

@@ -16,7 +16,7 @@ type verdicts struct {
 	slow, notServing *prometheus.GaugeVec
 
 	mu    sync.Mutex
-	shown map[types.NamespacedName][]verdict // spares each pass a search through the series of all clusters
+	shown map[types.NamespacedName][]verdict // spares each reconcile a search through the series of all clusters
 }
 
 // verdict is one series of a cluster.

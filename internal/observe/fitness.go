@@ -24,7 +24,7 @@ const (
 	sampleTimeout = readyTimeout
 	// routineRounds is how many clusters are measured in a second without a suspicion. To a busy operator, all reads look slow.
 	routineRounds = 10
-	// historyLifetime is how long the measurements of a cluster outlast its last pass.
+	// historyLifetime is how long the measurements of a cluster outlast its last reconcile.
 	historyLifetime = 15 * time.Minute
 )
 
@@ -102,7 +102,7 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 func (o *Observer) addSamples(ctx context.Context, history fitness.History, voters []*Member, probes []fitness.Probe) {
 	var wg conc.WaitGroup
 	for i, m := range voters {
-		if p := &probes[i]; p.Answers || p.Unready { // the others are down or out of reach, and would delay the pass
+		if p := &probes[i]; p.Answers || p.Unready { // the others are down or out of reach, and would delay the reconcile
 			timeout := sampleTimeout
 			if history.MayAnswerLate(p.Name) {
 				timeout = patientTimeout

@@ -137,7 +137,7 @@ func TestJoinRecordsOnlySoManyMembers(t *testing.T) {
 	}
 }
 
-// Each lookup of a peer ends only when all have begun, and the pass has given its worker back.
+// Each lookup of a peer ends only when all have begun, and the reconcile has given its worker back.
 func TestSlowNamesAreLookedUpTogetherAndFreeTheWorker(t *testing.T) {
 	j := newImpostorJoin(t, impostor.Listing(oldMembers(1, 4)...))
 	var begun, timedOut atomic.Int32
@@ -164,7 +164,7 @@ func TestSlowNamesAreLookedUpTogetherAndFreeTheWorker(t *testing.T) {
 	}
 }
 
-func TestAPanicInAQueryReachesThePass(t *testing.T) {
+func TestAPanicInAQueryReachesTheReconcile(t *testing.T) {
 	for _, host := range []string{"old", "peer"} {
 		j := newImpostorJoin(t, impostor.Listing(oldMembers(1, 1)...))
 		j.lookUp = func(_ context.Context, name string) {

@@ -152,7 +152,7 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 
 func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	var list corev1.PodList
-	if err := s.listWithHelpers(ctx, from, &list, client.UnsafeDisableDeepCopy); err != nil { // copies would be a sixth of a pass
+	if err := s.listWithHelpers(ctx, from, &list, client.UnsafeDisableDeepCopy); err != nil { // copies would be a sixth of a reconcile
 		return err
 	}
 	for i := range list.Items {

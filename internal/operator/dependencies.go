@@ -26,7 +26,7 @@ import (
 
 const (
 	// idleConnectionTimeout is how long an unused connection to a member stays open. It is longer than the time between
-	// two passes of an idle cluster.
+	// two reconciles of an idle cluster.
 	idleConnectionTimeout = 2 * time.Minute
 	// dialTimeout limits one attempt to connect to a member.
 	dialTimeout = 2 * time.Second

@@ -15,7 +15,7 @@ import (
 )
 
 // runsWhileDisabled lists the controllers that get passes for a cluster with the annotation reconcile=disabled, and what they do then.
-// Their planners get the fact from resource.IsDisabled. All others, and so each new one, get no pass.
+// Their planners get the fact from resource.IsDisabled. All others, and so each new one, get no reconcile.
 var runsWhileDisabled = map[string]string{
 	"cluster":       "updates the status",
 	"member":        "updates the status, and lets a deleted member go",
@@ -34,10 +34,10 @@ var runsWhileDisabled = map[string]string{
 
 var errDisabled = errors.New("an annotation disables the operator for this cluster")
 
-// stopsIfDisabled marks the context of a pass that must leave a disabled cluster alone.
+// stopsIfDisabled marks the context of a reconcile that must leave a disabled cluster alone.
 type stopsIfDisabled struct{}
 
-// unlessDisabled returns the reconciler of c without the passes for disabled clusters, unless runsWhileDisabled lists it.
+// unlessDisabled returns the reconciler of c without the reconciles for disabled clusters, unless runsWhileDisabled lists it.
 func (o *Operator) unlessDisabled(c Controller) reconcile.Reconciler {
 	if runsWhileDisabled[c.Name] != "" {
 		return c.Reconciler
@@ -70,7 +70,7 @@ func (o *Operator) checkEnabled(ctx context.Context, kind client.Object, key cli
 	return nil
 }
 
-// disablingReader ends a pass as soon as it reads a disabled cluster. Controllers read theirs past the cache before they act, so the
+// disablingReader ends a reconcile as soon as it reads a disabled cluster. Controllers read theirs past the cache before they act, so the
 // annotation counts even before the cache shows it.
 type disablingReader struct{ client.Reader }
 

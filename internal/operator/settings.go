@@ -40,7 +40,7 @@ type Settings struct {
 
 // Limits keep many clusters from doing the same work at once. A count of 0 means no limit.
 type Limits struct {
-	// StartRate is how many clusters at rest get their first pass in a second.
+	// StartRate is how many clusters at rest get their first reconcile in a second.
 	StartRate int
 	// Replacements is how many clusters replace a member at once, and Snapshots how many snapshots are saved or verified.
 	Replacements, Snapshots int

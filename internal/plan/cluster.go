@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Cluster is the observed state that a decision depends on. It is read once in each pass.
+// Cluster is the observed state that a decision depends on. It is read once in each reconcile.
 type Cluster struct {
 	Want            int  // members that spec.replicas asks for; 0 means paused
 	SizeBeforePause int  // the last Want above 0
@@ -17,8 +17,8 @@ type Cluster struct {
 
 	InitialMembers []string // names of the initial members, as recorded in status
 	ClusterID      uint64   // etcd's cluster ID, as recorded in status; 0 until the cluster has formed
-	ObservedID     uint64   // cluster ID that a healthy member reported in this pass; 0 if none did
-	Listed         bool     // etcd's member list was read linearizably in this pass; otherwise roles come from the EtcdMembers
+	ObservedID     uint64   // cluster ID that a healthy member reported in this reconcile; 0 if none did
+	Listed         bool     // etcd's member list was read linearizably in this reconcile; otherwise roles come from the EtcdMembers
 
 	Members        []Member        // members with an EtcdMember, ordered by ordinal
 	UnknownMembers []UnknownMember // entries of etcd's member list without an EtcdMember
@@ -73,7 +73,7 @@ type Cluster struct {
 	Activities   Activities
 	Autoscaling  *Autoscaling // nil if it is off
 
-	RefusedSteps []RefusedStep // steps that Kubernetes refused in this pass
+	RefusedSteps []RefusedStep // steps that Kubernetes refused in this reconcile
 
 	TLSProblem  string // problem with the declared certificates that has to be repaired by hand; empty if there is none
 	AuthPending string // reason why authentication, users and roles do not match the spec yet; empty if they do

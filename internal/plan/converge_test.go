@@ -31,7 +31,7 @@ func newSimulator(t *testing.T) *simulator {
 	return &simulator{t: t, outcomes: map[key]*outcome{}, ends: map[string]int{}}
 }
 
-// pass simulates one pass of the operator. Its step has to be safe, and etcd has to accept it.
+// pass simulates one reconcile of the operator. Its step has to be safe, and etcd has to accept it.
 func (sim *simulator) pass(w world) (world, Decision) {
 	sim.passes++
 	w.observe(&sim.observed)
@@ -47,7 +47,7 @@ func (sim *simulator) pass(w world) (world, Decision) {
 		if s := stepDamage(w, next, d.Step); s != "" {
 			sim.fail(w, d, s)
 		}
-		if !w.advancesEveryPass {
+		if !w.advancesEveryReconcile {
 			return next, d
 		}
 	}
@@ -108,7 +108,7 @@ func (sim *simulator) play(w world) *outcome {
 	return f
 }
 
-// interrupt runs some passes and then stops a process, either before a pass or between its observation and its step.
+// interrupt runs some passes and then stops a process, either before a reconcile or between its observation and its step.
 func (sim *simulator) interrupt(w world, dice *dice) world {
 	for range dice.roll(8) {
 		w, _ = sim.pass(w)
@@ -131,7 +131,7 @@ func (sim *simulator) interrupt(w world, dice *dice) world {
 	d := Next(sim.observed)
 	w.kill(victim)
 	if d.Step != Step(Nothing{}) {
-		_ = w.act(d.Step) // etcd may accept or refuse it; the operator observes the result in the next pass
+		_ = w.act(d.Step) // etcd may accept or refuse it; the operator observes the result in the next reconcile
 	}
 	return w
 }
@@ -300,7 +300,7 @@ func (sim *simulator) run(w world) {
 	dice := &dice{uint64(sim.runs)}
 	leaders := w.leaders()
 	w.leader = leaders[dice.roll(len(leaders))]
-	w.advancesEveryPass = dice.roll(2) == 0
+	w.advancesEveryReconcile = dice.roll(2) == 0
 	sim.checkEnd(w)
 	if dice.roll(disturbOneIn) == 0 {
 		sim.checkEnd(sim.interrupt(w.randomized(dice), dice))

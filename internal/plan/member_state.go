@@ -10,7 +10,7 @@ const (
 	Voter
 )
 
-// Health says how a member answered in this pass. Here and in the other states of this file, each value includes those before it, apart
+// Health says how a member answered in this reconcile. Here and in the other states of this file, each value includes those before it, apart
 // from the first. So rules ask the methods: a leader is healthy, too.
 type Health uint8
 

@@ -175,7 +175,7 @@ func feedSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	return c.awaitInRecovery(message)
 }
 
-// refusalOf returns why Kubernetes has refused a step in this pass, or an empty string.
+// refusalOf returns why Kubernetes has refused a step in this reconcile, or an empty string.
 func (c Cluster) refusalOf(s Step) string {
 	if i := slices.IndexFunc(c.RefusedSteps, func(r RefusedStep) bool { return r.Step == s }); i >= 0 {
 		return c.RefusedSteps[i].Why

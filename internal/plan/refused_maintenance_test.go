@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// afterFailureOf returns the cluster as the pass sees it after its next step, want, has failed.
+// afterFailureOf returns the cluster as the reconcile sees it after its next step, want, has failed.
 func afterFailureOf(t *testing.T, c Cluster, want Step, why string) Cluster {
 	t.Helper()
 	d := Next(c)

@@ -16,7 +16,7 @@ type rule struct {
 	holds      work         // the kinds of later steps that its wait holds back
 	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
 	turn       Turn         // the line in which it waits for other clusters
-	mayFail    bool         // the pass goes on if its step is refused: a quota for Services must not delay a replacement
+	mayFail    bool         // the reconcile goes on if its step is refused: a quota for Services must not delay a replacement
 	join       joinMode
 
 	ahead work // the kinds of the steps of all later rules

@@ -111,7 +111,7 @@ func NextMark(c Cluster) MarkChange {
 		return KeepMark
 	case u.used >= u.share(markShare) && h.Revision > 0:
 		return SetMark
-	case isYoung: // it keeps the passes frequent
+	case isYoung: // it keeps the reconciles frequent
 		return KeepMark
 	}
 	return DropMark

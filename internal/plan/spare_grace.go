@@ -8,7 +8,7 @@ import (
 // Silence says for how long a voter has been away. With a ready spare, that decides about its replacement.
 type Silence struct {
 	UnhealthyFor time.Duration // since it stopped serving the operator
-	UnheardFor   time.Duration // since the leader lost it; 0 unless the leader confirms that in this pass
+	UnheardFor   time.Duration // since the leader lost it; 0 unless the leader confirms that in this reconcile
 	NodeOffFor   time.Duration // since no node could reach its data; 0 unless NodeOff is true
 	HasServed    bool          // Kubernetes reports its process as running, and that process has served
 }
@@ -51,7 +51,7 @@ func (f *Failure) explainWait(more string) {
 	}
 }
 
-// IsSpareDueSoon reports whether the grace period of a silent voter is running. No event marks its end, so the next pass has to come on
+// IsSpareDueSoon reports whether the grace period of a silent voter is running. No event marks its end, so the next reconcile has to come on
 // time, however many clusters have members that hang.
 func IsSpareDueSoon(c Cluster) bool {
 	spare, _ := c.Spare.Current()

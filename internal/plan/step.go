@@ -16,7 +16,7 @@ type Ref struct {
 	ID   uint64
 }
 
-// Step is one change in Kubernetes or etcd. A pass takes at most one. Steps are comparable.
+// Step is one change in Kubernetes or etcd. A reconcile takes at most one. Steps are comparable.
 //
 //sumtype:decl
 type Step interface{ step() }
@@ -327,7 +327,7 @@ type Decision struct {
 	Turn         Turn    // the line in which the cluster needs a turn for this; none if it needs none
 	StepFailed   bool    // it waits because the step of the rule has failed
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
-	// RequeueAfter is how long to wait before the next pass even if nothing changes. Zero means no wait.
+	// RequeueAfter is how long to wait before the next reconcile even if nothing changes. Zero means no wait.
 	RequeueAfter time.Duration
 
 	// RequestsComparison means that a planned replacement waits for a comparison, even if the message is about another wait.

@@ -107,7 +107,7 @@ func needsRepair(m Member) bool {
 	return isStaying(m) && (m.Urgent || m.NextPeerURL != m.WantedPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
 }
 
-// IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous pass.
+// IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous reconcile.
 func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	if d.Status == progress.Ready || d.Status == progress.Stalled || !hasLimitedRollout(c) {
 		return false

@@ -129,7 +129,7 @@ func TestEveryClusterWithASpareReachesAStableState(t *testing.T) {
 	sim, dice := newSimulator(t), &dice{}
 	eachClusterWithSpare(func(start *world) {
 		w := *start
-		w.advancesEveryPass, w.oldEtcd = dice.roll(2) == 0, dice.roll(4) == 0
+		w.advancesEveryReconcile, w.oldEtcd = dice.roll(2) == 0, dice.roll(4) == 0
 		w.budgetSpent, w.manualReplacement, w.specTemplate = dice.roll(8) == 0, dice.roll(8) == 0, template(dice.roll(8)/7)
 		if dice.roll(2) == 0 {
 			w = sim.interrupt(w, dice)

@@ -80,32 +80,32 @@ const (
 // world is a model of a whole cluster, against which tests run the planner: observe yields the planner's input, act takes its step, and
 // tick lets Kubernetes and etcd react. Equal worlds develop in the same way.
 type world struct {
-	members           [maxMembers]realMember
-	spare             realSpare
-	n                 int // how many entries of members are in use
-	leader            int // index of the leader; -1 for none
-	want              int // how many members the spec asks for
-	initialMembers    int // how many initial members are recorded in status
-	formed            bool
-	memory            bool // members keep their data in memory
-	clientService     bool // the client Service exists
-	orphanVolumes     bool // volumes without an EtcdMember exist
-	unknownMember     unknownKind
-	overdue           bool     // no step was taken for longer than the progress deadline
-	budgetSpent       bool     // no more replacements may start
-	manualReplacement bool     // voters are replaced only on request
-	specTemplate      template // template of the spec
-	recordedTemplate  template // template that is recorded in status
-	rolloutFailed     bool     // status records that a member failed with the template of the spec
-	badTemplates      uint8    // bit mask of the templates with which members fail to start
-	oldEtcd           bool     // etcd adds members only while all voters are up
-	needsNewMembers   bool     // only new members can get another template
-	hasFreeNode       bool     // a node could take a new member
-	moveGivenUp       bool     // status records that a member stays on its node
-	noSpace           bool     // etcd has raised NOSPACE
-	snapshot          bool     // a snapshot is being taken, and never ends
-	room              int      // how many Pods the nodes can take; 0 means any number
-	advancesEveryPass bool     // Kubernetes and etcd act in every pass; otherwise only when the operator has no step
+	members                [maxMembers]realMember
+	spare                  realSpare
+	n                      int // how many entries of members are in use
+	leader                 int // index of the leader; -1 for none
+	want                   int // how many members the spec asks for
+	initialMembers         int // how many initial members are recorded in status
+	formed                 bool
+	memory                 bool // members keep their data in memory
+	clientService          bool // the client Service exists
+	orphanVolumes          bool // volumes without an EtcdMember exist
+	unknownMember          unknownKind
+	overdue                bool     // no step was taken for longer than the progress deadline
+	budgetSpent            bool     // no more replacements may start
+	manualReplacement      bool     // voters are replaced only on request
+	specTemplate           template // template of the spec
+	recordedTemplate       template // template that is recorded in status
+	rolloutFailed          bool     // status records that a member failed with the template of the spec
+	badTemplates           uint8    // bit mask of the templates with which members fail to start
+	oldEtcd                bool     // etcd adds members only while all voters are up
+	needsNewMembers        bool     // only new members can get another template
+	hasFreeNode            bool     // a node could take a new member
+	moveGivenUp            bool     // status records that a member stays on its node
+	noSpace                bool     // etcd has raised NOSPACE
+	snapshot               bool     // a snapshot is being taken, and never ends
+	room                   int      // how many Pods the nodes can take; 0 means any number
+	advancesEveryReconcile bool     // Kubernetes and etcd act in every reconcile; otherwise only when the operator has no step
 }
 
 // key encodes a world in few bytes. Equal worlds have equal keys.
@@ -134,7 +134,7 @@ func (w *world) key() (k key) {
 			uint32(m.podTemplate)<<27 | bits(m.replacementRequested, m.granted)<<29
 	}
 	k.cluster = uint64(w.leader+1)<<32 | uint64(w.want)<<24 | uint64(w.initialMembers)<<16 | uint64(w.unknownMember)<<12 |
-		uint64(bits(w.formed, w.memory, w.clientService, w.orphanVolumes, w.overdue, w.advancesEveryPass, w.budgetSpent, w.manualReplacement))
+		uint64(bits(w.formed, w.memory, w.clientService, w.orphanVolumes, w.overdue, w.advancesEveryReconcile, w.budgetSpent, w.manualReplacement))
 	k.cluster |= uint64(w.specTemplate)<<40 | uint64(w.recordedTemplate+1)<<44 | uint64(w.badTemplates)<<52 |
 		uint64(bits(w.oldEtcd, w.needsNewMembers, w.rolloutFailed))<<60
 	return k

@@ -62,7 +62,7 @@ func IsPruner(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == compo
 func IsEndReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentEndReader }
 
 // ArchivePodLabels select the Pods of all archives of c. The cache needs the label, and no cluster can have its value as a name. With the
-// empty value of short-lived helpers, each cluster would read the archivers of all its neighbors in every pass.
+// empty value of short-lived helpers, each cluster would read the archivers of all its neighbors in every reconcile.
 func ArchivePodLabels(c *v1alpha2.EtcdCluster) map[string]string {
 	return map[string]string{v1alpha2.LabelCluster: "archive_" + digest(string(c.UID), 16)}
 }

@@ -116,7 +116,7 @@ func Differences(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, expands bool) 
 		field.apply(all, c)
 	}
 	if isUnchanged(&all.Spec, &m.Spec) {
-		return d // fast path: most members do not differ, and every pass compares them
+		return d // fast path: most members do not differ, and every reconcile compares them
 	}
 	into := map[Class]*[]string{Live: &d.Live, Restart: &d.Restart, Grow: &d.Grow, Replace: &d.Replace}
 	for _, field := range MemberFields {

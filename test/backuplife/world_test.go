@@ -120,7 +120,7 @@ func newKey() string {
 	return must(age.GenerateX25519Identity()).String() + "\n" //nolint:staticcheck // a classic key is much faster
 }
 
-// serve does what the API server adds. Each write causes a pass, except to a Secret: the operator does not watch those.
+// serve does what the API server adds. Each write causes a reconcile, except to a Secret: the operator does not watch those.
 func (w *world) serve(r kubetest.Request, send func() error) error {
 	if o, _ := r.Object.(client.Object); r.Verb == kubetest.Create {
 		o.SetCreationTimestamp(metav1.Now())
@@ -234,7 +234,7 @@ func (w *world) startOperator() {
 	w.dueAt, w.stopOperator = make([]time.Time, len(w.controllers)), stop
 }
 
-// wait lets time pass. Clients write, and each controller has a pass when it has asked for one, or after a change.
+// wait lets time pass. Clients write, and each controller has a reconcile when it has asked for one, or after a change.
 func (w *world) wait(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(tick) {
 		if !w.present.isCutOff && w.random.IntN(w.ticksToWrite) == 0 {

@@ -178,7 +178,7 @@ func keepsAll(do func(*faultRun) error) func(*faultRun) error {
 }
 
 // shortenGracePeriod shortens the grace period for unreachable members from five minutes to 5 s until the world has recovered. This change
-// also triggers a pass of the operator. Without changes, the next pass could come after half a minute, and miss the fault.
+// also triggers a reconcile of the operator. Without changes, the next reconcile could come after half a minute, and miss the fault.
 func (s *faultRun) shortenGracePeriod() error {
 	s.cleanup = append(s.cleanup, func() error { return s.setGracePeriod(longGrace) })
 	return s.setGracePeriod(5)

@@ -122,10 +122,10 @@ func (m ruleMeter) note(rule string) {
 	}
 }
 
-// worker is what a queue knows of an object after a pass that did not fail.
+// worker is what a queue knows of an object after a reconcile that did not fail.
 type worker struct {
 	seenWrites int       // number of writes in the cache
-	nextRun    time.Time // zero if the controller has not asked for another pass
+	nextRun    time.Time // zero if the controller has not asked for another reconcile
 }
 
 type workerKey struct {

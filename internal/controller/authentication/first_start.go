@@ -19,7 +19,7 @@ func mayStartWithAuth(c *v1alpha2.EtcdCluster) bool {
 	return resource.IsFormingFirst(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
 }
 
-// chooseWork decides what a pass does. Before a cluster has formed, the operator has to log in only if the first data has another
+// chooseWork decides what a reconcile does. Before a cluster has formed, the operator has to log in only if the first data has another
 // password. Otherwise it at most prepares the first start, or withdraws that while no member exists.
 func chooseWork(observed *observe.State, denied bool) (logsIn, prepares bool) {
 	c := observed.Cluster
@@ -49,7 +49,7 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 			return 0, err
 		}
 	}
-	return r.finishPass(ctx, s, d, changes)
+	return r.finishReconcile(ctx, s, d, changes)
 }
 
 // declaredAccess returns the spec with its passwords, for the Pod of a standby. It is nil for other clusters, and once etcd runs.

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// idleCache remembers the inputs of each cluster's last pass, and when the next pass is due. Until then, etcd is queried only if the
-// inputs change. If an entry is lost, the next pass queries etcd again.
+// idleCache remembers the inputs of each cluster's last reconcile, and when the next reconcile is due. Until then, etcd is queried only if the
+// inputs change. If an entry is lost, the next reconcile queries etcd again.
 type idleCache struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]idleEntry
@@ -30,10 +30,10 @@ type idleCache struct {
 type idleEntry struct {
 	inputs string
 	until  time.Time
-	check  *quickCheck // nil if the next pass has to observe everything
+	check  *quickCheck // nil if the next reconcile has to observe everything
 }
 
-// quickCheck repeats the requests to etcd of a pass that has found nothing to do. It needs no observation and no request to Kubernetes.
+// quickCheck repeats the requests to etcd of a reconcile that has found nothing to do. It needs no observation and no request to Kubernetes.
 type quickCheck struct {
 	isUnchanged func(context.Context) bool
 	expires     time.Time
@@ -42,7 +42,7 @@ type quickCheck struct {
 // quickCheckLifetime is the least time between two whole passes of a cluster at rest. A random part of it is added, to spread them.
 const quickCheckLifetime = 30 * time.Minute
 
-// restFor returns how much longer a cluster needs no whole pass. If a recheck is due, it tries the quick one.
+// restFor returns how much longer a cluster needs no whole reconcile. If a recheck is due, it tries the quick one.
 func (c *idleCache) restFor(ctx context.Context, key types.NamespacedName, inputs string, now time.Time) time.Duration {
 	c.mu.Lock()
 	was := c.all[key]
@@ -89,7 +89,7 @@ func (c *idleCache) forget(key types.NamespacedName) {
 }
 
 // readInputs returns everything in Kubernetes that the next step depends on, as one string. The string is only compared with that of an
-// earlier pass.
+// earlier reconcile.
 func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (string, error) {
 	record, err := json.Marshal(c.Status.Auth)
 	if err != nil {

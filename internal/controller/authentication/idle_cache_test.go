@@ -11,7 +11,7 @@ func TestARecheckAsksKubernetesOnlyIfEtcdHasChangedOrAfterAnHour(t *testing.T) {
 	w.Names = w.store
 	w.advance()
 	w.APIReader = kubetest.Intercept(w.store, func(_ kubetest.Request, send func() error) error {
-		if w.inPass {
+		if w.inReconcile {
 			requests++
 		}
 		return send()

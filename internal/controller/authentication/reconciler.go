@@ -32,7 +32,7 @@ import (
 // etcdTimeout limits the requests to etcd through one member.
 const etcdTimeout = 5 * time.Second
 
-// Reconciler keeps the authentication of a cluster as declared, one step per pass.
+// Reconciler keeps the authentication of a cluster as declared, one step per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads past the cache. It also reads the Secrets that specs name, which the cache does not hold.
@@ -120,7 +120,7 @@ func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	return &v1alpha2.AuthStatus{Adopted: true}
 }
 
-// reconcileLive reads past the cache, takes at most one step, and reports it. It returns the time until the next pass.
+// reconcileLive reads past the cache, takes at most one step, and reports it. It returns the time until the next reconcile.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	// No step depends on Services or the budget, and the name of a CA bundle has the hash of its content.
 	from := kube.Mix(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
@@ -150,7 +150,7 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observe.State, prepares bool) (time.Duration, error) {
 	switch owned, foreign := s.ownsSecret(); {
 	case foreign:
-		return r.finishPass(ctx, s, waitForName(s.secret.Name), false)
+		return r.finishReconcile(ctx, s, waitForName(s.secret.Name), false)
 	case !owned || len(s.root.Digest) == 0:
 		return r.ensureSecret(ctx, s)
 	case !bytes.Equal(s.root.Declared, s.declaredAccess()):
@@ -162,7 +162,7 @@ func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observ
 	}
 	client, err := r.openEtcd(ctx, s, r.Observer.VoterTargets(observed))
 	if err != nil {
-		return r.finishPass(ctx, s, waitForMembers(err), false)
+		return r.finishReconcile(ctx, s, waitForMembers(err), false)
 	}
 	defer client.Close()
 	return r.applyStep(ctx, s, client)
@@ -172,7 +172,7 @@ func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observ
 func (r *Reconciler) ensureSecret(ctx context.Context, s *authState) (time.Duration, error) {
 	err := r.ensureDigestKey(ctx, s)
 	if kube.IsBlocked(err) {
-		return r.finishPass(ctx, s, waitForPermission(err), false)
+		return r.finishReconcile(ctx, s, waitForPermission(err), false)
 	}
 	return 0, err
 }
@@ -232,7 +232,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Cl
 		if d.Status == progress.Ready {
 			r.allowQuickCheck(s)
 		}
-		return r.finishPass(ctx, s, d, false)
+		return r.finishReconcile(ctx, s, d, false)
 	}
 	record, changesRecord := s.auth.Record.With(d.Step)
 	if !changesRecord {
@@ -248,10 +248,10 @@ func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Cl
 			return 0, err
 		}
 	}
-	return r.finishPass(ctx, s, d, true)
+	return r.finishReconcile(ctx, s, d, true)
 }
 
-// allowQuickCheck lets later passes only compare etcd's users and roles with those of this one.
+// allowQuickCheck lets later reconciles only compare etcd's users and roles with those of this one.
 func (r *Reconciler) allowQuickCheck(s *authState) {
 	connection, before := s.connection, s.auth
 	r.idle.allowQuickCheck(client.ObjectKeyFromObject(s.cluster), r.Now(), func(ctx context.Context) bool {

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// authState is everything that is known about the authentication of a cluster in one pass.
+// authState is everything that is known about the authentication of a cluster in one reconcile.
 type authState struct {
 	cluster     *v1alpha2.EtcdCluster
 	secret      *corev1.Secret // the operator's own, nil if it does not exist

@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// finishPass writes the status and returns the time until the next pass. It adds what is wrong or unusual about the Secrets of the spec to
+// finishReconcile writes the status and returns the time until the next reconcile. It adds what is wrong or unusual about the Secrets of the spec to
 // the message of the decision.
-func (r *Reconciler) finishPass(ctx context.Context, s *authState, d auth.Decision, acted bool) (time.Duration, error) {
+func (r *Reconciler) finishReconcile(ctx context.Context, s *authState, d auth.Decision, acted bool) (time.Duration, error) {
 	if d.Reason == v1alpha2.ReasonCredentialsMissing || d.Reason == v1alpha2.ReasonAuthRequired || d.Reason == v1alpha2.ReasonRootRefused {
 		d.Message = strings.Join(append([]string{d.Message}, s.problems...), "; ")
 	}
@@ -56,7 +56,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 	return nil
 }
 
-// observedEtcd reports whether etcd was observed in this pass.
+// observedEtcd reports whether etcd was observed in this reconcile.
 func (s *authState) observedEtcd() bool { return s.auth.Observed.LoggedIn || s.auth.Observed.Enabled }
 
 // recordEvents records an Event for every change in etcd, when AuthReady turns True, and for a new problem that a user has to solve. Steps

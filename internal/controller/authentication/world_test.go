@@ -45,7 +45,7 @@ type world struct {
 	recorder    *events.FakeRecorder
 	writes      kubetest.Writes // to the API server and to etcd
 	calls       atomic.Int64    // to etcd, by the reconciler
-	inPass      bool            // the operator writes; otherwise the test does
+	inReconcile bool            // the operator writes; otherwise the test does
 	secrets     int             // number of Secrets that the test has created
 	mayBeDenied bool            // the test expects that etcd rejects the operator's login for a while
 }
@@ -55,10 +55,10 @@ func newWorld(t *testing.T, auth *v1alpha2.AuthSpec) *world {
 	w := &world{t: t, clock: testingclock.NewFakeClock(noon), recorder: events.NewFakeRecorder(1000)}
 	w.etcd = etcdfake.New(w.clock)
 	w.etcd.Inject(func(c etcdfake.Call) etcdfake.Fault {
-		if w.inPass {
+		if w.inReconcile {
 			w.calls.Add(1)
 		}
-		if !c.Changes || !w.inPass {
+		if !c.Changes || !w.inReconcile {
 			return etcdfake.Fault{}
 		}
 		if w.writes.Add("etcd " + c.Method) {
@@ -192,12 +192,12 @@ func (w *world) secret() *corev1.Secret {
 }
 
 func (w *world) pass() (reconcile.Result, error) {
-	w.inPass = true
-	defer func() { w.inPass = false }()
+	w.inReconcile = true
+	defer func() { w.inReconcile = false }()
 	return w.Reconcile(w.t.Context(), reconcile.Request{NamespacedName: demo})
 }
 
-// settle runs passes until the operator has nothing more to write, and observes the members after each pass.
+// settle runs passes until the operator has nothing more to write, and observes the members after each reconcile.
 func (w *world) settle() {
 	w.t.Helper()
 	for range 200 {

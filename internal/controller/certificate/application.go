@@ -23,7 +23,7 @@ import (
 type application struct {
 	secret *corev1.Secret
 	name   string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
-	failed error  // why the Secret could not be written in this pass
+	failed error  // why the Secret could not be written in this reconcile
 }
 
 // maxCommonNameLength is the limit of X.509.
@@ -159,7 +159,7 @@ func (p *plane) giveApplicationCertificate() *step {
 	return p.giveFirst(func(a *application) bool { return a != nil && a.failed == nil })
 }
 
-// applicationProblems returns a problem for each Secret of an application that could not be written in this pass.
+// applicationProblems returns a problem for each Secret of an application that could not be written in this reconcile.
 func (s *clusterState) applicationProblems() (problems []problem) {
 	for _, a := range s.applications {
 		if a.failed != nil {

@@ -61,7 +61,7 @@ func (s certificateSecret) holds(c *x509.Certificate) bool {
 }
 
 // shownChain returns the certificate that the holder shows, with its intermediates, or nil if it is unknown. seen is the certificate from a
-// handshake in this pass. If seen is nil, the record in the Secret counts.
+// handshake in this reconcile. If seen is nil, the record in the Secret counts.
 func (s certificateSecret) shownChain(seen *x509.Certificate) []*x509.Certificate {
 	hasPrevious := len(s.previousChain) > 0
 	switch {

@@ -20,7 +20,7 @@
 // other, the peers restart together (decideJointRestart).
 //
 // A plane is one kind of connection: from clients to members, or between peers. Each plane has its own CAs and its own phase. A holder is
-// the owner of a certificate: a member, the operator or an application. One pass works as follows:
+// the owner of a certificate: a member, the operator or an application. One reconcile works as follows:
 //
 //   - state.go reads the objects of the cluster, and handshake.go reads which certificates the members show.
 //   - The source of the spec (source*.go) offers CAs and certificates: from a CA of the operator, from Secrets of the user, or from

@@ -68,7 +68,7 @@ func (p *plane) usableUntil(stored certificateSecret) time.Time {
 	return p.describeLeaf(stored.material.Chain, "", nil).Expires
 }
 
-// dueTimes returns the times at which something has to be renewed or expires. A pass is due then even if no object has changed.
+// dueTimes returns the times at which something has to be renewed or expires. A reconcile is due then even if no object has changed.
 func (p *plane) dueTimes() (all []time.Time) {
 	for holder, stored := range p.certificates {
 		if stored.usable {

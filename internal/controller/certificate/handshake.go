@@ -15,7 +15,7 @@ import (
 )
 
 // handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not answer, so
-// handshakes time out. New certificates may restore the quorum, and each of them takes a pass that begins with handshakes. A long timeout
+// handshakes time out. New certificates may restore the quorum, and each of them takes a reconcile that begins with handshakes. A long timeout
 // would delay that repair.
 const handshakeTimeout = time.Second
 
@@ -65,7 +65,7 @@ func (r *Reconciler) readShownCertificate(ctx context.Context, m *member, p *pla
 	return c
 }
 
-// copyShownCertificates copies the results of earlier handshakes in the same pass. It skips members whose Pod was replaced since.
+// copyShownCertificates copies the results of earlier handshakes in the same reconcile. It skips members whose Pod was replaced since.
 func (s *clusterState) copyShownCertificates(before *clusterState) {
 	for _, m := range s.members {
 		m.shownCertificates = map[resource.Plane]*x509.Certificate{}

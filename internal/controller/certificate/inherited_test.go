@@ -104,7 +104,7 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 }
 
 // An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members. The stages in
-// such a status say that TLS is ready. After one pass, CanSecure must be false: the members still have no Secrets of their own.
+// such a status say that TLS is ready. After one reconcile, CanSecure must be false: the members still have no Secrets of their own.
 func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 	t.Parallel()
 	w, _ := newInheritedCluster(t, secretTLS(), nil)

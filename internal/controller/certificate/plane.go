@@ -133,10 +133,10 @@ func (p *plane) publishedFingerprints() (all trust.TrustedCAs) {
 	return all
 }
 
-// memberBundle returns the CAs that members have to be started with, as decided in this pass.
+// memberBundle returns the CAs that members have to be started with, as decided in this reconcile.
 func (p *plane) memberBundle() pki.Bundle { return p.knownCAs.Only(p.decision.Bundle) }
 
-// clientBundle returns the CAs with which clients verify members, as decided in this pass.
+// clientBundle returns the CAs with which clients verify members, as decided in this reconcile.
 func (p *plane) clientBundle() pki.Bundle { return p.memberBundle().Without(p.decision.ClientsOnly) }
 
 // isRetired reports whether a CA is neither in the decided bundle nor in the published one.

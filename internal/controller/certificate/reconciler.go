@@ -31,9 +31,9 @@ const DefaultGrace = 5 * time.Minute
 const (
 	// podRequeue is the delay while kubelets update files in Pods, or members restart.
 	podRequeue = time.Second
-	// userRequeue is the delay while a user has to correct something. Changes of the spec and of Secrets also start a pass.
+	// userRequeue is the delay while a user has to correct something. Changes of the spec and of Secrets also start a reconcile.
 	userRequeue = 10 * time.Second
-	// settledRequeue is the longest delay between two passes.
+	// settledRequeue is the longest delay between two reconciles.
 	settledRequeue = 5 * time.Minute
 )
 
@@ -44,7 +44,7 @@ type Metrics interface {
 	SetExpiry(key types.NamespacedName, plane, kind string, at time.Time)
 }
 
-// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each pass writes at most one object besides the status.
+// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each reconcile writes at most one object besides the status.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
@@ -76,7 +76,7 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=configmaps,verbs=get;list;watch;create;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile runs one pass: it reads the state, decides, takes at most one step, and publishes the result.
+// Reconcile runs one reconcile: it reads the state, decides, takes at most one step, and publishes the result.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := r.readState(ctx, r.Client, r.Names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
@@ -98,7 +98,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	step := nextStep(s, planes)
 	if step == nil {
-		return r.finishPass(ctx, s, planes, nil, nil)
+		return r.finishReconcile(ctx, s, planes, nil, nil)
 	}
 	return r.confirmStep(ctx, req, s, step)
 }
@@ -131,10 +131,10 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	if err == nil && s.isQuiet(taken) {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
-	return r.finishPass(ctx, s, planes, taken, err)
+	return r.finishReconcile(ctx, s, planes, taken, err)
 }
 
-// isQuiet reports whether the status can wait for a later pass: a new cluster already shows that its certificates are not ready.
+// isQuiet reports whether the status can wait for a later reconcile: a new cluster already shows that its certificates are not ready.
 func (s *clusterState) isQuiet(taken *step) bool {
 	st := &s.cluster.Status
 	return taken != nil && !taken.updatesStatus && st.ClusterID == "" && len(s.pods) == 0 &&
@@ -161,8 +161,8 @@ func decideAll(planes []*plane) {
 	}
 }
 
-// finishPass publishes the status, Events and metrics, and returns when the next pass is due. stepErr is the result of the step.
-func (r *Reconciler) finishPass(
+// finishReconcile publishes the status, Events and metrics, and returns when the next reconcile is due. stepErr is the result of the step.
+func (r *Reconciler) finishReconcile(
 	ctx context.Context, s *clusterState, planes []*plane, step *step, stepErr error,
 ) (reconcile.Result, error) {
 	if kube.IsConflict(stepErr) {
@@ -189,7 +189,7 @@ func (r *Reconciler) finishPass(
 	return reconcile.Result{RequeueAfter: requeueAfter(planes, hasProblem)}, nil
 }
 
-// requeueAfter returns the delay until the next pass if no watched object changes.
+// requeueAfter returns the delay until the next reconcile if no watched object changes.
 func requeueAfter(planes []*plane, hasProblem bool) time.Duration {
 	wait := settledRequeue
 	if hasProblem {

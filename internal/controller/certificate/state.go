@@ -22,7 +22,7 @@ import (
 // bothPlanes are the two kinds of connections, each with its own certificates and CAs, in the order in which messages mention them.
 var bothPlanes = []resource.Plane{resource.ClientPlane, resource.PeerPlane}
 
-// clusterState is what one pass has read about a cluster.
+// clusterState is what one reconcile has read about a cluster.
 type clusterState struct {
 	now     time.Time
 	cluster *v1alpha2.EtcdCluster
@@ -46,7 +46,7 @@ type member struct {
 	object            *v1alpha2.EtcdMember                 // nil if it is not created yet
 	pod               *corev1.Pod                          // nil if there is none
 	returnsSecured    bool                                 // it has lost its EtcdMember, and will listen for peers with TLS again
-	shownCertificates map[resource.Plane]*x509.Certificate // from handshakes in this pass; absent if the member did not answer
+	shownCertificates map[resource.Plane]*x509.Certificate // from handshakes in this reconcile; absent if the member did not answer
 }
 
 // readState reads the objects of a cluster through from, which is the cache or the API server. names lists the metadata of all Secrets.

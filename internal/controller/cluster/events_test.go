@@ -28,7 +28,7 @@ func TestAQuotaNearTheVolumeSizeSetsAConditionAndRecordsOneEvent(t *testing.T) {
 	recorder := events.NewFakeRecorder(2)
 	r := &Reconciler{Recorder: recorder}
 	r.recordSpaceEvents(before, s.Cluster)
-	r.recordSpaceEvents(s.Cluster, s.Cluster) // a later pass, in which the condition is already set
+	r.recordSpaceEvents(s.Cluster, s.Cluster) // a later reconcile, in which the condition is already set
 	if len(recorder.Events) != 1 {
 		t.Errorf("%d Events, want 1", len(recorder.Events))
 	}

@@ -63,7 +63,7 @@ func joinProgress(
 	if s.Cluster.Status.ClusterID == "" {
 		return st
 	}
-	if d.Advances() { // not in every pass, which would write the status after each write to etcd
+	if d.Advances() { // not in every reconcile, which would write the status after each write to etcd
 		st.Revision = max(st.Revision, s.CommonRevision())
 	}
 	if plan.SidesAgree(observed) {

@@ -21,7 +21,7 @@ var errNoHealthyVoter = errors.New("there is no healthy voting member to send th
 
 // callEtcd sends one request to etcd through a member that can carry it out. The error alreadyDone means that an
 // earlier request had the same effect, and counts as success. A request that timed out may still take effect, so
-// callEtcd does not repeat it: the next pass first observes the result.
+// callEtcd does not repeat it: the next reconcile first observes the result.
 func callEtcd(
 	ctx context.Context, client etcd.Client, doing string, alreadyDone error, request func(context.Context, etcd.Client) error,
 ) error {
@@ -129,7 +129,7 @@ func cancelDowngrade(ctx context.Context, s *observe.State) error {
 }
 
 // retryReason returns the message of an error after which etcd may accept the same request later, and "" for other
-// errors. Such an error is not a fault of the operator, and the next pass observes whether the request took effect.
+// errors. Such an error is not a fault of the operator, and the next reconcile observes whether the request took effect.
 func retryReason(err error) string {
 	for _, temporary := range []error{
 		etcd.ErrUnhealthyCluster, etcd.ErrLearnerNotReady, etcd.ErrTooManyLearners, etcd.ErrNotEnoughStarted,

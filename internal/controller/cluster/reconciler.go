@@ -39,7 +39,7 @@ type Metrics interface {
 	Forget(key types.NamespacedName)
 }
 
-// Reconciler reconciles EtcdClusters, with one step per pass. After a crash, the next pass continues from the state
+// Reconciler reconciles EtcdClusters, with one step per reconcile. After a crash, the next reconcile continues from the state
 // that it observes.
 type Reconciler struct {
 	Client   client.Client
@@ -90,7 +90,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	next := r.decide(ctx, state.Cluster, observed)
 	if isNothing(next.Step) {
 		r.identify(ctx, state.Cluster, observed)
-		return r.finishPass(ctx, state, observed, next, nil)
+		return r.finishReconcile(ctx, state, observed, next, nil)
 	}
 	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req.NamespacedName, next, nil)
 }
@@ -128,25 +128,25 @@ func (r *Reconciler) takeStep(
 	r.Metrics.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
 	log.FromContext(ctx).Info(next.Message, "rule", next.Rule, "step", plan.StepName(next.Step), "error", err)
 	if err == nil || kube.IsConflict(err) {
-		return r.finishPass(ctx, state, observed, next, err)
+		return r.finishReconcile(ctx, state, observed, next, err)
 	}
 	r.recordUnansweredStep(state.Cluster, next, err)
 	r.line(next.Turn).GiveBack(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {
-		return r.finishPass(ctx, state, observed, next, err)
+		return r.finishReconcile(ctx, state, observed, next, err)
 	}
 	next = r.decide(ctx, state.Cluster, remaining)
 	if isNothing(next.Step) {
-		return r.finishPass(ctx, state, remaining, next, nil)
+		return r.finishReconcile(ctx, state, remaining, next, nil)
 	}
 	// The refusal may have taken long, and parts of state may come from the cache.
 	return r.confirmStep(ctx, r.Observer.APIReader, client.ObjectKeyFromObject(state.Cluster), next, remaining.RefusedSteps)
 }
 
-// finishPass updates status, Events and metrics, and returns when to reconcile again. A step that failed is no progress:
+// finishReconcile updates status, Events and metrics, and returns when to reconcile again. A step that failed is no progress:
 // the status says what the cluster waits for. If etcd only refuses the step for now, no error is returned.
-func (r *Reconciler) finishPass(
+func (r *Reconciler) finishReconcile(
 	ctx context.Context, state *observe.State, observed plan.Cluster, next plan.Decision, stepErr error,
 ) (reconcile.Result, error) {
 	if reason := retryReason(stepErr); reason != "" {
@@ -166,7 +166,7 @@ func (r *Reconciler) finishPass(
 	return reconcile.Result{RequeueAfter: max(next.RequeueAfter, progress.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
 }
 
-// priorityOf returns the priority of the next pass. With nil, it depends on how slow this pass was.
+// priorityOf returns the priority of the next reconcile. With nil, it depends on how slow this reconcile was.
 func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision) *int {
 	switch {
 	case d.Advances() && isDamaged(c):

@@ -221,7 +221,7 @@ type failingCompactor struct {
 
 func (c failingCompactor) Compact(context.Context, int64) error { return c.err }
 
-// A compaction that times out still drops the history, so no later pass repeats it.
+// A compaction that times out still drops the history, so no later reconcile repeats it.
 func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
 	for failure, want := range map[error]bool{etcd.ErrAmbiguous: true, etcd.ErrUnreachable: false} {
 		b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})

@@ -53,7 +53,7 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now
 	if r == nil || st.ClusterID == "" {
 		return r
 	}
-	// The step of this pass may have changed these two.
+	// The step of this reconcile may have changed these two.
 	observed.Recovery.Phase = plan.RecoveryPhase(r.Phase)
 	observed.ClusterID = observe.ParseID(st.ClusterID)
 	r = r.DeepCopy()

@@ -44,7 +44,7 @@ func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordResize(o, record) })
 }
 
-// finishResize marks the Pod first, because the record in the EtcdMember makes the next pass repeat this step.
+// finishResize marks the Pod first, because the record in the EtcdMember makes the next reconcile repeat this step.
 func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error {
 	pod := m.Pod.DeepCopy()
 	resource.MarkResized(m.Object, pod)

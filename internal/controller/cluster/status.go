@@ -36,7 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 		r.recordStepEvent(s.Cluster, d)
 	}
 	if plan.IsOptionalCompaction(d.Step) && stepErr == nil {
-		return nil // the next pass follows at once
+		return nil // the next reconcile follows at once
 	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
@@ -71,7 +71,7 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", d.Message)
 }
 
-// recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later pass would report it.
+// recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
 func (r *Reconciler) recordUnansweredStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
 	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
 		d.Message += "; etcd did not answer in time, but may have done it"

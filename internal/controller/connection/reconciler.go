@@ -20,10 +20,10 @@ import (
 )
 
 // conflictRequeue is the delay after a name conflict. The cache holds only the operator's ConfigMaps, so the deletion of a user's ConfigMap
-// does not start a pass.
+// does not start a reconcile.
 const conflictRequeue = 30 * time.Second
 
-// Reconciler writes the ConfigMap of a cluster, at most once per pass.
+// Reconciler writes the ConfigMap of a cluster, at most once per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server instead of the cache.

@@ -314,7 +314,7 @@ func TestStatusWrittenByOthersIsPreserved(t *testing.T) {
 	if c := w.cluster(); c.Status.LastOrdinal != 2 || len(c.Status.Members) != 3 {
 		t.Errorf("the status of other writers is lost: %+v", c.Status)
 	}
-	w.conflicts = 1000 // every attempt fails, so the result is left to a later pass
+	w.conflicts = 1000 // every attempt fails, so the result is left to a later reconcile
 	before := w.cluster().Status.Consistency.CheckedAt
 	w.clock.Step(2 * time.Hour)
 	if result := w.reconcileOnce(); result.RequeueAfter != progress.CacheDelay || !w.cluster().Status.Consistency.CheckedAt.Equal(&before) {

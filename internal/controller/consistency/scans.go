@@ -20,7 +20,7 @@ const (
 	maxRegularScans = 2
 	maxAwaitedScans = 4
 	maxSuspectScans = 6
-	// scanSlice is how long one pass reads pages. After scanPause, the next one observes the cluster again and goes on.
+	// scanSlice is how long one reconcile reads pages. After scanPause, the next one observes the cluster again and goes on.
 	scanSlice = 10 * time.Second
 	scanPause = time.Second
 	// maxScanIdle frees the place of a scan whose cluster was paused, deleted or handed to another shard.
@@ -37,8 +37,8 @@ type scans struct {
 
 type openScan struct {
 	*observe.Scan
-	clusterID       string
-	begun, lastPass time.Time
+	clusterID            string
+	begun, lastReconcile time.Time
 }
 
 // admit gives a cluster a place, if it has one or one is free.
@@ -52,7 +52,7 @@ func (s *scans) admit(key types.NamespacedName, known consistency.Comparisons) (
 		s.open = map[types.NamespacedName]openScan{}
 	}
 	scan := s.open[key]
-	scan.lastPass = known.Now
+	scan.lastReconcile = known.Now
 	s.open[key] = scan
 	return scan, true
 }
@@ -64,7 +64,7 @@ func (s *scans) hasPlace(key types.NamespacedName, known consistency.Comparisons
 }
 
 func (s *scans) hasPlaceLocked(key types.NamespacedName, known consistency.Comparisons) bool {
-	maps.DeleteFunc(s.open, func(_ types.NamespacedName, o openScan) bool { return known.Now.Sub(o.lastPass) > maxScanIdle })
+	maps.DeleteFunc(s.open, func(_ types.NamespacedName, o openScan) bool { return known.Now.Sub(o.lastReconcile) > maxScanIdle })
 	_, isOpen := s.open[key]
 	switch {
 	case isOpen:
@@ -102,7 +102,7 @@ func (r *Reconciler) compare(
 		return outcome, time.Time{}
 	}
 	if id := state.Cluster.Status.ClusterID; scan.Scan == nil || scan.clusterID != id || scan.begun.Before(known.SuspectSince) {
-		scan = openScan{Scan: state.BeginScan(observed), clusterID: id, begun: now, lastPass: now}
+		scan = openScan{Scan: state.BeginScan(observed), clusterID: id, begun: now, lastReconcile: now}
 		r.scans.save(key, scan)
 	}
 	if now.Sub(scan.begun) > maxScanTime {

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// comparisonTimeout limits one pass. After a CORRUPT alarm, that may include HashKV of a large database.
+// comparisonTimeout limits one reconcile. After a CORRUPT alarm, that may include HashKV of a large database.
 const comparisonTimeout = 30 * time.Minute
 
 // SetupWithManager watches the objects whose changes can make a comparison due. It compares up to workers clusters at

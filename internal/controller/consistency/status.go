@@ -62,7 +62,7 @@ func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyChec
 	return groups
 }
 
-// postpone ends a pass without the result that is due. If the last one has expired, the status no longer says that the voters agree.
+// postpone ends a reconcile without the result that is due. If the last one has expired, the status no longer says that the voters agree.
 func (r *Reconciler) postpone(ctx context.Context, c *v1alpha2.EtcdCluster, delay time.Duration) (reconcile.Result, error) {
 	last := c.Status.Consistency
 	agrees := last != nil && last.Verdict == v1alpha2.ConsistencyAgreed

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// Reconciler carries out EtcdDefrags, with one write per pass.
+// Reconciler carries out EtcdDefrags, with one write per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// ObserveCluster reads a cluster past the cache, and queries its members.

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/defrag"
 )
 
-// defragState is what one pass has read about an EtcdDefrag.
+// defragState is what one reconcile has read about an EtcdDefrag.
 type defragState struct {
 	run     defrag.Run
 	members map[string]*v1alpha2.EtcdMember // those of run.Members

@@ -30,7 +30,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Reconciler deletes all leftovers in one pass, because restored applications start meanwhile, and the order is free.
+// Reconciler deletes all leftovers in one reconcile, because restored applications start meanwhile, and the order is free.
 type Reconciler struct {
 	Client    client.Client
 	APIReader client.Reader // reads past the cache, which lacks the Pods of Jobs

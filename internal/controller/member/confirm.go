@@ -42,7 +42,7 @@ func (r *Reconciler) lightReader(step provision.Step) client.Reader {
 	}
 }
 
-// isTroubled reports whether a failure may begin or end in this pass.
+// isTroubled reports whether a failure may begin or end in this reconcile.
 func (s *memberState) isTroubled(next provision.Decision) bool {
 	return next.Failure != "" || s.placement.needsAttention() || s.hasFailure()
 }

@@ -50,7 +50,7 @@ func requiresReplacement(f *finding) bool {
 	return f != nil && plan.Judge(plan.Finding{Reason: f.Reason, Proven: f.Proven}).Lost
 }
 
-// finding is a failure as this pass observes it, before it is merged with the recorded one. Its field Times counts the exits that the
+// finding is a failure as this reconcile observes it, before it is merged with the recorded one. Its field Times counts the exits that the
 // status of the container shows, which are at most two.
 type finding struct {
 	v1alpha2.MemberFailure
@@ -62,7 +62,7 @@ type finding struct {
 // mergeFailure combines the failure that was found now with the recorded one. The result shows since when the failure
 // lasts, and how often it occurred in a row. now is the time of the observation.
 //
-// Kubernetes shows only the last two exits of a container. So each pass adds the exits since the last recorded restart.
+// Kubernetes shows only the last two exits of a container. So each reconcile adds the exits since the last recorded restart.
 // Example: status.failure counts 3 exits up to restart 5, and the container has restarted 6 times now: that makes 4.
 func (s *memberState) mergeFailure(found *finding, now metav1.Time) *v1alpha2.MemberFailure {
 	before := s.member.Status.Failure

@@ -23,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
-// Reconciler reconciles EtcdMembers, with one step per pass. After a crash, the next pass continues from the state
+// Reconciler reconciles EtcdMembers, with one step per reconcile. After a crash, the next reconcile continues from the state
 // that it observes.
 type Reconciler struct {
 	Client    client.Client
@@ -91,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: s.requeueAfter(next)}, nil
 }
 
-// isStepHeld reports whether the step of this pass was refused or withheld. The status then has to say why.
+// isStepHeld reports whether the step of this reconcile was refused or withheld. The status then has to say why.
 func (s *memberState) isStepHeld() bool {
 	return s.expansionRefused != "" || s.podRefused != "" || s.deletionWithheld != ""
 }
@@ -152,7 +152,7 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 	return s, provision.Next(s.planObjects()), nil
 }
 
-// requeueAfter returns how long to wait before the next pass. It includes retries for what no watch reports: a Pod that
+// requeueAfter returns how long to wait before the next reconcile. It includes retries for what no watch reports: a Pod that
 // Kubernetes rejects, a missing node, the deletion of the cluster, Events, a back-off, and labels that Kubernetes refuses to correct.
 func (s *memberState) requeueAfter(next provision.Decision) time.Duration {
 	switch {

@@ -244,7 +244,7 @@ func (s *memberState) needsReason() bool {
 	return f != nil && f.Reason == v1alpha2.FailureCrashing && s.ownsPod() && resource.HidesFailures(s.pod) && !isEtcdRunning(s.pod)
 }
 
-// hasFailure reports whether the status or the Pod shows a failure. The pass then reads past the cache, because an outdated Pod in the
+// hasFailure reports whether the status or the Pod shows a failure. The reconcile then reads past the cache, because an outdated Pod in the
 // cache could make one exit of etcd count twice.
 func (s *memberState) hasFailure() bool {
 	return s.member.Status.Failure != nil || podFailure(s.pod) != nil

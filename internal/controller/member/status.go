@@ -22,7 +22,7 @@ import (
 )
 
 // updateStatus writes the status of the member if it has changed, and records Events for a new failure and for the expansion of the volume.
-// stepErr is the error of this pass's step, if any.
+// stepErr is the error of this reconcile's step, if any.
 func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next provision.Decision, stepErr error) error {
 	if !s.member.DeletionTimestamp.IsZero() {
 		return nil

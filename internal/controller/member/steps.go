@@ -137,7 +137,7 @@ func (s *memberState) recordMissingWebhook(err error) {
 }
 
 // recordRefusedLabels reports whether err means that Kubernetes refuses to correct labels, and records the refusal. The planner then
-// treats the labels as correct for the rest of this pass.
+// treats the labels as correct for the rest of this reconcile.
 func (s *memberState) recordRefusedLabels(step provision.Step, err error) bool {
 	if (step != provision.LabelPod && step != provision.LabelVolume) || !kube.IsBlocked(err) {
 		return false

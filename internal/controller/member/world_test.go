@@ -170,7 +170,7 @@ func (w *world) checkGrant() {
 	}
 }
 
-// reconcileOnce runs one pass, as the manager does.
+// reconcileOnce runs one reconcile, as the manager does.
 func (w *world) reconcileOnce() (reconcile.Result, error) {
 	return requeue.Wrap(w.r).Reconcile(w.t.Context(), reconcile.Request{NamespacedName: w.key})
 }

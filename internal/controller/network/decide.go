@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// state is what a pass has read.
+// state is what a reconcile has read.
 type state struct {
 	cluster *v1alpha2.EtcdCluster
 	pods    []corev1.Pod                 // of the members

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// Reconciler writes the NetworkPolicies of a cluster, at most one per pass.
+// Reconciler writes the NetworkPolicies of a cluster, at most one per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server instead of the cache.
@@ -44,7 +44,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	var c *v1alpha2.EtcdCluster
 	for _, from := range []client.Reader{r.Client, r.APIReader} {
 		c = &v1alpha2.EtcdCluster{}
-		if err := from.Get(ctx, req.NamespacedName, c); err != nil || !needsPass(c) {
+		if err := from.Get(ctx, req.NamespacedName, c); err != nil || !needsReconcile(c) {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
 	}
@@ -64,7 +64,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return r.publish(ctx, c, d.Standing)
 }
 
-func needsPass(c *v1alpha2.EtcdCluster) bool {
+func needsReconcile(c *v1alpha2.EtcdCluster) bool {
 	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || isRecorded(c))
 }
 

@@ -97,7 +97,7 @@ func (w *world) expect(reason, policies string) {
 	}
 }
 
-func TestPoliciesLeaveWithTheSpecAfterAnyPass(t *testing.T) {
+func TestPoliciesLeaveWithTheSpecAfterAnyReconcile(t *testing.T) {
 	for passes := range 6 {
 		w := newWorld(t, foreign("shop", map[string]string{"app": "shop"}))
 		w.run(passes)

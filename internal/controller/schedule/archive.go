@@ -24,7 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// ArchiveReconciler runs the continuous backup of schedules, one write per pass. It writes status.continuous and the condition Archiving.
+// ArchiveReconciler runs the continuous backup of schedules, one write per reconcile. It writes status.continuous and the condition Archiving.
 type ArchiveReconciler struct {
 	*Reconciler
 	// Hear is Monitor.Hear.
@@ -67,7 +67,7 @@ func (r *ArchiveReconciler) forget(key types.NamespacedName) {
 // advance takes the first step that Kubernetes accepts.
 func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backup.ArchiveDecision, error) {
 	d := backup.NextArchive(s.archive)
-	if !s.archive.HasArchive && s.archive.Continuous { // record, then act: the status is how later passes know that there may be Pods
+	if !s.archive.HasArchive && s.archive.Continuous { // record, then act: the status is how later reconciles know that there may be Pods
 		return backup.ArchiveDecision{Step: backup.Nothing{}}, nil
 	}
 	switch err := r.write(ctx, s, d.Step); {

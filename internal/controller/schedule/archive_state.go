@@ -26,7 +26,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveState is what one pass has read about a continuous backup. archive is the same as input of the planner.
+// archiveState is what one reconcile has read about a continuous backup. archive is the same as input of the planner.
 type archiveState struct {
 	*scheduleState
 	archive   backup.Archive

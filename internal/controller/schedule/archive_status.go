@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// publish writes the metrics, the status and the Events of a pass.
+// publish writes the metrics, the status and the Events of a reconcile.
 func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error {
 	before, after := s.schedule, s.schedule.DeepCopy()
 	record := s.archive.NextRecord()

@@ -14,7 +14,7 @@ import (
 )
 
 // The PVC for the snapshots has lost its volume (phase Lost), and a snapshot that waits for it reports ClaimMissing. The PVC still
-// exists, so the schedule must not try to create it in every pass.
+// exists, so the schedule must not try to create it in every reconcile.
 func TestLostPVCDoesNotCauseEndlessWrites(t *testing.T) {
 	w := newWorld(t, "* * * * *", withoutDestination)
 	w.pass()

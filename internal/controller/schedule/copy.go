@@ -11,7 +11,7 @@ import (
 )
 
 // recordOrigin keeps the annotation that reveals later copies. This is no step, because a policy that rejects the annotation must not
-// stop the backups. The next pass tries again, also after a conflict with a new status.
+// stop the backups. The next reconcile tries again, also after a conflict with a new status.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *scheduleState) {
 	marked := s.schedule.DeepCopy()
 	resource.RecordScheduleOrigin(marked)

@@ -35,7 +35,7 @@ type Heard struct {
 // Target is an archiver that can be asked.
 type Target struct{ Pod, Address string }
 
-// Monitor asks archivers for their state in the background, so that no pass waits for one. It causes a pass only if an answer has news.
+// Monitor asks archivers for their state in the background, so that no reconcile waits for one. It causes a reconcile only if an answer has news.
 type Monitor struct {
 	Clock clock.Clock
 	Ask   func(ctx context.Context, address string) (*task.ArchiverState, error)
@@ -79,7 +79,7 @@ func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]He
 			l = &listener{heard: Heard{At: m.Clock.Now()}, askNow: make(chan struct{}, 1)}
 			l.stop = m.begin(key, target, l)
 		}
-		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 { // not at every pass, because an answer can cause the next
+		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 { // not at every reconcile, because an answer can cause the next
 			l.askNow <- struct{}{}
 		}
 		l.wantedAt, kept[target], answers[target.Pod] = m.Clock.Now(), l, l.heard
@@ -118,7 +118,7 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 	}
 }
 
-// ask treats a panic like silence, because no pass is there to recover from it.
+// ask treats a panic like silence, because no reconcile is there to recover from it.
 func (m *Monitor) ask(ctx context.Context, target Target) (state *task.ArchiverState, err error) {
 	if caught := panics.Try(func() { state, err = m.Ask(ctx, target.Address) }); caught != nil {
 		err = caught.AsError()

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
-// Reconciler executes EtcdSnapshotSchedules, one write per pass.
+// Reconciler executes EtcdSnapshotSchedules, one write per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server, and not from the cache.

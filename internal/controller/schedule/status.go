@@ -19,11 +19,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// updateStatus writes the status, the metrics and the Events of a pass.
+// updateStatus writes the status, the metrics and the Events of a reconcile.
 func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backup.ScheduleDecision) error {
 	switch d.Step.(type) {
 	case backup.MarkForDeletion:
-		return nil // wait for the next pass, which deletes the snapshot and shows whether Kubernetes allows that
+		return nil // wait for the next reconcile, which deletes the snapshot and shows whether Kubernetes allows that
 	case backup.RemoveFinalizer:
 		if s.plan.Deleting {
 			return nil // the schedule is gone
@@ -56,7 +56,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	return nil
 }
 
-// lastRecordedRun returns the value of status.lastScheduleTime after a step. The next pass looks only for runs that are due later.
+// lastRecordedRun returns the value of status.lastScheduleTime after a step. The next reconcile looks only for runs that are due later.
 func (s *scheduleState) lastRecordedRun(step backup.ScheduleStep) time.Time {
 	switch step := step.(type) {
 	case backup.TakeSnapshot:

@@ -95,7 +95,7 @@ func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.
 	return job, nil
 }
 
-// awaitExistingJob decides to wait because a Job of this name already exists. If this EtcdSnapshot owns the Job, a later pass finds
+// awaitExistingJob decides to wait because a Job of this name already exists. If this EtcdSnapshot owns the Job, a later reconcile finds
 // it: it was created before a crash, or the cache is outdated. Otherwise the status reports that the name is taken.
 func (r *Reconciler) awaitExistingJob(
 	ctx context.Context, s *snapshotState, d backup.SnapshotDecision, job *batchv1.Job,

@@ -30,7 +30,7 @@ type Metrics interface {
 	ForgetSnapshots(cluster types.NamespacedName)
 }
 
-// Reconciler takes, verifies and deletes the snapshots that EtcdSnapshots describe, one step per pass.
+// Reconciler takes, verifies and deletes the snapshots that EtcdSnapshots describe, one step per reconcile.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. It also reads objects that the cache does not hold: Pods of the snapshot's Jobs, and Secrets and
@@ -71,7 +71,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 // reconcileOnce checks with the cache whether there is anything to do. If so, it decides again with the state from the API server, and
-// takes that step. It returns the time until the next pass, 0 if none is needed.
+// takes that step. It returns the time until the next reconcile, 0 if none is needed.
 func (r *Reconciler) reconcileOnce(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
 	s, err := r.readState(ctx, r.Client, key)
 	if err != nil {

@@ -127,9 +127,9 @@ func TestASnapshotWithAnUnreadableSecretFailsAtItsDeadline(t *testing.T) {
 	}
 }
 
-// TestDeadlineCountsFromTheFirstPass has an operator that first sees the snapshot two hours after its creation,
+// TestDeadlineCountsFromTheFirstReconcile has an operator that first sees the snapshot two hours after its creation,
 // because its clock is ahead or because it was down.
-func TestDeadlineCountsFromTheFirstPass(t *testing.T) {
+func TestDeadlineCountsFromTheFirstReconcile(t *testing.T) {
 	w := newWorld(t, nil)
 	w.clock.Step(2 * time.Hour)
 	w.settle()

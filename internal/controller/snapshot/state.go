@@ -30,7 +30,7 @@ const (
 	podStartTimeout = 30 * time.Second
 )
 
-// snapshotState is everything that is known about an EtcdSnapshot in one pass. input is the part that the planner gets.
+// snapshotState is everything that is known about an EtcdSnapshot in one reconcile. input is the part that the planner gets.
 type snapshotState struct {
 	snapshot *v1alpha2.EtcdSnapshot
 	input    backup.Snapshot
@@ -114,7 +114,7 @@ func (r *Reconciler) readRestoringCluster(ctx context.Context, s *snapshotState)
 	return nil
 }
 
-// planInput converts the EtcdSnapshot into the input of the planner, still without its Jobs. The deadline counts from the first pass
+// planInput converts the EtcdSnapshot into the input of the planner, still without its Jobs. The deadline counts from the first reconcile
 // (status.acceptedAt), so that a snapshot does not fail only because the operator was down when it was created.
 func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 	st := s.Status.DeepCopy()
@@ -130,7 +130,7 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 	switch {
 	case st.AcceptedAt != nil:
 		k.Created = st.AcceptedAt.Time
-	case st.ObservedGeneration == 0: // this is the first pass
+	case st.ObservedGeneration == 0: // this is the first reconcile
 		k.Created = now
 	}
 	k.Created = k.Created.Add(queuedFor(st, now))

@@ -27,7 +27,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Reconciler keeps the keys of a cluster, with one write per pass.
+// Reconciler keeps the keys of a cluster, with one write per reconcile.
 type Reconciler struct {
 	Client    client.Client
 	APIReader client.Reader // reads past the cache

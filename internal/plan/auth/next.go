@@ -103,7 +103,7 @@ type Decision struct {
 	Status       progress.Status
 	Reason       string        // one CamelCase word
 	Message      string        // for people; contains neither passwords nor fingerprints
-	RequeueAfter time.Duration // time until the next pass if nothing changes
+	RequeueAfter time.Duration // time until the next reconcile if nothing changes
 }
 
 type authRule struct {

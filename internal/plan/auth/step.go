@@ -3,7 +3,7 @@ package auth
 // Step is one write for authentication, either to etcd or to the record (Record), in which the operator remembers users, roles
 // and passwords. Steps are comparable.
 //
-// etcd never shows passwords. A password that AddUser or SetPassword has set is therefore recorded in the same pass, as by
+// etcd never shows passwords. A password that AddUser or SetPassword has set is therefore recorded in the same reconcile, as by
 // RecordPassword. The exception is root's password while authentication is on: it is recorded after a login with it.
 //
 //sumtype:decl

@@ -22,7 +22,7 @@ const (
 	maxArchivers = 4
 )
 
-// Archive is the state of the continuous backup of a schedule in one pass. A timeline is the history of one cluster ID, and a base is a
+// Archive is the state of the continuous backup of a schedule in one reconcile. A timeline is the history of one cluster ID, and a base is a
 // snapshot with which a restore from the archive can begin.
 type Archive struct {
 	Schedule
@@ -40,7 +40,7 @@ type Archive struct {
 	Leftovers []string   // Pods that read volumes for an earlier pause
 	Pruner    *Pruner    // nil if there is none
 	Recorded  ArchiveRecord
-	// RefusedSteps are the steps that Kubernetes has rejected in this pass, with its words.
+	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its words.
 	RefusedSteps map[ArchiveStep]string
 	// NamespaceEnding means that no Pod can be created any more.
 	NamespaceEnding bool
@@ -192,7 +192,7 @@ func NextArchive(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: Nothing{}, RequeueAfter: a.nextLook()}
 }
 
-// nextLook returns the time until the next pass. A changed answer of an archiver causes one too.
+// nextLook returns the time until the next reconcile. A changed answer of an archiver causes one too.
 func (a Archive) nextLook() time.Duration {
 	switch all, best := a.onDuty(), a.best(); {
 	case slices.ContainsFunc(all, a.awaits):

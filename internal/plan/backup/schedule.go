@@ -17,7 +17,7 @@ const (
 	OverlapReplace Overlap = "Replace"
 )
 
-// Schedule is the state of an EtcdSnapshotSchedule in one pass. A run is a time at which the schedule asks for a snapshot.
+// Schedule is the state of an EtcdSnapshotSchedule in one reconcile. A run is a time at which the schedule asks for a snapshot.
 type Schedule struct {
 	Now          time.Time
 	Created      time.Time
@@ -41,8 +41,8 @@ type Schedule struct {
 	LacksPVC bool
 	// StoreCreated is when the PVC for the snapshots was created, by the clock of the API server. It is zero for a bucket.
 	StoreCreated time.Time
-	Refused      string // why Kubernetes rejected a new EtcdSnapshot in this pass
-	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this pass.
+	Refused      string // why Kubernetes rejected a new EtcdSnapshot in this reconcile
+	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this reconcile.
 	ChangeRefused string
 
 	SnapshotTimeout    time.Duration // time that a snapshot may take
@@ -168,7 +168,7 @@ type ScheduleDecision struct {
 }
 
 const (
-	// scheduleRequeue is the longest time between two passes: the clock can be set in between.
+	// scheduleRequeue is the longest time between two reconciles: the clock can be set in between.
 	scheduleRequeue = time.Minute
 )
 

@@ -46,7 +46,7 @@ func (s Schedule) Record(before ScheduleRecord) ScheduleRecord {
 	return after
 }
 
-// expectedSince returns since when snapshots are expected: since the first pass, or since the schedule or the cluster was
+// expectedSince returns since when snapshots are expected: since the first reconcile, or since the schedule or the cluster was
 // resumed.
 func (s Schedule) expectedSince(before time.Time) time.Time {
 	switch {
@@ -107,7 +107,7 @@ func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 }
 
 // countFailures sets the number of failures since the last success, and describes the last failure. Retention deletes failed snapshots, so
-// counting the existing ones is not enough. The recorded number therefore grows by the snapshots that were active in the last pass and have
+// counting the existing ones is not enough. The recorded number therefore grows by the snapshots that were active in the last reconcile and have
 // failed or disappeared since, and it never falls until the next success.
 //
 // since is the creation time of the newest complete snapshot.

@@ -361,7 +361,7 @@ func TestFailuresOfDeletedSnapshotsStillCount(t *testing.T) {
 		return ScheduledSnapshot{Name: name, Created: at(minutes), EndedAt: at(minutes), Failed: true, Message: "full"}
 	}
 	var record ScheduleRecord
-	// step records a pass that sees these snapshots. It expects the number of failures since the last success, and the last failure.
+	// step records a reconcile that sees these snapshots. It expects the number of failures since the last success, and the last failure.
 	step := func(want int, failure string, snapshots ...ScheduledSnapshot) {
 		t.Helper()
 		s := scheduleAt(10, func(s *Schedule) { s.Snapshots = snapshots })

@@ -9,9 +9,9 @@ import (
 
 // Times for snapshots.
 const (
-	// AgentRequeue is the time between two passes while an agent runs: the process in a Job that saves, deletes or verifies a snapshot.
+	// AgentRequeue is the time between two reconciles while an agent runs: the process in a Job that saves, deletes or verifies a snapshot.
 	AgentRequeue = 2 * time.Second
-	// ObstacleRequeue is the time between two passes while something is missing.
+	// ObstacleRequeue is the time between two reconciles while something is missing.
 	ObstacleRequeue = 3 * time.Second
 
 	firstRetryDelay  = 5 * time.Second // after the first failed attempt; it doubles with each one
@@ -164,12 +164,12 @@ type SnapshotDecision struct {
 	Status progress.Status
 	// Reason and Message are for people. Without a reason the previous ones stay.
 	Reason, Message string
-	Failed          *Attempt // the attempt that was found to have failed in this pass
+	Failed          *Attempt // the attempt that was found to have failed in this reconcile
 	Basis           *Attempt // the attempt that the decision is based on
 	Outcome         VerificationOutcome
 	Verifying       Verifying
 	Problem         Problem
-	// RequeueAfter is the time until the next pass if nothing changes. Zero means that none is needed.
+	// RequeueAfter is the time until the next reconcile if nothing changes. Zero means that none is needed.
 	RequeueAfter time.Duration
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// Policy is the state of an EtcdDefragPolicy in one pass.
+// Policy is the state of an EtcdDefragPolicy in one reconcile.
 type Policy struct {
 	Now, Created time.Time
 	LastRun      time.Time                       // scheduled time of the last EtcdDefrag; zero if there was none

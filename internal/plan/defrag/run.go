@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// Run is the state of an unfinished EtcdDefrag in one pass.
+// Run is the state of an unfinished EtcdDefrag in one reconcile.
 type Run struct {
 	Ref
 	Now        time.Time
@@ -84,7 +84,7 @@ type Decision struct {
 	Request string // the member whose turn it is; empty if there is none
 }
 
-// RunRequeue is the time between two passes of an EtcdDefrag if no watch reports a change.
+// RunRequeue is the time between two reconciles of an EtcdDefrag if no watch reports a change.
 const RunRequeue = 10 * time.Second
 
 const reasonMemberGone = "MemberGone"

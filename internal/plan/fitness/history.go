@@ -21,7 +21,7 @@ const (
 	Interval = 5 * time.Second
 	// shortestInterval leaves the members time to do some work between two rounds.
 	shortestInterval = 4 * time.Second
-	// restInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a pass.
+	// restInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a reconcile.
 	restInterval = 5 * time.Minute
 	// slowRead is the duration of a linearizable read that prompts a round.
 	slowRead = 100 * time.Millisecond

@@ -1,7 +1,7 @@
 // Package ownership decides which installation of the operator, called a shard, acts on a cluster.
 //
 // Only the owner in the cluster's status acts, and each change of the owner fails if the cluster has changed since it was read. An owner
-// releases a cluster after its last pass has ended. If the owner has stopped, another shard first records a PVC, and then reads the
+// releases a cluster after its last reconcile has ended. If the owner has stopped, another shard first records a PVC, and then reads the
 // owner's Lease again. An owner that starts first takes its Lease, and then reads the cluster. So at least one of them notices the other.
 package ownership
 

@@ -2,7 +2,7 @@ package progress
 
 import "time"
 
-// How long to wait before the next pass, even if no watch reports a change.
+// How long to wait before the next reconcile, even if no watch reports a change.
 const (
 	Immediately = time.Duration(0)
 	CacheDelay  = 10 * time.Millisecond // the cache has to show a write, or a conflicting write of another client has to end

@@ -45,7 +45,7 @@ type Decision struct {
 	Step    Step
 	Failure string // why the member cannot run; empty if it can
 	Message string // why the step is taken, what is waited for, or what is wrong; Events quote it after "Created Pod demo-1: "
-	// RequeueAfter is how long to wait before the next pass even if nothing changes. Zero means to wait for a change.
+	// RequeueAfter is how long to wait before the next reconcile even if nothing changes. Zero means to wait for a change.
 	RequeueAfter time.Duration
 	// StopWithin replaces the grace period of the Pod for DeletePod, unless it is zero.
 	StopWithin time.Duration

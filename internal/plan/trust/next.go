@@ -57,7 +57,7 @@ type Holding struct {
 type Member struct {
 	Name    string
 	InUse   bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
-	Answers bool // a handshake with it succeeded in this pass
+	Answers bool // a handshake with it succeeded in this reconcile
 	Spare   bool // it has no vote, and nothing waits for it while it is silent
 	Memory  bool // its data is in memory, so it is replaced instead of restarted
 	// Successor means that it forms the cluster again in a recovery. It never connects to the present members, so they need not accept it.

@@ -255,7 +255,7 @@ func (t Plane) reportSettled(d *Decision) {
 	}
 }
 
-// formatTimeIn formats the point in time t.Now plus left. It rounds to seconds, so that the message stays the same in all passes.
+// formatTimeIn formats the point in time t.Now plus left. It rounds to seconds, so that the message stays the same in all reconciles.
 func (t Plane) formatTimeIn(left time.Duration) string {
 	return t.Now.Add(left).Round(time.Second).UTC().Format(time.RFC3339)
 }

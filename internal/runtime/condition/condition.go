@@ -14,7 +14,7 @@ import (
 
 const maxMessage = 32768
 
-// Writer changes a list of conditions. It gives each one the generation and the time of one pass.
+// Writer changes a list of conditions. It gives each one the generation and the time of one reconcile.
 type Writer struct {
 	conditions *[]metav1.Condition
 	generation int64

@@ -25,11 +25,11 @@ import (
 const (
 	// firstPatience is how long a worker waits for a member.
 	firstPatience = 300 * time.Millisecond
-	// nextPatience applies if a member has hung in the object's previous pass too.
+	// nextPatience applies if a member has hung in the object's previous reconcile too.
 	nextPatience = 20 * time.Millisecond
-	// maxBackground limits the passes of one controller that have no worker, and so their memory.
+	// maxBackground limits the reconciles of one controller that have no worker, and so their memory.
 	maxBackground = 512
-	// stuckShare is what each stuck object adds to the time between the passes of all of them.
+	// stuckShare is what each stuck object adds to the time between the reconciles of all of them.
 	stuckShare = 200 * time.Millisecond
 	// idleProbe is the time between two looks at the load of the process.
 	idleProbe = 5 * time.Millisecond
@@ -39,29 +39,29 @@ var errPanic = errors.New("panic")
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// Complete builds a controller that calls members. Beyond what Wrap does, a pass whose member hangs continues in the background, and its
-// worker takes the next object. An object still has one pass at a time, and the manager keeps its Lease until all have ended.
+// Complete builds a controller that calls members. Beyond what Wrap does, a reconcile whose member hangs continues in the background, and its
+// worker takes the next object. An object still has one reconcile at a time, and the manager keeps its Lease until all have ended.
 func Complete(mgr manager.Manager, b *builder.Builder, r reconcile.Reconciler) error {
 	passes := newBackground(Wrap(r))
 	return errors.Join(mgr.Add(passes), b.WatchesRawSource(source.Func(passes.useQueue)).Complete(passes))
 }
 
-// background runs the passes of one controller.
+// background runs the reconciles of one controller.
 type background struct {
 	inner   reconcile.Reconciler
 	queue   queue
-	hanging sync.Map // requests whose last pass went into the background
+	hanging sync.Map // requests whose last reconcile went into the background
 	ended   sync.WaitGroup
 	isBusy  func() bool
 	probing chan struct{} // held by one worker at a time, so that an idle moment frees only one
 
 	mu      sync.Mutex
-	passes  map[reconcile.Request]*runningPass // those without a worker
-	stuck   sets.Set[reconcile.Request]        // see slowDown
+	passes  map[reconcile.Request]*runningReconcile // those without a worker
+	stuck   sets.Set[reconcile.Request]             // see slowDown
 	stopped bool
 }
 
-type runningPass struct {
+type runningReconcile struct {
 	cancel      context.CancelFunc
 	hangs, done chan struct{}
 	result      reconcile.Result // valid once done is closed, like err
@@ -72,7 +72,7 @@ type runningPass struct {
 func newBackground(r reconcile.Reconciler) *background {
 	return &background{
 		inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1),
-		passes: map[reconcile.Request]*runningPass{}, stuck: sets.New[reconcile.Request](),
+		passes: map[reconcile.Request]*runningReconcile{}, stuck: sets.New[reconcile.Request](),
 	}
 }
 
@@ -81,7 +81,7 @@ func (b *background) useQueue(_ context.Context, q queue) error {
 	return nil
 }
 
-// Start implements manager.Runnable. When ctx ends, it cancels the passes in the background and waits for them.
+// Start implements manager.Runnable. When ctx ends, it cancels the reconciles in the background and waits for them.
 func (b *background) Start(ctx context.Context) error {
 	<-ctx.Done()
 	b.mu.Lock()
@@ -115,7 +115,7 @@ func (b *background) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return p.result, p.err
 }
 
-// postpone reports whether the object has a pass in the background. Another one then follows it.
+// postpone reports whether the object has a reconcile in the background. Another one then follows it.
 func (b *background) postpone(req reconcile.Request) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,8 +126,8 @@ func (b *background) postpone(req reconcile.Request) bool {
 	return runs
 }
 
-func (b *background) begin(ctx context.Context, req reconcile.Request) *runningPass {
-	p := &runningPass{hangs: make(chan struct{}), done: make(chan struct{})}
+func (b *background) begin(ctx context.Context, req reconcile.Request) *runningReconcile {
+	p := &runningReconcile{hangs: make(chan struct{}), done: make(chan struct{})}
 	patience := firstPatience
 	if _, hung := b.hanging.LoadAndDelete(req); hung {
 		patience = nextPatience
@@ -147,9 +147,9 @@ func (b *background) begin(ctx context.Context, req reconcile.Request) *runningP
 	return p
 }
 
-// slowDown delays the next pass of a stuck object: a member has made its pass slow, and it expects no progress within a second. Otherwise
-// a hundred of them would cost as much as a thousand healthy ones. An event still starts a pass at once.
-func (b *background) slowDown(req reconcile.Request, p *runningPass) {
+// slowDown delays the next reconcile of a stuck object: a member has made its pass slow, and it expects no progress within a second. Otherwise
+// a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
+func (b *background) slowDown(req reconcile.Request, p *runningReconcile) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.stuck.Delete(req)
@@ -200,8 +200,8 @@ func isShortOfCPU() bool {
 	return waiting[0].Value.Uint64() > 0
 }
 
-// adopt takes a pass over from its worker, and reports whether it could.
-func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runningPass) bool {
+// adopt takes a reconcile over from its worker, and reports whether it could.
+func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runningReconcile) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.stopped || len(b.passes) >= maxBackground {
@@ -209,12 +209,12 @@ func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runnin
 	}
 	b.passes[req] = p
 	b.hanging.Store(req, nil)
-	b.ended.Go(func() { b.finish(ctx, req, p) }) //nolint:forbidigo // it only waits for a pass, which recovers by itself
+	b.ended.Go(func() { b.finish(ctx, req, p) }) //nolint:forbidigo // it only waits for a reconcile, which recovers by itself
 	return true
 }
 
-// finish waits for a pass, and does with its result what the worker would have done.
-func (b *background) finish(ctx context.Context, req reconcile.Request, p *runningPass) {
+// finish waits for a reconcile, and does with its result what the worker would have done.
+func (b *background) finish(ctx context.Context, req reconcile.Request, p *runningReconcile) {
 	<-p.done
 	b.mu.Lock()
 	delete(b.passes, req)

@@ -165,7 +165,7 @@ func TestNewDamageGoesBeforeRoutineWork(t *testing.T) {
 	})
 }
 
-func TestAProcessThatIsShortOfCPUBeginsNoFurtherPass(t *testing.T) {
+func TestAProcessThatIsShortOfCPUBeginsNoFurtherReconcile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes atomic.Int64
 		calm := time.Now().Add(2 * time.Second)

@@ -11,11 +11,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Healing is the priority of a pass that may repair something. It goes before events and regular checks, which have priority 0. An object
+// Healing is the priority of a reconcile that may repair something. It goes before events and regular checks, which have priority 0. An object
 // that only waits must not keep it, or many that cannot be repaired would keep the others from being checked.
 const Healing = 100
 
-// OnTime is the priority of a pass that waits for a deadline. Its object is not slowed down, even if a member hangs.
+// OnTime is the priority of a reconcile that waits for a deadline. Its object is not slowed down, even if a member hangs.
 const OnTime = 0
 
 // OnDamage enqueues with the priority Healing when an object is deleted, becomes damaged, or is damaged when the operator starts.

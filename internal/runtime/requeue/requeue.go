@@ -29,21 +29,21 @@ func RateLimiter() workqueue.TypedRateLimiter[reconcile.Request] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](FirstDelay, MaxDelay)
 }
 
-// slowPass is the duration above which a reconcile pass gives its object a low priority. For comparison, a member that hangs delays a
+// slowReconcile is the duration above which a reconcile pass gives its object a low priority. For comparison, a member that hangs delays a
 // pass by two seconds.
-const slowPass = time.Second
+const slowReconcile = time.Second
 
 // Wrap returns a reconciler that calls r, with three changes:
 //
 //   - An object whose pass was slow gets a low priority, until an event of the object raises it again. A priority that r sets stays.
-//   - A conflict with another writer is not an error: the next pass follows as soon as the cache can show that write.
+//   - A conflict with another writer is not an error: the next reconcile follows as soon as the cache can show that write.
 //   - A rejected write in a namespace that is being deleted is not an error, because its objects are deleted anyway.
 func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 		begun := clock.RealClock{}.Now()
 		result, err := r.Reconcile(ctx, req)
 		priority := 0
-		if (clock.RealClock{}).Since(begun) > slowPass {
+		if (clock.RealClock{}).Since(begun) > slowReconcile {
 			priority = handler.LowPriority
 		}
 		result.Priority = cmp.Or(result.Priority, &priority)

@@ -70,7 +70,7 @@ func TestOnlyConflictsAndErrorsFromAnEndingNamespaceAreSuppressed(t *testing.T) 
 	}
 }
 
-// TestHangingClustersDoNotDelayOthers runs 650 clusters, of which 50 hang for two seconds in every pass and are due
+// TestHangingClustersDoNotDelayOthers runs 650 clusters, of which 50 hang for two seconds in every reconcile and are due
 // again after one second. Those alone would occupy more workers than there are.
 func TestHangingClustersDoNotDelayOthers(t *testing.T) {
 	const hanging, all, workers, period = 50, 650, 16, 30 * time.Second

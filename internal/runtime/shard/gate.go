@@ -18,7 +18,7 @@ type visitor struct {
 	request reconcile.Request
 }
 
-// gate admits the passes for one cluster and its objects.
+// gate admits the reconciles for one cluster and its objects.
 type gate struct {
 	open     bool
 	uid      types.UID // of the cluster that it was opened for; empty if none existed
@@ -62,7 +62,7 @@ func (gs *gates) callKeeper(cluster types.NamespacedName) {
 	}
 }
 
-// enter begins a pass if the gate is open. In any case, the visitor is enqueued whenever the gate opens or closes.
+// enter begins a reconcile if the gate is open. In any case, the visitor is enqueued whenever the gate opens or closes.
 func (gs *gates) enter(cluster types.NamespacedName, v visitor, cancel context.CancelFunc) (uid types.UID, open bool) {
 	gs.with(cluster, func(g *gate) {
 		g.visitors[v] = true

@@ -19,7 +19,7 @@ import (
 )
 
 // Complete builds a controller for objects of this kind. With the manager from Keeper.SetupWithManager, r works only on those whose
-// cluster this shard owns. When an object is deleted or leaves the shard, r gets a last pass in which it finds nothing and cannot write.
+// cluster this shard owns. When an object is deleted or leaves the shard, r gets a last reconcile in which it finds nothing and cannot write.
 func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconcile.Reconciler) error {
 	if _, known := ClusterOf(kind); !known {
 		return fmt.Errorf("find the cluster of a %T: the kind is unknown", kind)
@@ -35,7 +35,7 @@ func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconc
 	return requeue.Complete(mgr, b, r)
 }
 
-// Through returns the manager for one controller whose reconciler has a wrapper. Complete then sends all passes to the wrapper.
+// Through returns the manager for one controller whose reconciler has a wrapper. Complete then sends all reconciles to the wrapper.
 func Through(mgr ctrl.Manager, wrapper reconcile.Reconciler) ctrl.Manager {
 	return wrappingManager{mgr, wrapper}
 }
@@ -67,7 +67,7 @@ func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
 	return key, true
 }
 
-// guard takes the passes of one controller through the gates.
+// guard takes the reconciles of one controller through the gates.
 type guard struct {
 	keeper *Keeper
 	kind   reflect.Type
@@ -81,7 +81,7 @@ type visit struct {
 	admitted bool
 }
 
-// Reconcile runs a pass if the gate of the object's cluster is open.
+// Reconcile runs a reconcile if the gate of the object's cluster is open.
 func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	o := reflect.New(g.kind.Elem()).Interface().(client.Object)
 	err := g.keeper.Client.Get(ctx, req.NamespacedName, o, client.UnsafeDisableDeepCopy)
@@ -96,21 +96,21 @@ func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 		gates.forgetVisitor(last.cluster, v)
 	}
 	if apierrors.IsNotFound(err) {
-		return g.lastPass(ctx, req, last)
+		return g.lastReconcile(ctx, req, last)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	uid, open := gates.enter(cluster, v, cancel)
 	if g.visits.Store(req, visit{cluster, open}); !open {
-		return g.lastPass(ctx, req, last)
+		return g.lastReconcile(ctx, req, last)
 	}
 	defer gates.leave(cluster, v)
 	p := permit{shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.keeper.APIReader}
 	return g.next.Reconcile(context.WithValue(ctx, permitKey{}, p), req)
 }
 
-// lastPass lets the controller drop its metrics and memories of an object.
-func (g *guard) lastPass(ctx context.Context, req reconcile.Request, last visit) (reconcile.Result, error) {
+// lastReconcile lets the controller drop its metrics and memories of an object.
+func (g *guard) lastReconcile(ctx context.Context, req reconcile.Request, last visit) (reconcile.Result, error) {
 	if !last.admitted {
 		return reconcile.Result{}, nil
 	}

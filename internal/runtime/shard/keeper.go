@@ -43,7 +43,7 @@ type Keeper struct {
 	LeaseNamespace string
 	// LeaseDuration is how long a shard may still act after its Lease was deleted.
 	LeaseDuration time.Duration
-	// StartRate is how many clusters at rest get their first pass in a second; 0 means all.
+	// StartRate is how many clusters at rest get their first reconcile in a second; 0 means all.
 	StartRate int
 
 	// Client and Live also return objects that cannot be decoded, so that the other controllers get to report them.
@@ -58,7 +58,7 @@ type Keeper struct {
 	waits  sync.Map // a *wait, by cluster
 }
 
-// wait is what the keeper remembers of a cluster between two passes.
+// wait is what the keeper remembers of a cluster between two reconciles.
 type wait struct {
 	step    ownership.Step
 	since   time.Time // when step became the next one
@@ -166,7 +166,7 @@ func (k *Keeper) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster, ste
 	return w
 }
 
-// takeStep returns the time until the next pass, or 0 if an event will start it.
+// takeStep returns the time until the next reconcile, or 0 if an event will start it.
 func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
 	waited := k.Now().Sub(w.since)
 	switch w.step {

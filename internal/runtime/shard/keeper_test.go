@@ -81,7 +81,7 @@ func (w world) install(name, selector string) installation {
 	return installation{k, w, &guard{keeper: k, kind: reflect.TypeFor[*v1alpha2.EtcdSnapshot](), queue: q}, lease}
 }
 
-// run gives each installation a pass of its keeper and a renewal of its Lease in each second.
+// run gives each installation a reconcile of its keeper and a renewal of its Lease in each second.
 func (w world) run(seconds int, all ...installation) {
 	for range seconds {
 		w.clock.Step(time.Second)
@@ -125,7 +125,7 @@ func TestSingleInstallationWritesNothing(t *testing.T) {
 	only.expectActs(true)
 }
 
-func TestClusterMovesOnlyAfterTheLastPass(t *testing.T) {
+func TestClusterMovesOnlyAfterTheLastReconcile(t *testing.T) {
 	w := newWorld(t)
 	first, second := w.install("default", "!shard"), w.install("b", "shard=b")
 	w.run(5, first, second)
@@ -221,7 +221,7 @@ func TestSnapshotsOfADeletedClusterGoToTheDefaultShard(t *testing.T) {
 	}
 }
 
-// write sends a request from a pass, to a server that accepts all.
+// write sends a request from a reconcile, to a server that accepts all.
 func (i installation) write() error {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

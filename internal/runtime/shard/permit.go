@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// permit says what a pass was admitted for. It travels in the context, so that the clients can hold the pass to it.
+// permit says what a reconcile was admitted for. It travels in the context, so that the clients can hold the reconcile to it.
 type permit struct {
 	ended           bool // the object is gone, or belongs to another shard
 	shard           string
@@ -44,7 +44,7 @@ func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool 
 	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
 }
 
-// checkWrite returns an error if the pass may not write. The deletion of a cluster gives its name and its snapshots to the default shard
+// checkWrite returns an error if the reconcile may not write. The deletion of a cluster gives its name and its snapshots to the default shard
 // without a release. So every other shard reads the cluster before each write: its cache may be behind for any length of time.
 func (p permit) checkWrite(ctx context.Context) error {
 	switch {
@@ -59,7 +59,7 @@ func (p permit) checkWrite(ctx context.Context) error {
 	return nil
 }
 
-// get ends a pass with a conflict as soon as it reads something that contradicts its permit.
+// get ends a reconcile with a conflict as soon as it reads something that contradicts its permit.
 func get(ctx context.Context, from client.Reader, key client.ObjectKey, o client.Object, opts []client.GetOption) error {
 	p, guarded := ctx.Value(permitKey{}).(permit)
 	if p.ended {
@@ -92,7 +92,7 @@ func (r shardReader) Get(ctx context.Context, key client.ObjectKey, o client.Obj
 	return get(ctx, r.Reader, key, o, opts)
 }
 
-// Config returns a copy of cfg that refuses the writes of a pass whose object is gone or may belong to another shard.
+// Config returns a copy of cfg that refuses the writes of a reconcile whose object is gone or may belong to another shard.
 func Config(cfg *rest.Config) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{next} })
