@@ -135,9 +135,9 @@ func (o *Operator) wireBackups(s Settings, a Dependencies) {
 	}
 }
 
-func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Line {
-	return &slot.Line{
-		Places: places, MaxTurn: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
+func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
+	return &slot.Limiter{
+		MaxConcurrent: places, MaxSlot: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
 		Running: func(ctx context.Context) (slot.Work, error) {
 			return running(ctx, o.deps.Cache, o.settings.ShardName)
 		},

@@ -182,9 +182,9 @@ func (c Cluster) cannotStart(m Member) bool {
 // restartsForOperator reports whether m restarts now to accept the operator, which cannot see the cluster form until then. Ready members
 // take turns: if the status was lost, they have clients.
 func (c Cluster) restartsForOperator(m Member) bool {
-	hasTurn := !m.Ready || c.count(mayBeMissedVoter) == 0
+	hasSlot := !m.Ready || c.count(mayBeMissedVoter) == 0
 	isLockedOut := m.DistrustsOperator() || c.Restore.Wanted // restored data may have users that the spec did not expect
-	return isLockedOut && mayRestartForAccess(m) && hasTurn
+	return isLockedOut && mayRestartForAccess(m) && hasSlot
 }
 
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced

@@ -50,7 +50,7 @@ type Cluster struct {
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	NodeLossGrace          time.Duration       // spec.memberReplacement.nodeLossGracePeriodSeconds
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
-	NoTurn                 map[Turn]string     // the lines in which other clusters come first, and why
+	NoSlot                 map[Slot]string     // the lines in which other clusters come first, and why
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 

@@ -24,7 +24,7 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 			c.Recovery.Reuse.Places[c.Recovery.Reuse.Volumes[i]] = parsePlace(v)
 		}
 	case "busy-elsewhere":
-		c.NoTurn = map[Turn]string{MoveTurn: "others come first"}
+		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
 	case "given-up", "spread", "spread-given-up":
 		r := RecentReplacement{Member: "a", Reason: reasonNodeCordoned}
 		if a.Key != "given-up" {

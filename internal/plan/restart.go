@@ -159,8 +159,8 @@ func restartNote(c Cluster) string {
 		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
 	case wouldBackOff(m):
 		return RestartWaitPrefix + fmt.Sprintf("%s waits until it has run for %s, which ends the kubelet's back-off", m.Name, backOffReset)
-	case c.NoTurn[RolloutTurn] != "":
-		return RestartWaitPrefix + fmt.Sprintf("%s waits: %s", m.Name, c.NoTurn[RolloutTurn])
+	case c.NoSlot[RolloutSlot] != "":
+		return RestartWaitPrefix + fmt.Sprintf("%s waits: %s", m.Name, c.NoSlot[RolloutSlot])
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ type rule struct {
 	does       work         // the kind of its steps; none if it only waits
 	holds      work         // the kinds of later steps that its wait holds back
 	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
-	turn       Turn         // the line in which it waits for other clusters
+	turn       Slot         // the line in which it waits for other clusters
 	mayFail    bool         // the reconcile goes on if its step is refused: a quota for Services must not delay a replacement
 	join       joinMode
 
@@ -83,9 +83,9 @@ func (r *rule) mattersDespite(held work) bool { return (r.does|(r.holds&r.ahead)
 func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 	d.Rule = r.name
 	if r.turn.isNeeded(c, d) {
-		d.Turn = r.turn
-		if why := c.NoTurn[r.turn]; why != "" {
-			return awaitTurn(d, why)
+		d.Slot = r.turn
+		if why := c.NoSlot[r.turn]; why != "" {
+			return awaitSlot(d, why)
 		}
 	}
 	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {

@@ -61,7 +61,7 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, holds: spares, interrupts: by}
 	}
 	spare := rule{name: "spare", decide: takes(CreateSpare{}), does: spares}
-	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, turn: MoveTurn}
+	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, turn: MoveSlot}
 	for name, tc := range map[string]struct {
 		rules []rule
 		want  string
@@ -75,7 +75,7 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 		"a held step that goes first": {[]rule{waits(rollouts), restart("c", Restart), spare}, "wait Nothing"},
 	} {
 		c := clusterOf(t, "a well leader", "b well", "c voter down")
-		c.NoTurn = map[Turn]string{MoveTurn: "others come first"}
+		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
 		d := firstDecision(c, rulesExcept(tc.rules, onlyInJoin))
 		if got := d.Rule + " " + StepName(d.Step); got != tc.want {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)

@@ -160,7 +160,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	t.Helper()
 	switch a.Key {
 	case "no-turn":
-		c.NoTurn = map[Turn]string{ReplacementTurn: "others come first", RolloutTurn: "others come first"}
+		c.NoSlot = map[Slot]string{ReplacementSlot: "others come first", RolloutSlot: "others come first"}
 	case "archive": // unsynced or sealed, and how long the operator has waited
 		c.Archiving = Archiving{Unsynced: a.Vals[0] == "unsynced", Down: a.Vals[0] == "down", Sealed: a.Vals[0] == "sealed"}
 		c.Archiving.Waited, _ = time.ParseDuration(a.Vals[1])

@@ -324,7 +324,7 @@ type Decision struct {
 	Reason       string  // one CamelCase word
 	Message      string  // the step, or the condition that is waited for, with numbers; it only changes with the situation
 	Refusal      Refusal // the invariant that forbids the step of the rule, if it waits because of that
-	Turn         Turn    // the line in which the cluster needs a turn for this; none if it needs none
+	Slot         Slot    // the line in which the cluster needs a turn for this; none if it needs none
 	StepFailed   bool    // it waits because the step of the rule has failed
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
 	// RequeueAfter is how long to wait before the next reconcile even if nothing changes. Zero means no wait.

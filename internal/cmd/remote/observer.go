@@ -74,7 +74,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.Unreadable = lenient.unreadable
 	o.AssumeCorrect(&seen)
 	assumeStillStuck(seen.Members)
-	seen.NoTurn = awaitedTurn(c)
+	seen.NoSlot = awaitedTurn(c)
 	if o.State = state; obs.checkUser(o) != nil {
 		return nil, obs.checkUser(o)
 	}

@@ -54,10 +54,10 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 }
 
 // awaitedTurn reads from the status whether a step waits for other clusters, because only the operator knows its limits.
-func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Turn]string {
+func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == progress.AwaitingTurn {
 		const why = "other clusters come first"
-		return map[plan.Turn]string{plan.ReplacementTurn: why, plan.RolloutTurn: why}
+		return map[plan.Slot]string{plan.ReplacementSlot: why, plan.RolloutSlot: why}
 	}
 	return nil
 }

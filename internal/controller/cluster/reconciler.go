@@ -52,9 +52,9 @@ type Reconciler struct {
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
 
-	Replacements *slot.Line // limits how many clusters replace a member at once
-	Rollouts     *slot.Line // limits how many clusters roll out settings at once
-	Moves        *slot.Line // limits how many clusters move a member at once
+	Replacements *slot.Limiter // limits how many clusters replace a member at once
+	Rollouts     *slot.Limiter // limits how many clusters roll out settings at once
+	Moves        *slot.Limiter // limits how many clusters move a member at once
 
 	sightings sightings
 }
@@ -131,7 +131,7 @@ func (r *Reconciler) takeStep(
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}
 	r.recordUnansweredStep(state.Cluster, next, err)
-	r.line(next.Turn).GiveBack(client.ObjectKeyFromObject(state.Cluster))
+	r.line(next.Slot).GiveBack(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {
 		return r.finishReconcile(ctx, state, observed, next, err)

@@ -47,7 +47,7 @@ type Reconciler struct {
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which agents reach the store.
 	Proxy []corev1.EnvVar
 	// Agents limits how many snapshots are saved or verified at once.
-	Agents *slot.Line
+	Agents *slot.Limiter
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdsnapshots,verbs=get;list;watch;patch

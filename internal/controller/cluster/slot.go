@@ -20,18 +20,18 @@ import (
 )
 
 // limitNames says, for messages, what limits each line.
-var limitNames = map[plan.Turn]string{
-	plan.ReplacementTurn: "limits.replacements", plan.RolloutTurn: "limits.rollouts", plan.MoveTurn: "the operator",
+var limitNames = map[plan.Slot]string{
+	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "the operator",
 }
 
 // line returns nil, which has no limit, for work that needs no turn.
-func (r *Reconciler) line(t plan.Turn) *slot.Line {
+func (r *Reconciler) line(t plan.Slot) *slot.Limiter {
 	switch t {
-	case plan.ReplacementTurn:
+	case plan.ReplacementSlot:
 		return r.Replacements
-	case plan.RolloutTurn:
+	case plan.RolloutSlot:
 		return r.Rollouts
-	case plan.MoveTurn:
+	case plan.MoveSlot:
 		return r.Moves
 	}
 	return nil
@@ -39,31 +39,31 @@ func (r *Reconciler) line(t plan.Turn) *slot.Line {
 
 // decide returns the next step, or the decision to wait for a turn. A cluster that waits in one line may have other steps to take.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
-	observed.NoTurn = map[plan.Turn]string{}
+	observed.NoSlot = map[plan.Slot]string{}
 	next := plan.Next(observed)
 	askAgain := progress.IdleDelay
-	for next.Turn != 0 && observed.NoTurn[next.Turn] == "" {
-		delay := r.askForTurn(ctx, c, observed, next.Turn)
+	for next.Slot != 0 && observed.NoSlot[next.Slot] == "" {
+		delay := r.askForSlot(ctx, c, observed, next.Slot)
 		if delay == 0 {
 			break
 		}
-		observed.NoTurn[next.Turn] = fmt.Sprintf("other clusters come first, and %s allows %d at a time",
-			limitNames[next.Turn], r.line(next.Turn).Places)
+		observed.NoSlot[next.Slot] = fmt.Sprintf("other clusters come first, and %s allows %d at a time",
+			limitNames[next.Slot], r.line(next.Slot).MaxConcurrent)
 		askAgain = min(askAgain, delay)
 		next = plan.Next(observed)
 		next.RequeueAfter = min(next.RequeueAfter, askAgain)
 	}
 	for t := range limitNames {
-		if observed.NoTurn[t] == "" {
+		if observed.NoSlot[t] == "" {
 			r.line(t).Leave(client.ObjectKeyFromObject(c))
 		}
 	}
 	return next
 }
 
-// askForTurn returns 0 if the cluster has its turn, and otherwise when to ask again.
-func (r *Reconciler) askForTurn(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, t plan.Turn) time.Duration {
-	if t == plan.RolloutTurn && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
+// askForSlot returns 0 if the cluster has its turn, and otherwise when to ask again.
+func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, t plan.Slot) time.Duration {
+	if t == plan.RolloutSlot && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		return 0
 	}
 	var unreadySince time.Time

@@ -34,7 +34,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	if delay == 0 {
 		return d
 	}
-	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.Places)
+	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.MaxConcurrent)
 	waiting := s.waitInstead(progress.AwaitingTurn, message)
 	waiting.Problem, waiting.RequeueAfter = d.Problem, delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned

@@ -32,12 +32,12 @@ type Ticket struct {
 // Work has the time at which each object began the work that it has not finished.
 type Work map[types.NamespacedName]time.Time
 
-// Line gives turns. It is safe for concurrent use, and a nil Line has no limit.
-type Line struct {
-	Places  int           // 0 means no limit
-	MaxTurn time.Duration // work that takes longer goes on, but no longer has a place
-	Running func(context.Context) (Work, error)
-	Now     func() time.Time
+// Limiter gives turns. It is safe for concurrent use, and a nil Line has no limit.
+type Limiter struct {
+	MaxConcurrent int           // 0 means no limit
+	MaxSlot       time.Duration // work that takes longer goes on, but no longer has a place
+	Running       func(context.Context) (Work, error)
+	Now           func() time.Time
 
 	mu               sync.Mutex
 	running, granted Work
@@ -51,8 +51,8 @@ type waiter struct {
 }
 
 // Ask returns 0 if the work may begin now, and otherwise when to ask again.
-func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
-	if l == nil || l.Places == 0 {
+func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
+	if l == nil || l.MaxConcurrent == 0 {
 		return 0
 	}
 	l.mu.Lock()
@@ -71,16 +71,16 @@ func (l *Line) Ask(ctx context.Context, t Ticket) time.Duration {
 		return 0
 	}
 	ahead := precedence.CountAhead(own, l.tickets, l.placesByNamespace())
-	if len(l.running)+len(l.granted)+ahead < l.Places {
+	if len(l.running)+len(l.granted)+ahead < l.MaxConcurrent {
 		l.granted[t.Key] = now
 		return 0
 	}
-	delay := min(time.Duration(1+ahead/l.Places)*progress.RetryDelay, progress.IdleDelay) // the end of a long line asks seldom
+	delay := min(time.Duration(1+ahead/l.MaxConcurrent)*progress.RetryDelay, progress.IdleDelay) // the end of a long line asks seldom
 	l.waiting[t.Key] = waiter{own, now.Add(delay + patience)}
 	return delay
 }
 
-func (l *Line) tickets(yield func(precedence.Ticket) bool) {
+func (l *Limiter) tickets(yield func(precedence.Ticket) bool) {
 	for _, w := range l.waiting {
 		if !yield(w.Ticket) {
 			return
@@ -88,7 +88,7 @@ func (l *Line) tickets(yield func(precedence.Ticket) bool) {
 	}
 }
 
-func (l *Line) placesByNamespace() map[string]int {
+func (l *Limiter) placesByNamespace() map[string]int {
 	places := map[string]int{}
 	for _, work := range []Work{l.running, l.granted} {
 		for key := range work {
@@ -98,7 +98,7 @@ func (l *Line) placesByNamespace() map[string]int {
 	return places
 }
 
-func (l *Line) refresh(ctx context.Context, now time.Time) error {
+func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 	if l.waiting == nil {
 		l.waiting, l.granted = map[types.NamespacedName]waiter{}, Work{}
 	}
@@ -109,7 +109,7 @@ func (l *Line) refresh(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(running, func(_ types.NamespacedName, began time.Time) bool { return now.Sub(began).Abs() >= l.MaxTurn })
+	maps.DeleteFunc(running, func(_ types.NamespacedName, began time.Time) bool { return now.Sub(began).Abs() >= l.MaxSlot })
 	maps.DeleteFunc(l.granted, func(key types.NamespacedName, at time.Time) bool {
 		return !running[key].IsZero() || now.Sub(at) >= cacheLag
 	})
@@ -119,7 +119,7 @@ func (l *Line) refresh(ctx context.Context, now time.Time) error {
 }
 
 // Leave takes an object out of the line, because it needs no turn.
-func (l *Line) Leave(key types.NamespacedName) {
+func (l *Limiter) Leave(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -128,7 +128,7 @@ func (l *Line) Leave(key types.NamespacedName) {
 }
 
 // GiveBack ends a turn whose work could not begin.
-func (l *Line) GiveBack(key types.NamespacedName) {
+func (l *Limiter) GiveBack(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()

@@ -10,37 +10,37 @@ import (
 
 const fleetLimit = "FleetLimit"
 
-// Turn names a line in which clusters wait, so that only some do the same work at once. The zero value means none.
-type Turn uint8
+// Slot names a line in which clusters wait, so that only some do the same work at once. The zero value means none.
+type Slot uint8
 
 // The lines.
 const (
-	ReplacementTurn Turn = iota + 1
-	RolloutTurn
-	MoveTurn
+	ReplacementSlot Slot = iota + 1
+	RolloutSlot
+	MoveSlot
 )
 
 // isNeeded reports whether d, the decision of a rule with this turn, begins work that has to stay within the limit for all clusters. A
 // rollout begins with "preflight", because its snapshot would expire during a wait.
-func (t Turn) isNeeded(c Cluster, d Decision) bool {
+func (t Slot) isNeeded(c Cluster, d Decision) bool {
 	switch t {
-	case ReplacementTurn:
+	case ReplacementSlot:
 		step, begins := d.Step.(RecordReplacement)
 		m, _ := c.findMember(step.Name)
-		return begins && needsTurn(c, m)
-	case RolloutTurn:
+		return begins && needsSlot(c, m)
+	case RolloutSlot:
 		if isRollout(d) {
 			return canRolloutWait(c)
 		}
 		return leadsToOptionalRestart(d.Step)
 	default:
-		return t == MoveTurn
+		return t == MoveSlot
 	}
 }
 
 func isRollout(d Decision) bool {
 	r := ruleNamed(d.Rule)
-	return r.turn == RolloutTurn && r.does == rollouts
+	return r.turn == RolloutSlot && r.does == rollouts
 }
 
 // leadsToOptionalRestart leaves out the step that takes a slow member out of the Service: that helps without a restart, too.
@@ -50,8 +50,8 @@ func leadsToOptionalRestart(step Step) bool {
 	return plans || withhold.Reason == forDefragmentation
 }
 
-// awaitTurn returns the decision to wait instead of d, and what it holds back. Later rules report other work than a rollout.
-func awaitTurn(d Decision, why string) (Decision, work) {
+// awaitSlot returns the decision to wait instead of d, and what it holds back. Later rules report other work than a rollout.
+func awaitSlot(d Decision, why string) (Decision, work) {
 	if !isRollout(d) {
 		return Decision{}, 0
 	}
@@ -61,18 +61,18 @@ func awaitTurn(d Decision, why string) (Decision, work) {
 	return wait, rollouts
 }
 
-// needsTurn exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
+// needsSlot exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
 // wait: an alarm stops writes, a lost member that answers may serve wrong data, and data in memory ends with the next restart.
-func needsTurn(c Cluster, m Member) bool {
+func needsSlot(c Cluster, m Member) bool {
 	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Answered()) || c.InMemory
 	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
 }
 
 func turnHasCome(c Cluster, m Member) Refusal {
-	if c.NoTurn[ReplacementTurn] == "" || !needsTurn(c, m) {
+	if c.NoSlot[ReplacementSlot] == "" || !needsSlot(c, m) {
 		return Refusal{}
 	}
-	return Refusal{fleetLimit, c.NoTurn[ReplacementTurn]}
+	return Refusal{fleetLimit, c.NoSlot[ReplacementSlot]}
 }
 
 func canRolloutWait(c Cluster) bool {
@@ -116,11 +116,11 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 }
 
 // Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.
-func (t Turn) Rank(c Cluster) int {
+func (t Slot) Rank(c Cluster) int {
 	switch {
-	case t == ReplacementTurn:
+	case t == ReplacementSlot:
 		return c.HealthyVoters() - quorum.Size(c.Voters())
-	case t == RolloutTurn && needsUpkeepSoon(c), t == MoveTurn && blocksDrain(c):
+	case t == RolloutSlot && needsUpkeepSoon(c), t == MoveSlot && blocksDrain(c):
 		return 0
 	}
 	return 1

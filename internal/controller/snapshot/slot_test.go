@@ -25,7 +25,7 @@ func scheduled(s *v1alpha2.EtcdSnapshot) {
 
 // limit gives the operator a new line with one place, as after a restart.
 func (w *world) limit(taken bool) {
-	w.Agents = &slot.Line{Places: 1, MaxTurn: time.Minute, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) {
+	w.Agents = &slot.Limiter{MaxConcurrent: 1, MaxSlot: time.Minute, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) {
 		if taken {
 			return slot.Work{{Name: "other"}: w.clock.Now()}, nil
 		}
@@ -122,7 +122,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.settle()
 		w.advance(waited)
 		w.Agents.Ask(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, PVC: precedence.PVC{Rank: -1}})
-		w.Agents.Places++
+		w.Agents.MaxConcurrent++
 		w.settle()
 		w.expectJobs(jobs...)
 	}
@@ -170,7 +170,7 @@ func TestThousandScheduledSnapshotsTakeTurnsWithTheEndangeredFirst(t *testing.T)
 		s.prerequisites.cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionDegraded, Status: metav1.ConditionTrue}}
 	}
 	w.limit(false)
-	w.Agents.Places = 20
+	w.Agents.MaxConcurrent = 20
 	for round := range 50 {
 		want := slices.Clone(due[:len(due)-20])
 		if round < 2 { // the first ones find no line, and the degraded ones follow

@@ -31,9 +31,9 @@ func newFleet(t *testing.T, size, places int) *fleet {
 	for i := range size {
 		f.clusters = append(f.clusters, *etcdCluster(func(c *v1alpha2.EtcdCluster) { c.Name = fmt.Sprintf("c%04d", i) }))
 	}
-	line := func(of func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Line {
+	line := func(of func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
 		running := func(ctx context.Context) (slot.Work, error) { return of(ctx, f, v1alpha2.DefaultShard) }
-		return &slot.Line{Places: places, MaxTurn: 10 * time.Minute, Now: f.clock.Now, Running: running}
+		return &slot.Limiter{MaxConcurrent: places, MaxSlot: 10 * time.Minute, Now: f.clock.Now, Running: running}
 	}
 	f.Now, f.Replacements, f.Rollouts = f.clock.Now, line(RunningReplacements), line(RunningRollouts)
 	f.Moves = line(RunningMoves)
@@ -93,7 +93,7 @@ func beforeRollout(database int64) plan.Cluster {
 	return c
 }
 
-func TestHundredsOfClustersTakeTurnsWithTheEndangeredFirst(t *testing.T) {
+func TestHundredsOfClustersTakeSlotsWithTheEndangeredFirst(t *testing.T) {
 	for name, states := range map[string][2]plan.Cluster{ // odd clusters are the endangered ones
 		"a lost node":   {afterNodeLoss(5), afterNodeLoss(3)},
 		"changed specs": {beforeRollout(100), beforeRollout(700)},
@@ -148,7 +148,7 @@ func TestClusterThatAwaitsARolloutKeepsNoPlaceOfAReplacement(t *testing.T) {
 	}
 }
 
-func TestLearnersThatFailInARowShareOneTurn(t *testing.T) {
+func TestLearnersThatFailInARowShareOneSlot(t *testing.T) {
 	f := newFleet(t, 2, 1)
 	f.pass(0, afterNodeLoss(3))
 	f.clock.Step(9 * time.Minute)
@@ -241,7 +241,7 @@ func TestStuckReplacementsDelayAPossibleOneByMinutesAtMost(t *testing.T) {
 }
 
 // A cluster that waits for a move is ready, so only the line knows how long it has waited.
-func TestMovesTakeTurnsWithDrainsFirst(t *testing.T) {
+func TestMovesTakeSlotsWithDrainsFirst(t *testing.T) {
 	crowded := healthyVoters(3)
 	crowded.FreePlaces = beforeDrain().FreePlaces
 	for i := range crowded.Members {

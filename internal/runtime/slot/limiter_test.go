@@ -17,9 +17,9 @@ func ticket(n int) Ticket {
 	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, PVC: precedence.PVC{Rank: -n}}
 }
 
-func newLine(places int, work Work, now func() time.Time) *Line {
+func newLine(places int, work Work, now func() time.Time) *Limiter {
 	running := func(context.Context) (Work, error) { return maps.Clone(work), nil }
-	return &Line{Places: places, MaxTurn: 10 * time.Minute, Running: running, Now: now}
+	return &Limiter{MaxConcurrent: places, MaxSlot: 10 * time.Minute, Running: running, Now: now}
 }
 
 func TestThousandTicketsAreServedInOrderWithinTheLimit(t *testing.T) {
@@ -83,7 +83,7 @@ func TestOneNamespaceDoesNotKeepAllPlaces(t *testing.T) {
 	work := Work{}
 	line := newLine(20, work, func() time.Time { return now })
 	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.PVC{Since: began.Add(time.Second)}}
-	for ; now.Sub(began) <= line.MaxTurn; now = now.Add(20 * time.Second) {
+	for ; now.Sub(began) <= line.MaxSlot; now = now.Add(20 * time.Second) {
 		for n := range 100 {
 			key := types.NamespacedName{Namespace: "shop", Name: fmt.Sprint(n)}
 			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.PVC{Since: began}}) == 0 {

@@ -24,8 +24,8 @@ func TestReplacementWaitsForItsTurnAndThenHoldsAPlace(t *testing.T) {
 		return work
 	}
 	others := slot.Work{{Name: "other"}: w.clock.Now()}
-	w.operator.Cluster.Replacements = &slot.Line{
-		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
+	w.operator.Cluster.Replacements = &slot.Limiter{
+		MaxConcurrent: 1, MaxSlot: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 	w.destroyNodes(w.nodesInZoneOf(w.members()[0].Name)...)
 	w.runTurns(50)
@@ -57,8 +57,8 @@ func (w *world) limitRollouts(taken bool) {
 	if taken {
 		others[client.ObjectKey{Name: "other"}] = w.clock.Now()
 	}
-	w.operator.Cluster.Rollouts = &slot.Line{
-		Places: 1, MaxTurn: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
+	w.operator.Cluster.Rollouts = &slot.Limiter{
+		MaxConcurrent: 1, MaxSlot: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 }
 
