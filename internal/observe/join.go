@@ -123,20 +123,20 @@ func (s *State) problemOf(e *etcd.Member) string {
 var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 
 // problemAt says why a client URL gave no healthy answer. The verdict holds if a person has to act.
-func (s *State) problemAt(c *contact) plan.Verdict {
-	rejected := func(message string) plan.Verdict {
-		return plan.Verdict{Holds: true, Reason: "JoinRejected", Message: c.url + ": " + message}
+func (s *State) problemAt(c *contact) plan.Condition {
+	rejected := func(message string) plan.Condition {
+		return plan.Condition{Holds: true, Reason: "JoinRejected", Message: c.url + ": " + message}
 	}
 	hasTLS, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane)
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
-		return plan.Verdict{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
+		return plan.Condition{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
 	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadAnswer):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
 		return rejected("set spec.tls.client, with the CA of the outside members")
 	case c.Client == nil:
-		return plan.Verdict{Message: c.Err.Error()}
+		return plan.Condition{Message: c.Err.Error()}
 	case c.access() == plan.LoginRejected && s.loginError != nil:
 		return rejected(s.loginError.Error())
 	case c.access() == plan.LoginRejected:
@@ -144,7 +144,7 @@ func (s *State) problemAt(c *contact) plan.Verdict {
 	case handshakeError.MatchString(c.Err.Error()):
 		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the outside members")
 	}
-	return plan.Verdict{Message: c.url + " does not answer a read" + causeOf(c.Err)}
+	return plan.Condition{Message: c.url + " does not answer a read" + causeOf(c.Err)}
 }
 
 // causeOf names the usual causes of a failed connection, without the parts that change with each attempt.

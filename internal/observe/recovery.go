@@ -61,22 +61,22 @@ func (s *State) buildRecovery(now time.Time) plan.Recovery {
 
 // judgeRequest reports whether the spec has a valid token that was not used yet. If it has another one, inactive may say why that does
 // nothing.
-func (s *State) judgeRequest(now time.Time) (requested bool, inactive plan.Verdict) {
+func (s *State) judgeRequest(now time.Time) (requested bool, inactive plan.Condition) {
 	asked := s.Cluster.Spec.Recovery
 	last := s.Cluster.Status.Recovery
 	switch {
 	case asked == nil:
-		return false, plan.Verdict{}
+		return false, plan.Condition{}
 	case last != nil && last.Request.Token == asked.Token:
 		if last.Phase == v1alpha2.RecoveryFailed {
-			inactive = plan.Verdict{Reason: v1alpha2.ReasonRecoveryFailed, Message: "the recovery did not take place: " + last.Message}
+			inactive = plan.Condition{Reason: v1alpha2.ReasonRecoveryFailed, Message: "the recovery did not take place: " + last.Message}
 		}
 		return false, inactive
 	}
 	if why := s.tokenProblem(asked, now); why != "" {
-		return false, plan.Verdict{Reason: v1alpha2.ReasonRecoveryRefused, Message: "spec.recovery has no effect: " + why}
+		return false, plan.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: "spec.recovery has no effect: " + why}
 	}
-	return true, plan.Verdict{}
+	return true, plan.Condition{}
 }
 
 func (s *State) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string {

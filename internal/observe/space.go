@@ -91,14 +91,14 @@ func (s *State) databaseSize() (size int64) {
 
 // quotaTooSmall returns an obstacle if the spec lowers the quota of a member so far that the database does not fit,
 // which would stop all writes. A quota that members already have is not an obstacle.
-func (s *State) quotaTooSmall() plan.Verdict {
+func (s *State) quotaTooSmall() plan.Condition {
 	recorded := s.Cluster.Status.Template
 	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(s.Cluster)) {
-		return plan.Verdict{}
+		return plan.Condition{}
 	}
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	if !s.lowersQuota(quota) {
-		return plan.Verdict{}
+		return plan.Condition{}
 	}
 	return plan.QuotaBelowDatabase(quota, s.databaseSize())
 }

@@ -84,9 +84,9 @@ func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
 
 // templateObstacle returns why no member may get the template of the spec, whatever the startup check finds.
 // Verdict.Holds is true if there is an obstacle.
-func (s *State) templateObstacle() plan.Verdict {
+func (s *State) templateObstacle() plan.Condition {
 	if conflict := s.timerConflict(); conflict != "" {
-		return plan.Verdict{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
+		return plan.Condition{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
 	}
 	limit := s.Cluster.Spec.Resources.Limits.Memory()
 	if tiny := plan.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && s.Cluster.Status.Template != nil {

@@ -107,7 +107,7 @@ type State struct {
 	skipsStartupCheck bool
 	// allowsCustomization is the administrator's permission. ignored says why Cluster lacks the customization of the stored spec.
 	allowsCustomization bool
-	ignored             plan.Verdict
+	ignored             plan.Condition
 
 	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried

@@ -174,17 +174,17 @@ func (s *State) isMinorChanging() bool {
 // members' data, the fullest database, and a recent snapshot.
 func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 	v.ShortLived = s.expiringCertificates(now)
-	v.Compared = plan.Verdict{
+	v.Compared = plan.Condition{
 		Reason: plan.NotCompared, Message: "the members' data has not been compared in the last 10 minutes, so it is compared first",
 	}
 	if check := s.Cluster.Status.Consistency; check != nil && now.Sub(check.CheckedAt.Time) < maxCheckAge {
 		switch {
 		case s.dataAgrees():
-			v.Compared = plan.Verdict{Holds: true, Message: check.Message}
+			v.Compared = plan.Condition{Holds: true, Message: check.Message}
 		case check.Verdict == v1alpha2.ConsistencyDiverged:
-			v.Compared = plan.Verdict{Reason: "Diverged", Message: check.Message}
+			v.Compared = plan.Condition{Reason: "Diverged", Message: check.Message}
 		case check.Verdict == v1alpha2.ConsistencyUnclear:
-			v.Compared = plan.Verdict{
+			v.Compared = plan.Condition{
 				Reason: plan.ComparedUnclear, Message: "the members' data is compared again, because the last result was unclear: " + check.Message,
 			}
 		default:
@@ -192,7 +192,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 		}
 	}
 	if !v.Compared.Holds && v.Compared.Reason != "Diverged" && !plan.IsReadQuickly(s.databaseSize()) {
-		v.Compared = plan.Verdict{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
+		v.Compared = plan.Condition{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
 	}
 	for _, m := range s.Members {
 		if st := m.Answer.Status; st != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Verdict is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and Progressing.
-type Verdict struct {
+// Condition is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and Progressing.
+type Condition struct {
 	Holds   bool
 	Reason  string
 	Message string
@@ -21,96 +21,96 @@ const (
 )
 
 // Available reports whether the cluster serves linearizable reads and writes.
-func Available(c Cluster) Verdict {
+func Available(c Cluster) Condition {
 	n := c.Voters()
 	healthy := c.HealthyVoters()
 	counts := fmt.Sprintf("%d of %d voters are healthy; a quorum needs %d", healthy, n, quorum.Size(n))
 	switch {
 	case c.Want == 0 && c.count(func(m Member) bool { return !m.Stopped() }) == 0:
-		return Verdict{false, "Paused", "the cluster is paused"}
+		return Condition{false, "Paused", "the cluster is paused"}
 	case c.Recovery.HasStopped():
-		return Verdict{false, reasonRecovering, "the cluster is being recovered"}
+		return Condition{false, reasonRecovering, "the cluster is being recovered"}
 	case !c.isFormed():
 		return formingVerdict(c)
 	case c.Lacks(ClientService):
-		return Verdict{false, "ClientServiceMissing", "the client Service does not exist yet: " + counts}
+		return Condition{false, "ClientServiceMissing", "the client Service does not exist yet: " + counts}
 	case healthy >= quorum.Size(n) && len(c.Alarms) > 0:
 		return alarmVerdict(c)
 	case n > 0 && healthy == n:
-		return Verdict{true, "QuorumHealthy", counts}
+		return Condition{true, "QuorumHealthy", counts}
 	case healthy >= quorum.Size(n):
-		return Verdict{true, "QuorumAvailable", counts + memberProblems(c.Members)}
+		return Condition{true, "QuorumAvailable", counts + memberProblems(c.Members)}
 	}
 	return noQuorumVerdict(c, counts)
 }
 
 // ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
 // so that is the better explanation. cause is the verdict of the condition TLSReady.
-func (v Verdict) ExplainedBy(cause Verdict) Verdict {
+func (v Condition) ExplainedBy(cause Condition) Condition {
 	if cause.Reason != "CertManagerNotInstalled" || (v.Reason != reasonBootstrapping && v.Reason != reasonBootstrapFailed) {
 		return v
 	}
-	return Verdict{false, cause.Reason, cause.Message}
+	return Condition{false, cause.Reason, cause.Message}
 }
 
 // alarmVerdict reports which alarm stops writes.
-func alarmVerdict(c Cluster) Verdict {
+func alarmVerdict(c Cluster) Condition {
 	if isCorrupt(c) {
-		return Verdict{false, "CorruptAlarm", "etcd has raised CORRUPT and refuses writes"}
+		return Condition{false, "CorruptAlarm", "etcd has raised CORRUPT and refuses writes"}
 	}
-	return Verdict{false, "NoSpaceAlarm", "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
+	return Condition{false, "NoSpaceAlarm", "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
 }
 
 // noQuorumVerdict reports why no quorum answered a read.
-func noQuorumVerdict(c Cluster, counts string) Verdict {
+func noQuorumVerdict(c Cluster, counts string) Condition {
 	switch {
 	case c.IsAccessDenied():
 		reason, message := c.accessProblem()
-		return Verdict{false, reason, message}
+		return Condition{false, reason, message}
 	case c.IsQuorumUnknown():
-		return Verdict{false, "ClusterUnreachable", unknownQuorumMessage(c)}
+		return Condition{false, "ClusterUnreachable", unknownQuorumMessage(c)}
 	case c.count(isAnswering) == 0:
-		return Verdict{false, "ClusterUnreachable", "no member answers" + memberProblems(c.Members)}
+		return Condition{false, "ClusterUnreachable", "no member answers" + memberProblems(c.Members)}
 	}
-	return Verdict{false, "QuorumLost", counts + memberProblems(c.Members)}
+	return Condition{false, "QuorumLost", counts + memberProblems(c.Members)}
 }
 
-func formingVerdict(c Cluster) Verdict {
+func formingVerdict(c Cluster) Condition {
 	if c.Standby.Wanted {
-		return Verdict{false, reasonStandby, "a standby serves no clients until it is promoted"}
+		return Condition{false, reasonStandby, "a standby serves no clients until it is promoted"}
 	}
 	if c.isOverdue() {
-		return Verdict{false, reasonBootstrapFailed, "the cluster has not formed in time" + memberProblems(c.Members)}
+		return Condition{false, reasonBootstrapFailed, "the cluster has not formed in time" + memberProblems(c.Members)}
 	}
-	return Verdict{false, reasonBootstrapping, "the cluster has not formed yet"}
+	return Condition{false, reasonBootstrapping, "the cluster has not formed yet"}
 }
 
 // Degraded reports whether a member is broken, or whether the cluster has fewer healthy voters than it should have.
-func Degraded(c Cluster) Verdict {
+func Degraded(c Cluster) Condition {
 	n := c.Voters()
 	healthy := c.HealthyVoters()
 	broken := c.membersThat(IsDataUnusable)
 	switch {
 	case len(broken) > 0:
-		return Verdict{true, "MembersBroken",
+		return Condition{true, "MembersBroken",
 			fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members), memberProblems(broken))}
 	case c.Want > 0 && !c.isFormed():
 		return degradedWhileForming(c)
 	case c.Recovery.Phase == RecoveryGrowing && n == 1 && c.Want > 1:
-		return Verdict{true, "SingleCopy", "after the recovery, only one member has the data, until another one has joined"}
+		return Condition{true, "SingleCopy", "after the recovery, only one member has the data, until another one has joined"}
 	case c.Want == 0 || (healthy == n && (n >= c.Want || isGrowing(c))):
-		return Verdict{false, "AllMembersHealthy", "no member is known to be broken"}
+		return Condition{false, "AllMembersHealthy", "no member is known to be broken"}
 	}
 	size := max(n, c.Want)
 	message := fmt.Sprintf("%d of %d voters are healthy", healthy, size)
 	if tolerance := max(healthy-quorum.Size(n), 0); tolerance < quorum.Tolerance(size) {
 		message += fmt.Sprintf(": the cluster tolerates %d more failures instead of %d", tolerance, quorum.Tolerance(size))
 	}
-	return Verdict{true, "ToleranceReduced", message}
+	return Condition{true, "ToleranceReduced", message}
 }
 
 // degradedWhileForming reports a cluster that does not form in time, or cannot form because Kubernetes refuses a member.
-func degradedWhileForming(c Cluster) Verdict {
+func degradedWhileForming(c Cluster) Condition {
 	v := formingVerdict(c)
 	refused := c.membersThat(func(m Member) bool { return m.LossReason == podRefused })
 	v.Holds = c.isOverdue() || len(refused) > 0
@@ -130,16 +130,16 @@ func isGrowing(c Cluster) bool {
 func IsDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
 
 // Progressing reports whether the cluster moves towards its spec.
-func Progressing(c Cluster, d Decision) Verdict {
+func Progressing(c Cluster, d Decision) Condition {
 	switch {
 	case d.Status == progress.Ready && c.Want == 0:
-		return Verdict{false, "Paused", d.Message}
+		return Condition{false, "Paused", d.Message}
 	case d.Status == progress.Ready:
-		return Verdict{false, "Reconciled", d.Message}
+		return Condition{false, "Reconciled", d.Message}
 	case d.Status == progress.Stalled:
-		return Verdict{false, d.Reason, d.Message}
+		return Condition{false, d.Reason, d.Message}
 	case d.Status == progress.Waiting && c.isOverdue() && d.Reason != progress.AwaitingTurn:
-		return Verdict{false, "DeadlineExceeded", fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
+		return Condition{false, "DeadlineExceeded", fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
 	}
-	return Verdict{true, d.Reason, d.Message}
+	return Condition{true, d.Reason, d.Message}
 }

@@ -54,15 +54,15 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 }
 
 func TestOnlyAMissingCertManagerExplainsAClusterThatHasNotFormed(t *testing.T) {
-	missing := Verdict{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
+	missing := Condition{Reason: "CertManagerNotInstalled", Message: "install cert-manager"}
 	forming := Available(Cluster{Want: 3})
 	overdue := Available(Cluster{Want: 3, SinceLastStep: time.Hour, ProgressDeadline: time.Minute})
 	formed := Available(Cluster{Want: 1, ClusterID: 1, Members: []Member{{Role: Voter, Health: Serves}}})
-	for _, v := range []Verdict{forming, overdue} {
+	for _, v := range []Condition{forming, overdue} {
 		if got := v.ExplainedBy(missing); got != missing {
 			t.Errorf("%s: got %+v", v.Reason, got)
 		}
-		if got := v.ExplainedBy(Verdict{Reason: "SecretMissing"}); got != v {
+		if got := v.ExplainedBy(Condition{Reason: "SecretMissing"}); got != v {
 			t.Errorf("%s: another problem is reported instead: %+v", v.Reason, got)
 		}
 	}

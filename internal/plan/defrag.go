@@ -58,7 +58,7 @@ type DefragTarget struct {
 
 // SelectDefragTargets lists all members that are not leaving, in the order in which they are defragmented, the leader last. If the cluster
 // is not in a state for a defragmentation, it returns no members, and the Standing says why.
-func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.Standing) {
+func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.Condition) {
 	members := c.membersThat(isStaying)
 	if obstacle := defragObstacle(c, members, rule.Only); obstacle.Reason != "" {
 		return nil, obstacle
@@ -94,11 +94,11 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.S
 		}
 		targets = append(targets, target)
 	}
-	return targets, progress.Standing{}
+	return targets, progress.Condition{}
 }
 
 // defragObstacle returns why no member is defragmented, or the zero Standing.
-func defragObstacle(c Cluster, members []Member, named []string) progress.Standing {
+func defragObstacle(c Cluster, members []Member, named []string) progress.Condition {
 	switch {
 	case c.Want == 0:
 		return progress.Waiting.Because("Paused", "the cluster is paused")
@@ -113,7 +113,7 @@ func defragObstacle(c Cluster, members []Member, named []string) progress.Standi
 				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
 		}
 	}
-	return progress.Standing{}
+	return progress.Condition{}
 }
 
 // defragmentationRisk returns why a defragmentation could damage the data of m, or "" if it could not. If etcd before 3.5.6 crashes

@@ -62,10 +62,10 @@ func areOthersWell(c Cluster, m Member) bool {
 }
 
 // MembersSlow reports the slow members, beginning with the worst.
-func MembersSlow(c Cluster) Verdict {
+func MembersSlow(c Cluster) Condition {
 	slow := c.membersThat(func(m Member) bool { return m.Slow != "" && isStaying(m) })
 	if len(slow) == 0 {
-		return Verdict{}
+		return Condition{}
 	}
 	worst := slices.MaxFunc(slow, func(a, b Member) int {
 		return cmp.Compare(a.Delays.LogSync+a.Delays.RoundTrip, b.Delays.LogSync+b.Delays.RoundTrip)
@@ -82,5 +82,5 @@ func MembersSlow(c Cluster) Verdict {
 	} else if c.ManualReplacement {
 		message += "; " + onlyReports
 	}
-	return Verdict{true, string(worst.Slow), message + c.failureNote(leaderRemedy, clientsRemedy)}
+	return Condition{true, string(worst.Slow), message + c.failureNote(leaderRemedy, clientsRemedy)}
 }

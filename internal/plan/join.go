@@ -43,10 +43,10 @@ type Join struct {
 	Quota       int64  // that a new member gets
 	SecurePeers bool   // a new member listens for its peers with TLS
 
-	Contact  Verdict // why no outside member returned the member list; it holds if a person has to act
-	CutOff   bool    // without a member list: a learner has data, and is not known to hear from another member
-	Barred   string  // why new members must not connect to a peer URL in the member list
-	Mismatch string  // how certificates or authentication differ from the spec; checked only before the first change
+	Contact  Condition // why no outside member returned the member list; it holds if a person has to act
+	CutOff   bool      // without a member list: a learner has data, and is not known to hear from another member
+	Barred   string    // why new members must not connect to a peer URL in the member list
+	Mismatch string    // how certificates or authentication differ from the spec; checked only before the first change
 
 	Compared bool   // status records that the voters of both sides had the same data
 	Diverged string // result of the last comparison, if the data of an outside member differs

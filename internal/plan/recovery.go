@@ -37,7 +37,7 @@ const (
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // the spec permits a recovery that is not recorded yet
-	Inactive  Verdict       // why the request in the spec has failed or has no effect; empty otherwise
+	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Consent
 
 	Served     bool     // the cluster had its quorum at the request or, later, when the members began to stop
@@ -128,16 +128,16 @@ func awaitRecovery(c Cluster) (Decision, bool) {
 }
 
 // Recovering reports what a recovery does or waits for, whichever rule has made the decision d.
-func Recovering(c Cluster, d Decision) (Verdict, RecoveryObstacle) {
+func Recovering(c Cluster, d Decision) (Condition, RecoveryObstacle) {
 	switch r := c.Recovery; {
 	case r.HasStopped():
-		return Verdict{true, reasonRecovering, d.Message}, d.RecoveryObstacle
+		return Condition{true, reasonRecovering, d.Message}, d.RecoveryObstacle
 	case r.Phase != RecoveryChecking && !r.Requested:
 		return r.Inactive, ""
 	case !c.Disabled && !c.LegacyAdoption.Open:
 		d, _ = decideRecovery(c)
 	}
-	return Verdict{true, "RecoveryPending", d.Message}, d.RecoveryObstacle
+	return Condition{true, "RecoveryPending", d.Message}, d.RecoveryObstacle
 }
 
 func decideRecovery(c Cluster) (Decision, bool) {

@@ -105,11 +105,11 @@ func ChooseResize(f ResizeFacts) Resize {
 }
 
 // MemoryLimitTooSmall reports whether a limit can only be a mistake in the unit. No member gets it: a cluster of one would stop serving.
-func MemoryLimitTooSmall(written string, bytes int64) Verdict {
+func MemoryLimitTooSmall(written string, bytes int64) Condition {
 	if bytes == 0 || bytes >= 1<<20 {
-		return Verdict{}
+		return Condition{}
 	}
-	return Verdict{true, "MemoryLimitTooSmall", "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
+	return Condition{true, "MemoryLimitTooSmall", "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
 }
 
 const reasonResizing = "ResizingPod"

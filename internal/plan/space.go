@@ -13,22 +13,22 @@ const (
 )
 
 // QuotaNearVolumeSize reports whether a volume may become full before the quota stops writes.
-func QuotaNearVolumeSize(s Space) Verdict {
+func QuotaNearVolumeSize(s Space) Condition {
 	if s.Quota == 0 || s.Volume == 0 || s.Quota <= s.Volume/100*maxVolumeShare {
-		return Verdict{}
+		return Condition{}
 	}
-	return Verdict{true, "QuotaLeavesNoRoom", fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
+	return Condition{true, "QuotaLeavesNoRoom", fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
 		"but the write-ahead log needs space too, and etcd stops when a volume is full: set options.quotaBackendBytes to at most %d, or "+
 		"enlarge the volumes", s.Quota*100/s.Volume, s.Quota, s.Volume, s.Volume/100*maxVolumeShare)}
 }
 
 // SmallVolume reports whether a volume lacks room for a log of the usual size beside a full database, although the quota has a good share.
-func SmallVolume(s Space) Verdict {
+func SmallVolume(s Space) Condition {
 	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+logSize || QuotaNearVolumeSize(s).Holds {
-		return Verdict{}
+		return Condition{}
 	}
 	needed := max(s.Quota, logSize) + logSize // the default quota grows with the volume, to half of it
-	return Verdict{true, "NoRoomForLog", fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a write-ahead log "+
+	return Condition{true, "NoRoomForLog", fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a write-ahead log "+
 		"of %d MiB, so a defragmentation may find no room, and many writes may stop all members: raise spec.storage.size to at least %s",
 		s.Volume>>20, s.Quota>>20, logSize>>20, sizeText(needed))}
 }
@@ -44,11 +44,11 @@ func leastQuotaFor(database int64) int64 { return (database/maxQuotaShare + 1) *
 
 // QuotaBelowDatabase reports whether a quota is too small for the database. No member gets such a quota, because etcd refuses all writes as
 // soon as a single member has reached its quota.
-func QuotaBelowDatabase(quota, database int64) Verdict {
+func QuotaBelowDatabase(quota, database int64) Condition {
 	if FitsQuota(database, quota) {
-		return Verdict{}
+		return Condition{}
 	}
-	return Verdict{true, "QuotaBelowDatabase", fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
+	return Condition{true, "QuotaBelowDatabase", fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
 		"refuse all writes: set options.quotaBackendBytes to at least %d, or compact and defragment first",
 		quota>>20, database>>20, leastQuotaFor(database))}
 }

@@ -240,23 +240,23 @@ func (c Cluster) getsSettingsSoon(m Member) bool {
 }
 
 // SpareReady reports whether a spare could take the place of a lost voter at once. It has no reason if the cluster should have none.
-func SpareReady(c Cluster) Verdict {
+func SpareReady(c Cluster) Condition {
 	switch m, exists := c.Spare.Current(); {
 	case !c.Spare.Wanted || c.Want == 0, c.Standby.Wanted:
-		return Verdict{}
+		return Condition{}
 	case !c.WantsSpare():
-		return Verdict{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}
+		return Condition{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}
 	case c.firstRefusal(true) != "":
-		return Verdict{false, "SpareMissing", c.firstRefusal(true)}
+		return Condition{false, "SpareMissing", c.firstRefusal(true)}
 	case !exists:
-		return Verdict{false, "SpareMissing", "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
+		return Condition{false, "SpareMissing", "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
 	case c.Spare.IsReady():
-		return Verdict{true, "SpareCaughtUp", fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
+		return Condition{true, "SpareCaughtUp", fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
 	case m.LacksRoom && HasNeverRun(m):
-		return Verdict{false, "SpareNotReady", m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
+		return Condition{false, "SpareNotReady", m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
 	case m.Answered():
-		return Verdict{false, "SpareNotReady", m.Name + " has not caught up with the leader"}
+		return Condition{false, "SpareNotReady", m.Name + " has not caught up with the leader"}
 	default:
-		return Verdict{false, "SpareNotReady", m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
+		return Condition{false, "SpareNotReady", m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
 	}
 }

@@ -122,20 +122,20 @@ type FormerPrimary struct {
 }
 
 // TwoPrimaries reports whether the former primary runs beside the promoted cluster. If it cannot be known, isKnown is false.
-func TwoPrimaries(p FormerPrimary) (v Verdict, isKnown bool) {
+func TwoPrimaries(p FormerPrimary) (v Condition, isKnown bool) {
 	const retire = "; once the former primary is gone, remove spec.standby and spec.bootstrap"
 	switch {
 	case p.Paused:
-		return Verdict{false, "Paused", "this cluster is paused"}, true
+		return Condition{false, "Paused", "this cluster is paused"}, true
 	case p.Problem != "":
-		return Verdict{false, "FormerArchiveUnknown", "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
+		return Condition{false, "FormerArchiveUnknown", "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
 	case p.WritesSincePromotion:
-		return Verdict{true, "FormerPrimaryRuns", "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
+		return Condition{true, "FormerPrimaryRuns", "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
 			"merges the data of the two: keep clients away from one of them, and set its spec.replicas to 0, also in Git"}, true
 	case p.Writes:
-		return Verdict{false, "FormerArchiveUnknown", p.Archive + " got writes until the promotion: waiting whether they go on"}, false
+		return Condition{false, "FormerArchiveUnknown", p.Archive + " got writes until the promotion: waiting whether they go on"}, false
 	case p.HasLostWrites:
-		return Verdict{false, "FormerPrimaryStopped", p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
+		return Condition{false, "FormerPrimaryStopped", p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
 	}
-	return Verdict{false, "FormerPrimaryStopped", "no other cluster writes to " + p.Archive + retire}, true
+	return Condition{false, "FormerPrimaryStopped", "no other cluster writes to " + p.Archive + retire}, true
 }

@@ -33,8 +33,8 @@ type StartupCheck struct {
 
 	Pod StartupCheckPod
 
-	Obstacle Verdict // why no member gets the template, whatever the result of a check
-	Ignored  Verdict // why the template lacks the custom image, flags or variables of the spec
+	Obstacle Condition // why no member gets the template, whatever the result of a check
+	Ignored  Condition // why the template lacks the custom image, flags or variables of the spec
 }
 
 // StartupCheckPod is the Pod of a startup check.

@@ -18,10 +18,10 @@ var startupCheckWords = map[string]func(*StartupCheck){
 	"prevented": func(r *StartupCheck) { r.Result, r.Message = StartupPrevented, "ErrImagePull: not found" },
 	"retry-due": func(r *StartupCheck) { r.Ago = preventedRetry },
 	"not-allowed": func(r *StartupCheck) {
-		r.Ignored = Verdict{true, "CustomizationNotAllowed", "no member gets the new extraArgs"}
+		r.Ignored = Condition{true, "CustomizationNotAllowed", "no member gets the new extraArgs"}
 	},
 	"timer-conflict": func(r *StartupCheck) {
-		r.Required, r.Obstacle = false, Verdict{true, "TimersTooFarApart", "a has heartbeats every 100ms, the spec asks for 1s"}
+		r.Required, r.Obstacle = false, Condition{true, "TimersTooFarApart", "a has heartbeats every 100ms, the spec asks for 1s"}
 	},
 	"quota-too-small": func(r *StartupCheck) { r.Required, r.Obstacle = false, QuotaBelowDatabase(4<<30, 5<<30) },
 	"pod":             func(r *StartupCheck) { r.Pod.Exists, r.Pod.Current = true, true },

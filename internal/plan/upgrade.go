@@ -24,9 +24,9 @@ type Versions struct {
 
 	// The following fields are only set while the spec asks for another minor version.
 
-	ShortLived      string  // certificates that expire soon, for messages; empty if none do
-	Compared        Verdict // result of a recent comparison of the data of all voters
-	FullestDB       int     // usage of the fullest database, in percent of its quota
+	ShortLived      string    // certificates that expire soon, for messages; empty if none do
+	Compared        Condition // result of a recent comparison of the data of all voters
+	FullestDB       int       // usage of the fullest database, in percent of its quota
 	UpgradeSnapshot UpgradeSnapshot
 }
 

@@ -242,7 +242,7 @@ func FailingChecks(checks []Check) string {
 
 // UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
 // spec asks for no other minor version, the verdict has no reason.
-func UpgradeReady(c Cluster) (Verdict, []Check) {
+func UpgradeReady(c Cluster) (Condition, []Check) {
 	route := ChooseRoute(c)
 	v := c.Versions
 	var checks []Check
@@ -252,15 +252,15 @@ func UpgradeReady(c Cluster) (Verdict, []Check) {
 	failing := FailingChecks(checks)
 	switch {
 	case route.Refusal != "":
-		return Verdict{Reason: "VersionRefused", Message: route.Refusal}, checks
+		return Condition{Reason: "VersionRefused", Message: route.Refusal}, checks
 	case v.Downgrade.Target != "":
-		return Verdict{true, "Downgrading", fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
+		return Condition{true, "Downgrading", fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
 	case failing != "":
-		return Verdict{Reason: "PreflightFailed", Message: failing}, checks
+		return Condition{Reason: "PreflightFailed", Message: failing}, checks
 	case route.Pending:
-		return Verdict{true, "Ready", "all checks pass"}, checks
+		return Condition{true, "Ready", "all checks pass"}, checks
 	case route.Kind != etcdversion.SameMinor:
-		return Verdict{true, "Changing", fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
+		return Condition{true, "Changing", fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
 	}
-	return Verdict{}, nil
+	return Condition{}, nil
 }

@@ -16,7 +16,7 @@ import (
 func (c *Cluster) parseVersions(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "versions":
-		c.Versions = Versions{Wanted: a.Vals[0], LastCommon: a.Vals[1], Cluster: a.Vals[2], Enabled: No, Compared: Verdict{Holds: true}}
+		c.Versions = Versions{Wanted: a.Vals[0], LastCommon: a.Vals[1], Cluster: a.Vals[2], Enabled: No, Compared: Condition{Holds: true}}
 	case "snapshot-failed":
 		c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Failed: "the store is down"}
 	case "downgrade":
@@ -51,7 +51,7 @@ func (c *Cluster) parseVersion(f []string) {
 // recorded is the last version that all members had, according to the status; it is empty if there is no record.
 func healthyCluster(wanted, recorded string, given ...string) Cluster {
 	c := Cluster{Want: len(given), ClusterID: 1, Listed: true, OrdinalsRecorded: true, Versions: Versions{
-		Wanted: wanted, LastCommon: recorded, Compared: Verdict{Holds: true}, Enabled: No,
+		Wanted: wanted, LastCommon: recorded, Compared: Condition{Holds: true}, Enabled: No,
 	}}
 	for i, v := range given {
 		name := string(rune('a' + i))
@@ -105,7 +105,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 
 		{"a member is down", upgrade(func(c *Cluster) { c.Members[1].Health = Answers }), TargetCurrent, ""},
 		{"a member does not report its version", upgrade(func(c *Cluster) { c.Versions.Members[0].Runs = "" }), TargetCurrent, ""},
-		{"the data was not compared", upgrade(func(c *Cluster) { c.Versions.Compared = Verdict{Reason: NotCompared} }), TargetCurrent, ""},
+		{"the data was not compared", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: NotCompared} }), TargetCurrent, ""},
 		{"a snapshot is to be taken", upgrade(func(c *Cluster) { c.Versions.UpgradeSnapshot.Wanted = true }), TargetCurrent, ""},
 		{"the snapshot was taken",
 			upgrade(func(c *Cluster) { c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "s"} }), TargetSpec, ""},
@@ -124,10 +124,10 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		// NotCompared only keeps the upgrade from beginning, so that the result shows whether the slow snapshot counts as a lasting obstacle.
 		{"a slow second snapshot is no lasting obstacle if one is complete", upgrade(func(c *Cluster) {
 			c.Versions.UpgradeSnapshot = UpgradeSnapshot{Wanted: true, Taken: "r", Taking: "s", TakingFor: snapshotHold}
-			c.Versions.Compared = Verdict{Reason: NotCompared}
+			c.Versions.Compared = Condition{Reason: NotCompared}
 		}), TargetCurrent, ""},
 		{"the comparison has no clear result", upgrade(func(c *Cluster) {
-			c.Versions.Compared = Verdict{Reason: ComparedUnclear}
+			c.Versions.Compared = Condition{Reason: ComparedUnclear}
 		}), TargetSpecWithoutVersion, ""},
 		{"a member has been unready for long", upgrade(func(c *Cluster) {
 			c.Members[1].Health, c.Members[1].UnreadyFor = Answers, unreadyTimeout
@@ -136,7 +136,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 			c.Members[1].Health, c.Members[1].LossReason = Answers, "OutOfMemory"
 		}), TargetSpecWithoutVersion, ""},
 		{"an alarm", upgrade(func(c *Cluster) { c.Alarms = []Alarm{{ID: 1}} }), TargetSpecWithoutVersion, ""},
-		{"the data differs", upgrade(func(c *Cluster) { c.Versions.Compared = Verdict{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
+		{"the data differs", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
 		{"certificates expire soon", upgrade(func(c *Cluster) { c.Versions.ShortLived = "soon" }), TargetSpecWithoutVersion, ""},
 		{"a database at 80 % of its quota", upgrade(func(c *Cluster) { c.Versions.FullestDB = 80 }), TargetSpecWithoutVersion, ""},
 		{"the snapshot failed", upgrade(func(c *Cluster) {
@@ -296,7 +296,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 		rule, reason, step string
 	}{
 		{"the data has to be compared first", before(func(c *Cluster) {
-			c.Versions.Compared = Verdict{Reason: NotCompared, Message: "they are first"}
+			c.Versions.Compared = Condition{Reason: NotCompared, Message: "they are first"}
 		}), "preflight", "PreflightFailed", "Nothing{}"},
 		{"then a snapshot is taken", before(func(*Cluster) {}), "preflight", "TakingSnapshot", "TakeSnapshotNow{}"},
 		{"the operator waits for the snapshot",

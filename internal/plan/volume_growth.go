@@ -100,32 +100,32 @@ func growVolumes(c Cluster) (Decision, bool) {
 }
 
 // VolumeGrowthBlocked reports whether members get no more room unless a person acts.
-func VolumeGrowthBlocked(c Cluster) Verdict {
+func VolumeGrowthBlocked(c Cluster) Condition {
 	if c.VolumeGrowth.Limit == 0 {
-		return Verdict{}
+		return Condition{}
 	}
 	for _, v := range c.VolumeGrowth.Volumes {
 		if blocked := v.blocked(c); blocked.Holds {
 			return blocked
 		}
 	}
-	return Verdict{}
+	return Condition{}
 }
 
-func (v GrowingVolume) blocked(c Cluster) Verdict {
+func (v GrowingVolume) blocked(c Cluster) Condition {
 	switch limit := c.VolumeGrowth.Limit; {
 	case v.Fixed && v.Capacity < limit:
-		return Verdict{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
+		return Condition{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
 			"raise spec.storage.size when members need more room, and the operator replaces them", v.Member)}
 	case v.Refusal != "":
-		return Verdict{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s does not grow to %s: %s",
+		return Condition{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s does not grow to %s: %s",
 			v.Member, sizeText(v.Requested), v.Refusal)}
 	case v.NeedsRestart && c.Listed && !mayRestartForGrowth(c):
-		return Verdict{true, "GrowthNeedsRestart", fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
+		return Condition{true, "GrowthNeedsRestart", fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
 			"one or two: when that suits you, run kubectl delete pod %[1]s", v.Member)}
 	case v.Usable >= limit && neededVolumeSize(c) > v.Usable:
-		return Verdict{true, "VolumeLimitReached", fmt.Sprintf("database and log may need more than the %s that the volume of %s has: "+
+		return Condition{true, "VolumeLimitReached", fmt.Sprintf("database and log may need more than the %s that the volume of %s has: "+
 			"raise spec.storage.maxSize", sizeText(v.Usable), v.Member)}
 	}
-	return Verdict{}
+	return Condition{}
 }

@@ -276,7 +276,7 @@ func changedLabels(before map[string]string, cluster string) (notes []string) {
 // spaceWarnings returns what the operator will report about this quota on the volumes of spec.
 func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
 	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
-	for _, verdict := range []plan.Verdict{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
+	for _, verdict := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
 		if verdict.Holds {
 			return []string{verdict.Message}
 		}

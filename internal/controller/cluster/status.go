@@ -286,7 +286,7 @@ func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan
 	conditions.Set(v1alpha2.ConditionProgressing, progressing.Holds, progressing.Reason, progressing.Message)
 	available := plan.Available(observed)
 	if tls := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionTLSReady); tls != nil {
-		available = available.ExplainedBy(plan.Verdict{Reason: tls.Reason, Message: tls.Message})
+		available = available.ExplainedBy(plan.Condition{Reason: tls.Reason, Message: tls.Message})
 	}
 	if degraded := plan.Degraded(observed); observed.IsQuorumUnknown() {
 		for _, kind := range []string{v1alpha2.ConditionAvailable, v1alpha2.ConditionDegraded} {

@@ -28,7 +28,7 @@ func (r *Reconciler) takeSnapshot(ctx context.Context, s *observe.State) error {
 
 // upgradeReadiness writes the checks that must pass before a change of etcd's minor version into st.Rollout.Checks, and returns their
 // verdict for the condition UpgradeReady.
-func upgradeReadiness(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) plan.Verdict {
+func upgradeReadiness(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster) plan.Condition {
 	verdict, list := plan.UpgradeReady(observed)
 	var checks []v1alpha2.RolloutCheck
 	for _, c := range list {

@@ -81,7 +81,7 @@ func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (
 	}
 	next, after := defrag.Next(s.run), before.DeepCopy()
 	if r.setStatus(after, next); !equality.Semantic.DeepEqual(before.Status, after.Status) {
-		return progress.CacheDelay, r.publish(ctx, before, after, next.Standing)
+		return progress.CacheDelay, r.publish(ctx, before, after, next.Condition)
 	}
 	if next.Request != "" {
 		err = r.request(ctx, before, s.members[next.Request])

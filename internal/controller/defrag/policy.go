@@ -108,7 +108,7 @@ func (r *PolicyReconciler) advance(
 // and when to look again.
 func (r *PolicyReconciler) runIfDue(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, lastFailed bool,
-) (progress.Standing, time.Duration, error) {
+) (progress.Condition, time.Duration, error) {
 	state, problem := r.stateOf(policy)
 	if problem != "" {
 		return progress.Stalled.Because(v1alpha2.ReasonInvalidSchedule, problem), 0, nil
@@ -124,7 +124,7 @@ func (r *PolicyReconciler) runIfDue(
 		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRequeue, nil
 	}
 	if err != nil {
-		return progress.Standing{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
+		return progress.Condition{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
 	}
 	if !ruleOf(policy.Spec.Rule).SelectsAny(cluster) {
 		return defrag.NothingToReclaim, state.UntilNextWindow(), nil
@@ -139,7 +139,7 @@ func (r *PolicyReconciler) runIfDue(
 		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRequeue, nil
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return progress.Standing{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
+		return progress.Condition{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)
 	}
 	policy.Status.LastScheduleTime = &metav1.Time{Time: due}
 	return progress.Ready.Because(v1alpha2.ReasonDefragmenting, "EtcdDefrag "+created.Name+" was created and has not finished yet"),

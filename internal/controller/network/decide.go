@@ -24,13 +24,13 @@ type state struct {
 // decision is at most one write, or else the condition. Without both, the condition goes.
 type decision struct {
 	create, update, remove *networkingv1.NetworkPolicy
-	progress.Standing
+	progress.Condition
 }
 
 func (d decision) writes() bool { return d.create != nil || d.update != nil || d.remove != nil }
 
 func stall(reason, format string, args ...any) decision {
-	return decision{Standing: progress.Stalled.Because(reason, fmt.Sprintf(format, args...))}
+	return decision{Condition: progress.Stalled.Because(reason, fmt.Sprintf(format, args...))}
 }
 
 func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
@@ -55,7 +55,7 @@ func (s *state) decide() decision {
 	if taken != nil {
 		return stall(v1alpha2.ReasonNameTaken, "NetworkPolicy %s exists and does not belong to this cluster: give it another name", taken[0])
 	}
-	return decision{Standing: progress.Ready.Because(v1alpha2.ReasonPoliciesCurrent, "the NetworkPolicies match spec.networkPolicy")}
+	return decision{Condition: progress.Ready.Because(v1alpha2.ReasonPoliciesCurrent, "the NetworkPolicies match spec.networkPolicy")}
 }
 
 // decideRemoval keeps the policies while another one applies to the members. That one denies all that it does not name, so the members

@@ -61,7 +61,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if d.writes() {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
-	return r.publish(ctx, c, d.Standing)
+	return r.publish(ctx, c, d.Condition)
 }
 
 func needsReconcile(c *v1alpha2.EtcdCluster) bool {
@@ -82,7 +82,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 			"this operator writes no NetworkPolicies, and existing ones stay in force: "+
 				"an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
 	case !isRecorded(c):
-		return decision{Standing: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
+		return decision{Condition: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
 	}
 	var policies networkingv1.NetworkPolicyList
 	if err := r.APIReader.List(ctx, &policies, client.InNamespace(c.Namespace)); err != nil {
@@ -118,7 +118,7 @@ func (r *Reconciler) write(ctx context.Context, d decision) (err error) {
 	return nil
 }
 
-func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s progress.Standing) (result reconcile.Result, err error) {
+func (r *Reconciler) publish(ctx context.Context, c *v1alpha2.EtcdCluster, s progress.Condition) (result reconcile.Result, err error) {
 	after := c.DeepCopy()
 	conditions := condition.NewWriter(&after.Status.Conditions, c.Generation, r.Now())
 	if s.Reason == "" {

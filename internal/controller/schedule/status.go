@@ -100,7 +100,7 @@ func metaTime(t time.Time) *metav1.Time {
 
 // recordEvents records an Event for a step that has a reason, and a Warning if the condition Ready reports a new problem. standing is
 // the state that the conditions report.
-func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, standing progress.Standing) {
+func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, standing progress.Condition) {
 	if d.Reason != "" {
 		kind := corev1.EventTypeNormal
 		if d.Missed > 0 || d.Step == backup.ScheduleStep(backup.ResetRuns{}) {

@@ -91,7 +91,7 @@ func deleteReaders(a Archive) ArchiveDecision {
 func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
 
 // endStanding describes the archive of a paused cluster.
-func (a Archive) endStanding() progress.Standing {
+func (a Archive) endStanding() progress.Condition {
 	const unsealed = "the cluster is paused, and the archive has no end record"
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():

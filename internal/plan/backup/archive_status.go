@@ -252,12 +252,12 @@ func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
 
 // Archiving returns whether the newest changes can be restored, and otherwise the most important problem. The reason is empty while that
 // is unknown. Messages contain nothing that changes by itself.
-func (a Archive) Archiving(r ArchiveRecord) progress.Standing {
+func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
 	switch best := a.best(); {
 	case !a.isOn() || !a.hasTimeline():
 		return a.offStanding()
 	case best.isUnknown():
-		return progress.Standing{}
+		return progress.Condition{}
 	case !best.answers():
 		return a.absentStanding(best)
 	case a.Stopped:
@@ -268,7 +268,7 @@ func (a Archive) Archiving(r ArchiveRecord) progress.Standing {
 	return cmp.Or(a.damage(r), a.followingStanding())
 }
 
-func (a Archive) offStanding() progress.Standing {
+func (a Archive) offStanding() progress.Condition {
 	switch why := a.pruneProblem(); {
 	case why != "":
 		return progress.Waiting.Because("PruningFailed", "old changes cannot be deleted: "+why)
@@ -294,7 +294,7 @@ func (a Archive) startObstacle() Obstacle {
 	return cmp.Or(a.Obstacle, a.Access)
 }
 
-func (a Archive) absentStanding(p Archiver) progress.Standing {
+func (a Archive) absentStanding(p Archiver) progress.Condition {
 	switch obstacle := a.startObstacle(); {
 	case obstacle.Reason != "":
 		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
@@ -306,7 +306,7 @@ func (a Archive) absentStanding(p Archiver) progress.Standing {
 	return progress.Progressing.Because("ArchiverStarting", "the archiver is starting")
 }
 
-func (a Archive) behindStanding(p Archiver) progress.Standing {
+func (a Archive) behindStanding(p Archiver) progress.Condition {
 	switch limit := a.Period + lagAllowance; {
 	case p.Obstacle.Reason != "":
 		return progress.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
@@ -317,7 +317,7 @@ func (a Archive) behindStanding(p Archiver) progress.Standing {
 }
 
 // damage returns why stored changes cannot be restored, or nothing.
-func (a Archive) damage(r ArchiveRecord) progress.Standing {
+func (a Archive) damage(r ArchiveRecord) progress.Condition {
 	until := "until a snapshot is complete"
 	if why := a.RefusedSteps[TakeBase{}]; why != "" {
 		until += ", but none can be created: " + why
@@ -339,14 +339,14 @@ func (a Archive) damage(r ArchiveRecord) progress.Standing {
 	case r.Proof.Outcome == VerificationFailed:
 		return progress.Waiting.Because("ProofFailed", "the archive does not lead to the snapshot "+r.Proof.Message)
 	}
-	return progress.Standing{}
+	return progress.Condition{}
 }
 
 // LacksBase reports whether the newest changes have no snapshot to build on, after a gap or in a new timeline.
 func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 
 // followingStanding also names problems that do not keep changes from being restored yet.
-func (a Archive) followingStanding() progress.Standing {
+func (a Archive) followingStanding() progress.Condition {
 	const following = "every change is archived"
 	if obstacle := a.startObstacle(); obstacle.Reason != "" {
 		return progress.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)

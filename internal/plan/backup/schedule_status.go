@@ -16,7 +16,7 @@ const SnapshotRefused = "SnapshotRefused"
 const PrefixOfOriginal = "PrefixOfOriginal"
 
 // Standing returns whether snapshots are taken as declared, and otherwise the most important problem.
-func (s Schedule) Standing(record ScheduleRecord) progress.Standing {
+func (s Schedule) Standing(record ScheduleRecord) progress.Condition {
 	switch trouble, found := s.worstProblem(record); {
 	case found:
 		return trouble
@@ -33,17 +33,17 @@ func (s Schedule) Standing(record ScheduleRecord) progress.Standing {
 }
 
 // worstProblem returns the problem that people should know first.
-func (s Schedule) worstProblem(record ScheduleRecord) (progress.Standing, bool) {
-	failing := func() (progress.Standing, bool) {
+func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool) {
+	failing := func() (progress.Condition, bool) {
 		return progress.Waiting.Because("SnapshotFailed", fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
 			record.Failures, record.Failure)), record.Failures > 0
 	}
-	overdue := func() (progress.Standing, bool) {
+	overdue := func() (progress.Condition, bool) {
 		due, _ := s.Due(record)
 		return progress.Waiting.Because("SnapshotOverdue", fmt.Sprintf("a snapshot was due at %s, and none has been completed since",
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
-	for _, check := range []func() (progress.Standing, bool){
+	for _, check := range []func() (progress.Condition, bool){
 		s.deletionStanding, s.obstacleStanding, s.keyStanding, failing, overdue, s.damageStanding, s.refusalStanding, s.undeletedStanding,
 		s.unverifiedStanding,
 	} {
@@ -51,12 +51,12 @@ func (s Schedule) worstProblem(record ScheduleRecord) (progress.Standing, bool) 
 			return standing, true
 		}
 	}
-	return progress.Standing{}, false
+	return progress.Condition{}, false
 }
 
 // deletionStanding reports that the schedule is being deleted, or what keeps its deletion from finishing.
-func (s Schedule) deletionStanding() (progress.Standing, bool) {
-	for _, check := range []func() (progress.Standing, bool){s.refusalStanding, s.undeletedStanding} {
+func (s Schedule) deletionStanding() (progress.Condition, bool) {
+	for _, check := range []func() (progress.Condition, bool){s.refusalStanding, s.undeletedStanding} {
 		if standing, found := check(); found && s.Deleting {
 			return standing, true
 		}
@@ -70,7 +70,7 @@ func (s Schedule) deletionStanding() (progress.Standing, bool) {
 }
 
 // obstacleStanding returns why no snapshot can be taken at all.
-func (s Schedule) obstacleStanding() (progress.Standing, bool) {
+func (s Schedule) obstacleStanding() (progress.Condition, bool) {
 	switch {
 	case s.Problem != "":
 		return progress.Stalled.Because("InvalidSchedule", s.Problem), true
@@ -85,7 +85,7 @@ func (s Schedule) obstacleStanding() (progress.Standing, bool) {
 	case !s.Suspended && s.Obstacle.Reason != "":
 		return progress.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
 	}
-	return progress.Standing{}, false
+	return progress.Condition{}, false
 }
 
 // WithoutKey returns the kept snapshots whose key has left the Secret.
@@ -94,17 +94,17 @@ func (s Schedule) WithoutKey() []ScheduledSnapshot {
 }
 
 // keyStanding reports the first of them. Right after the change, somebody may still have the key.
-func (s Schedule) keyStanding() (progress.Standing, bool) {
+func (s Schedule) keyStanding() (progress.Condition, bool) {
 	all := s.WithoutKey()
 	if len(all) == 0 {
-		return progress.Standing{}, false
+		return progress.Condition{}, false
 	}
 	return progress.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
 		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
 // damageStanding reports that the newest snapshot with a conclusive verification has failed that verification.
-func (s Schedule) damageStanding() (progress.Standing, bool) {
+func (s Schedule) damageStanding() (progress.Condition, bool) {
 	var latest ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if snapshot.Finding != "" {
@@ -116,13 +116,13 @@ func (s Schedule) damageStanding() (progress.Standing, bool) {
 }
 
 // refusalStanding reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
-func (s Schedule) refusalStanding() (progress.Standing, bool) {
+func (s Schedule) refusalStanding() (progress.Condition, bool) {
 	return progress.Waiting.Because(SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
 }
 
 // undeletedStanding reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends
 // by itself, because they may not have stored anything.
-func (s Schedule) undeletedStanding() (progress.Standing, bool) {
+func (s Schedule) undeletedStanding() (progress.Condition, bool) {
 	for _, snapshot := range s.Snapshots {
 		if !snapshot.Complete || !snapshot.DeletesData || !s.isDeletionOverdue(snapshot) {
 			continue
@@ -133,11 +133,11 @@ func (s Schedule) undeletedStanding() (progress.Standing, bool) {
 		}
 		return progress.Waiting.Because("SnapshotNotDeleted", message), true
 	}
-	return progress.Standing{}, false
+	return progress.Condition{}, false
 }
 
 // unverifiedStanding reports that the last verification was inconclusive.
-func (s Schedule) unverifiedStanding() (progress.Standing, bool) {
+func (s Schedule) unverifiedStanding() (progress.Condition, bool) {
 	var last ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if at := snapshot.Verification.StartedAt; at.After(last.Verification.StartedAt) && !s.isFuture(at) {

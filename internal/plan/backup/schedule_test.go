@@ -236,7 +236,7 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Schedule)
 		record ScheduleRecord
-		want   progress.Standing
+		want   progress.Condition
 	}{
 		"no snapshot yet": {nil, ScheduleRecord{}, progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")},
 		"complete": {nil, ScheduleRecord{Success: Milestone{Snapshot: "a"}},

@@ -57,7 +57,7 @@ func (p Policy) OpenWindow() time.Time {
 
 // WhyNotNow returns why no EtcdDefrag is created now, whatever the databases look like, or false if one may be created. due is the result
 // of OpenWindow.
-func (p Policy) WhyNotNow(due time.Time) (progress.Standing, bool) {
+func (p Policy) WhyNotNow(due time.Time) (progress.Condition, bool) {
 	switch {
 	case p.Suspended:
 		return progress.Ready.Because("Suspended", "spec.suspend is true"), true
@@ -69,7 +69,7 @@ func (p Policy) WhyNotNow(due time.Time) (progress.Standing, bool) {
 	case due.IsZero():
 		return progress.Ready.Because("OutsideWindow", "waiting for the next scheduled time"), true
 	}
-	return progress.Standing{}, false
+	return progress.Condition{}, false
 }
 
 // UntilNextWindow returns how long to wait before OpenWindow may have another result, or 0 to wait for a change of the policy.

@@ -79,7 +79,7 @@ type Progress struct {
 
 // Decision is the new status of an EtcdDefrag. It is complete with progress.Ready, and has failed with progress.Stalled.
 type Decision struct {
-	progress.Standing
+	progress.Condition
 	Turns   []Turn
 	Request string // the member whose turn it is; empty if there is none
 }
@@ -115,13 +115,13 @@ func Next(r Run) Decision {
 	d := Decision{Turns: r.Turns}
 	switch {
 	case !r.HasStarted() && r.isTooLate():
-		d.Standing = progress.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
+		d.Condition = progress.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
 	case r.earlierRun() != "":
-		d.Standing = progress.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
+		d.Condition = progress.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
 	case r.HasStarted():
 		return r.followTurns()
 	case r.Cluster == nil:
-		d.Standing = progress.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
+		d.Condition = progress.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
 	default:
 		return r.selectTurns()
 	}
@@ -132,7 +132,7 @@ func Next(r Run) Decision {
 func (r Run) selectTurns() Decision {
 	targets, standing := plan.SelectDefragTargets(*r.Cluster, r.Rule)
 	if standing.Reason != "" {
-		return Decision{Standing: standing}
+		return Decision{Condition: standing}
 	}
 	var turns []Turn
 	for _, m := range targets {
@@ -149,7 +149,7 @@ func (r Run) selectTurns() Decision {
 		}
 		turns = append(turns, t)
 	}
-	return Decision{Standing: summarizeTurns(turns), Turns: turns}
+	return Decision{Condition: summarizeTurns(turns), Turns: turns}
 }
 
 // followTurns ends the turns that are over, up to the first one that is not.
@@ -162,7 +162,7 @@ func (r Run) followTurns() Decision {
 			break
 		}
 	}
-	d.Standing = summarizeTurns(d.Turns)
+	d.Condition = summarizeTurns(d.Turns)
 	switch {
 	case d.Request == "" || r.Members[d.Request].Begun:
 	case r.Unready != "" && r.Unready != "Defragmenting":
@@ -197,7 +197,7 @@ func (r Run) updatedTurn(t Turn) Turn {
 	return t
 }
 
-func summarizeTurns(turns []Turn) progress.Standing {
+func summarizeTurns(turns []Turn) progress.Condition {
 	count := map[Outcome]int{}
 	reclaimed := int64(0)
 	failure := ""

@@ -25,15 +25,15 @@ func (s Status) String() string {
 	return [...]string{"fulfilled", "working", "waiting", "stuck"}[s]
 }
 
-// Standing is a status with its reason and message, for the conditions of a snapshot schedule, an EtcdDefrag or an EtcdDefragPolicy.
-type Standing struct {
+// Condition is a status with its reason and message, for the conditions of a snapshot schedule, an EtcdDefrag or an EtcdDefragPolicy.
+type Condition struct {
 	Status  Status
 	Reason  string
 	Message string
 }
 
 // Because returns s with a reason of one CamelCase word, and a message.
-func (s Status) Because(reason, message string) Standing { return Standing{s, reason, message} }
+func (s Status) Because(reason, message string) Condition { return Condition{s, reason, message} }
 
 // JoinNames lists the first names and counts the others, because messages are read in a terminal.
 func JoinNames(s []string) string {

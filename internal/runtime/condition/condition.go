@@ -61,7 +61,7 @@ func (w Writer) SetWhile(kind string, holds bool, reason, message string) {
 }
 
 // SetStanding sets Ready, Reconciling and Stalled, as kubectl, Helm and Flux read them (kstatus).
-func (w Writer) SetStanding(s progress.Standing) {
+func (w Writer) SetStanding(s progress.Condition) {
 	w.Set(v1alpha2.ConditionReady, s.Status == progress.Ready, s.Reason, s.Message)
 	w.SetWhile(v1alpha2.ConditionReconciling, s.Status == progress.Progressing || s.Status == progress.Waiting, s.Reason, s.Message)
 	w.SetWhile(v1alpha2.ConditionStalled, s.Status == progress.Stalled, s.Reason, s.Message)

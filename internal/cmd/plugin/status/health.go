@@ -41,7 +41,7 @@ func worstFirst(a, b Cluster) int {
 // healthInputs are the facts that determine the health of a cluster. They come from a live observation or from the
 // recorded status.
 type healthInputs struct {
-	available plan.Verdict
+	available plan.Condition
 	unknown   bool // too few members answer, although Kubernetes reports a majority as ready
 	degraded  bool
 	status    progress.Status
@@ -89,7 +89,7 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Hea
 		return Unknown
 	}
 	v := healthInputs{
-		available: plan.Verdict{
+		available: plan.Condition{
 			Holds:  meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable),
 			Reason: available.Reason, Message: available.Message,
 		},
