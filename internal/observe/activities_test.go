@@ -79,7 +79,7 @@ func TestClusterIsObservedWithoutTheRightToReadEtcdDefrags(t *testing.T) {
 
 func TestSnapshotsThatWereNotReadMayBeRunning(t *testing.T) {
 	s := healthyState()
-	for read, want := range map[bool]plan.Answer{false: plan.Unknown, true: plan.No} {
+	for read, want := range map[bool]plan.Tristate{false: plan.Unknown, true: plan.No} {
 		s.snapshotsRead = read
 		if got := BuildCluster(s, noon).Activities.SnapshotRunning; got != want {
 			t.Errorf("read: %t; got %v, want %v", read, got, want)

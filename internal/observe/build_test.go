@@ -35,7 +35,7 @@ func healthyState() *State {
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}},
 		PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: types.UID("v1")}},
-		Answer: Answer{Healthy: true, Status: &etcd.Status{
+		Answer: ProbeResult{Healthy: true, Status: &etcd.Status{
 			ClusterID: 0xc1, MemberID: 0xa1, Leader: 0xa1, RaftIndex: 5000, RaftAppliedIndex: 5000, RaftTerm: 2,
 		}},
 	}
@@ -84,7 +84,7 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 				s.Members[0].Object.Status.Grant.VolumeUID = "v2"
 			}, false,
 		},
-		"a member that does not answer is not healthy": {func(s *State) { s.Members[0].Answer = Answer{Err: errNotRunning} }, false},
+		"a member that does not answer is not healthy": {func(s *State) { s.Members[0].Answer = ProbeResult{Err: errNotRunning} }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := healthyState()

@@ -151,7 +151,7 @@ func (m *Member) FitnessSettings() fitness.Settings {
 }
 
 // leadsElsewhere reports whether another etcd has answered in place of the member. Its metrics would be that one's too.
-func (a Answer) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) }
+func (a ProbeResult) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) }
 
 // recordedHistory returns the verdicts that the status has.
 func recordedHistory(c *v1alpha2.EtcdCluster) fitness.History {

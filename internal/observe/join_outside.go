@@ -37,7 +37,7 @@ type joinState struct {
 
 // contact is the answer at a client URL. That may be a Service, so only the answer shows which member it is.
 type contact struct {
-	Answer
+	ProbeResult
 	url  string
 	list etcd.MemberList // of a healthy voter
 }
@@ -270,14 +270,14 @@ func (j *joinState) close() {
 }
 
 // answers yields the answers of the members, and then those from outside.
-func (s *State) answers(yield func(Answer) bool) {
+func (s *State) answers(yield func(ProbeResult) bool) {
 	for _, m := range s.Members {
 		if !yield(m.Answer) {
 			return
 		}
 	}
 	for _, c := range s.join.contacts {
-		if !yield(c.Answer) {
+		if !yield(c.ProbeResult) {
 			return
 		}
 	}
@@ -292,12 +292,12 @@ func (s *State) LeaderIndex() (uint64, bool) {
 }
 
 // leaderAnswer returns the answer of the leader, even if that is an outside member. Its Status is nil if the leader is unknown.
-func (s *State) leaderAnswer() Answer {
+func (s *State) leaderAnswer() ProbeResult {
 	id := s.leaderID()
 	for a := range s.answers {
 		if id != 0 && a.Status != nil && a.Status.MemberID == id {
 			return a
 		}
 	}
-	return Answer{}
+	return ProbeResult{}
 }

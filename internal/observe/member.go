@@ -75,7 +75,7 @@ func removalOf(o *v1alpha2.EtcdMember) plan.Removal {
 	return plan.RemovalWanted
 }
 
-func (a Answer) access() plan.Access {
+func (a ProbeResult) access() plan.Access {
 	switch {
 	case a.distrustsOperator():
 		return plan.CertificateRejected

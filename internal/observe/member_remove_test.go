@@ -36,7 +36,7 @@ func threeRunningVoters() *State {
 func TestLeavingMemberIsQueriedUnlessEtcdHasCertainlyRemovedIt(t *testing.T) {
 	for err, want := range map[error]int{nil: 1, etcd.ErrNoLeader: 2} {
 		s := threeRunningVoters()
-		s.Members[0].Answer = Answer{Client: listingVoter{err: err}, Status: &etcd.Status{}, Healthy: true}
+		s.Members[0].Answer = ProbeResult{Client: listingVoter{err: err}, Status: &etcd.Status{}, Healthy: true}
 		s.Members[1].Object.Spec.Removal, s.Members[2].Object.Spec.Removal = &v1alpha2.MemberRemoval{}, &v1alpha2.MemberRemoval{}
 		if got := s.listedLeavers(t.Context()); len(got) != want || got[0] != s.Members[1] {
 			t.Errorf("with the error %v, %d members are queried", err, len(got))

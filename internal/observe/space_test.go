@@ -90,7 +90,7 @@ func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 			s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
 		}, false},
 		"smaller than the database size in status, while the member does not answer": {func(s *State) {
-			s.Members[0].Answer = Answer{Err: errNotRunning}
+			s.Members[0].Answer = ProbeResult{Err: errNotRunning}
 			s.Members[0].Pod.Spec.Containers = []corev1.Container{{Name: "etcd", Args: []string{"--", "etcd", "--quota-backend-bytes=8589934592"}}}
 			s.Cluster.Status.DBSize = apiresource.NewQuantity(5<<30, apiresource.BinarySI)
 			quota(4 << 30)(s)

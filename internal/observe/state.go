@@ -95,7 +95,7 @@ type State struct {
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
 	// downgrade enabled.
 	clusterVersion string
-	downgrading    plan.Answer
+	downgrading    plan.Tristate
 	// snapshots (newest first) and schedules of the cluster are read while the minor version changes or a defragmentation is
 	// requested.
 	snapshots     []*v1alpha2.EtcdSnapshot
@@ -121,7 +121,7 @@ type Member struct {
 	Pod    *corev1.Pod // shared with the cache: copy it before a change
 	PVC    *corev1.PersistentVolumeClaim
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
-	Answer Answer
+	Answer ProbeResult
 	Entry  *etcd.Member // nil if the member is not listed or the list is unknown
 	// HeardByLeader and UnheardByLeader say whether the leader receives raft messages from a voter that did not answer the operator. Both
 	// are false if the leader could not be queried.
@@ -134,11 +134,11 @@ type Member struct {
 
 	// See plan.Placement.
 	portable        bool
-	hinderedBySpare plan.Answer
+	hinderedBySpare plan.Tristate
 }
 
-// Answer is how a member answered the operator.
-type Answer struct {
+// ProbeResult is how a member answered the operator.
+type ProbeResult struct {
 	Client  etcd.Client  // the connection that was used, nil if there was none
 	Status  *etcd.Status // nil if the member did not answer
 	Healthy bool         // it answered a linearizable read, or as a learner a serializable one

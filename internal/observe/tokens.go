@@ -20,7 +20,7 @@ func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
 		if err != nil || p.MemberID != m.Entry.ID || !p.HasLeader {
 			continue
 		}
-		m.Answer = Answer{Client: m.Answer.Client, Healthy: true, Status: &etcd.Status{
+		m.Answer = ProbeResult{Client: m.Answer.Client, Healthy: true, Status: &etcd.Status{
 			ClusterID: s.MemberList.ClusterID, MemberID: p.MemberID, Version: m.Object.Spec.Version, Learner: true,
 			RaftIndex: p.RaftAppliedIndex, RaftAppliedIndex: p.RaftAppliedIndex,
 		}}

@@ -82,14 +82,14 @@ type Fitness struct {
 
 // Placement says where a member runs, and whether it stays there.
 type Placement struct {
-	Place    Place  // where its Pod is
-	Cordoned Answer // its node is cordoned; unknown if the node does not exist
-	Confined bool   // it was created for a move, and may not run where other members are
-	Moving   string // why it moves to another node, as recorded in the status of the cluster; empty if it does not
+	Place    Place    // where its Pod is
+	Cordoned Tristate // its node is cordoned; unknown if the node does not exist
+	Confined bool     // it was created for a move, and may not run where other members are
+	Moving   string   // why it moves to another node, as recorded in the status of the cluster; empty if it does not
 
 	// These are known only for a silent member beside a spare.
-	Portable        bool   // it has no volume that only its own node can reach
-	HinderedBySpare Answer // the spare is on a node that could take its Pod, or too close to one
+	Portable        bool     // it has no volume that only its own node can reach
+	HinderedBySpare Tristate // the spare is on a node that could take its Pod, or too close to one
 }
 
 // Settings compare the settings of a member with the wanted ones.

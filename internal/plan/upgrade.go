@@ -20,7 +20,7 @@ type Versions struct {
 	Members        []MemberVersion // members that are not leaving
 
 	Downgrade Downgrade // current downgrade, as recorded in status
-	Enabled   Answer    // whether a downgrade is enabled in etcd
+	Enabled   Tristate  // whether a downgrade is enabled in etcd
 
 	// The following fields are only set while the spec asks for another minor version.
 
@@ -39,12 +39,12 @@ type MemberVersion struct {
 	Storage           string // version of its data format; etcd 3.5 does not report it
 }
 
-// Answer is a yes or no that may be unknown.
-type Answer int
+// Tristate is a yes or no that may be unknown.
+type Tristate int
 
 // The answers.
 const (
-	Unknown Answer = iota
+	Unknown Tristate = iota
 	Yes
 	No
 )

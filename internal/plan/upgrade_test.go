@@ -365,7 +365,7 @@ func TestStepsOfADowngrade(t *testing.T) {
 		return c
 	}
 	// in sets the recorded phase of the downgrade, and whether etcd reports the downgrade as enabled.
-	in := func(c *Cluster, phase DowngradePhase, enabled Answer) {
+	in := func(c *Cluster, phase DowngradePhase, enabled Tristate) {
 		c.Versions.Downgrade, c.Versions.Enabled = Downgrade{"3.5", phase}, enabled
 	}
 	// down lowers the cluster version and the data of all members to 3.5. The first n members also run 3.5.35.

@@ -89,7 +89,7 @@ var observations = map[string]func() *remote.Observation{
 		s.Cluster.Spec.Replicas = new(int32(0))
 		s.MemberList = nil
 		for _, m := range s.Members {
-			m.Object.Spec.Dormant, m.Pod, m.Answer, m.Entry = true, nil, observe.Answer{}, nil
+			m.Object.Spec.Dormant, m.Pod, m.Answer, m.Entry = true, nil, observe.ProbeResult{}, nil
 		}
 		publishStatus(s, 2*time.Hour)
 		return observationOf(s)

@@ -100,7 +100,7 @@ func TestTheLeaderIsDefragmentedLast(t *testing.T) {
 func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 	s, calls := roomyState(3), []string{}
 	leader := s.Leader()
-	fail := func() { leader.Answer = observe.Answer{Err: etcd.ErrUnreachable} }
+	fail := func() { leader.Answer = observe.ProbeResult{Err: etcd.ErrUnreachable} }
 	_, err := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo")
 	if err == nil || !strings.Contains(err.Error(), "2 of 3 members are healthy voters") || len(calls) != 1 {
 		t.Errorf("got %v after %q", err, calls)
@@ -110,7 +110,7 @@ func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	saving := snapshotObject("now", 0, v1alpha2.SnapshotStarted)
 	unhealthy := demoState(3)
-	unhealthy.Members[2].Answer = observe.Answer{Err: etcd.ErrUnreachable}
+	unhealthy.Members[2].Answer = observe.ProbeResult{Err: etcd.ErrUnreachable}
 	restarting := roomyState(3)
 	restarting.Cluster.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
 	// A member fails its liveness probe while it is defragmented, so the kubelet would restart this one too early.

@@ -102,7 +102,7 @@ func addMember(s *observe.State, i int) {
 		leader = s.Members[0].Answer.Status.MemberID
 		index = s.Members[i-1].Answer.Status.RaftIndex - 1
 	}
-	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, PVC: pvc, Answer: observe.Answer{
+	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, PVC: pvc, Answer: observe.ProbeResult{
 		Client: struct{ etcd.Client }{}, Healthy: true,
 		Status: &etcd.Status{
 			ClusterID: clusterID, MemberID: id, Leader: leader, Version: "3.7.3", StorageVersion: "3.7.0", Revision: 9112404,

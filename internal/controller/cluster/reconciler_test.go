@@ -159,7 +159,7 @@ func TestACompactionIsScheduledForTheHighestRevision(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, revision := range []int64{7, 9, 8} {
-		s.Members = append(s.Members, &observe.Member{Answer: observe.Answer{Status: &etcd.Status{Revision: revision}}})
+		s.Members = append(s.Members, &observe.Member{Answer: observe.ProbeResult{Status: &etcd.Status{Revision: revision}}})
 	}
 	if err := b.applyStep(t.Context(), s, plan.ScheduleCompaction{}); err != nil {
 		t.Fatal(err)
@@ -225,7 +225,7 @@ func (c failingCompactor) Compact(context.Context, int64) error { return c.err }
 func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
 	for failure, want := range map[error]bool{etcd.ErrAmbiguous: true, etcd.ErrUnreachable: false} {
 		b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})
-		answer := observe.Answer{Client: failingCompactor{err: failure}, Healthy: true, Status: &etcd.Status{}}
+		answer := observe.ProbeResult{Client: failingCompactor{err: failure}, Healthy: true, Status: &etcd.Status{}}
 		state := &observe.State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Answer: answer}}}
 		kubetest.Must(t, b.live.Get(t.Context(), demo, state.Cluster))
 		recorder := events.NewFakeRecorder(9)

@@ -11,7 +11,7 @@ import (
 // A learner answers from its own data, so its health does not show that it has every write.
 func TestSpareIsCurrentOnlyWithAllEntriesOfALeaderThatHasAQuorum(t *testing.T) {
 	member := func(name string, healthy bool, status etcd.Status) *observe.Member {
-		m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.Answer{Status: &status, Healthy: healthy}}
+		m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.ProbeResult{Status: &status, Healthy: healthy}}
 		m.Object.Name = name
 		return m
 	}

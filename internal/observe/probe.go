@@ -71,17 +71,17 @@ func (o *Observer) querySurvivors(ctx context.Context, s *State) {
 	wg.Wait()
 }
 
-func (o *Observer) queryStatus(ctx context.Context, target etcd.Target) Answer {
+func (o *Observer) queryStatus(ctx context.Context, target etcd.Target) ProbeResult {
 	client, err := o.Dialer.Dial(target)
 	if err != nil {
-		return Answer{Err: err}
+		return ProbeResult{Err: err}
 	}
 	defer client.Close()
 	status, err := client.Status(ctx)
 	if err != nil {
-		return Answer{Err: err}
+		return ProbeResult{Err: err}
 	}
-	return Answer{Status: &status}
+	return ProbeResult{Status: &status}
 }
 
 func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
@@ -106,12 +106,12 @@ var errForeignEtcd = errors.New("another etcd answers at its address")
 
 // dropForeignAnswer discards an answer from another cluster. While no cluster ID is recorded, the member ID has to match
 // instead. A DNS name may still lead to the previous address of a Pod, and an etcd without TLS answers every client.
-func (s *State) dropForeignAnswer(m *Member, a Answer) Answer {
+func (s *State) dropForeignAnswer(m *Member, a ProbeResult) ProbeResult {
 	st := a.Status
 	if st == nil || (s.isThisCluster(st.ClusterID) && (s.Cluster.Status.ClusterID != "" || st.MemberID == expectedID(m))) {
 		return a
 	}
-	return Answer{Client: a.Client, Err: fmt.Errorf("%w: member %x of cluster %x", errForeignEtcd, st.MemberID, st.ClusterID)}
+	return ProbeResult{Client: a.Client, Err: fmt.Errorf("%w: member %x of cluster %x", errForeignEtcd, st.MemberID, st.ClusterID)}
 }
 
 // isThisCluster reports whether id is the recorded cluster ID. While none is recorded, every ID matches.
@@ -159,15 +159,15 @@ func isSilentVoter(m *Member) bool {
 }
 
 // distrustsOperator reports whether the operator has no access because its client certificate is missing or the member rejects it.
-func (a Answer) distrustsOperator() bool {
+func (a ProbeResult) distrustsOperator() bool {
 	return errors.Is(a.Err, errOperatorDistrusted) || errors.Is(a.Err, errNoOperatorCertificate)
 }
 
 // IsLoginUnanswered reports whether the member asked for a login, and neither accepted nor rejected it.
-func (a Answer) IsLoginUnanswered() bool { return errors.Is(a.Err, etcd.ErrLoginUnanswered) }
+func (a ProbeResult) IsLoginUnanswered() bool { return errors.Is(a.Err, etcd.ErrLoginUnanswered) }
 
 // AccessDenied reports whether the member rejected the operator's certificate or credentials, or did not finish the login.
-func (a Answer) AccessDenied() bool {
+func (a ProbeResult) AccessDenied() bool {
 	for _, denial := range []error{
 		errOperatorDistrusted, errNoOperatorCertificate, etcd.ErrAuthRequired, etcd.ErrAuthFailed, etcd.ErrPermission, etcd.ErrUserNotFound,
 	} {
@@ -179,10 +179,10 @@ func (a Answer) AccessDenied() bool {
 }
 
 // queryMember queries one member. While root's password changes, several passwords may be right, so it tries them in turn.
-func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a Answer) {
+func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a ProbeResult) {
 	targets, err := o.loginTargets(s, m)
 	if err != nil {
-		return Answer{Err: err}
+		return ProbeResult{Err: err}
 	}
 	for _, target := range targets {
 		if a.Client != nil {
@@ -196,14 +196,14 @@ func (o *Observer) queryMember(ctx context.Context, s *State, m *Member) (a Answ
 	return a
 }
 
-func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target etcd.Target) Answer {
+func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target etcd.Target) ProbeResult {
 	client, err := o.Dialer.Dial(target)
 	if err != nil {
-		return Answer{Err: err}
+		return ProbeResult{Err: err}
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(s, m, target))
 	defer cancel()
-	a := Answer{Client: client}
+	a := ProbeResult{Client: client}
 	status, err := client.Status(ctx)
 	if err != nil {
 		a.Err = err
