@@ -93,7 +93,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 		err = a.sweep(t)
 	case kind == task.Archive:
 		err = a.archiveChanges(ctx, t)
-	case kind == task.LookOut:
+	case kind == task.SplitBrainDetector:
 		err = a.lookOut(ctx, t)
 	case kind == task.Prune:
 		err = a.prune(ctx, t)

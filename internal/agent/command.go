@@ -26,17 +26,17 @@ import (
 func Command(getenv func(string) string) *cobra.Command {
 	cmd := &cobra.Command{Use: "snapshot", Short: "Save, delete, fetch and verify snapshots (used in Pods that the operator starts)"}
 	for kind, short := range map[task.Kind]string{
-		task.Save:    "Stream a snapshot from a member to a store, and check the stored copy",
-		task.Delete:  "Delete a stored snapshot",
-		task.Fetch:   "Download a stored snapshot to a file, and check it",
-		task.Inspect: "Report the IDs and the last write in the data directory of a member, and change nothing",
-		task.Send:    "Offer a snapshot or the data directory of a member to the first new member of a recovery",
-		task.Reach:   "Wait until the Pod that offers the data answers",
-		task.Archive: "Store every change of a cluster in an archive, until the process is stopped",
-		task.LookOut: "Report whether another cluster writes to an archive, until the process is stopped",
-		task.Prune:   "Delete the parts of an archive that have expired",
-		task.Sweep:   "Delete a data directory that no member uses",
-		task.Verify:  "Restore a stored snapshot into a temporary member, and compare the data",
+		task.Save:               "Stream a snapshot from a member to a store, and check the stored copy",
+		task.Delete:             "Delete a stored snapshot",
+		task.Fetch:              "Download a stored snapshot to a file, and check it",
+		task.Inspect:            "Report the IDs and the last write in the data directory of a member, and change nothing",
+		task.Send:               "Offer a snapshot or the data directory of a member to the first new member of a recovery",
+		task.Reach:              "Wait until the Pod that offers the data answers",
+		task.Archive:            "Store every change of a cluster in an archive, until the process is stopped",
+		task.SplitBrainDetector: "Report whether another cluster writes to an archive, until the process is stopped",
+		task.Prune:              "Delete the parts of an archive that have expired",
+		task.Sweep:              "Delete a data directory that no member uses",
+		task.Verify:             "Restore a stored snapshot into a temporary member, and compare the data",
 	} {
 		cmd.AddCommand(taskCommand(kind, short, getenv))
 	}

@@ -28,7 +28,7 @@ type Progress struct {
 	mu      sync.Mutex
 	now     v1alpha2.SnapshotProgress
 	standby func() *task.StandbyState // nil unless the agent is one
-	lookout *task.LookoutState
+	lookout *task.SplitBrainDetectorState
 }
 
 func (p *Progress) begin(step, member string, total int64) {
@@ -60,7 +60,7 @@ func (p *Progress) setStandby(state func() *task.StandbyState) {
 	p.now, p.standby = v1alpha2.SnapshotProgress{}, state
 }
 
-func (p *Progress) setLookout(state *task.LookoutState) {
+func (p *Progress) setSplitBrainDetector(state *task.SplitBrainDetectorState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lookout = state
@@ -70,7 +70,7 @@ func (p *Progress) setLookout(state *task.LookoutState) {
 func (p *Progress) State() task.FetchState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	state := task.FetchState{SnapshotProgress: p.now, Lookout: p.lookout}
+	state := task.FetchState{SnapshotProgress: p.now, SplitBrainDetector: p.lookout}
 	if p.standby != nil {
 		state.Standby = p.standby()
 	}

@@ -92,7 +92,7 @@ func TestAStandbyNamesANewerTimelineBesideAnEndRecord(t *testing.T) {
 	NewWithT(t).Expect(s.reaches(5, "")).To(And(HaveField("Ended", true), HaveField("Primary.Newer", ConsistOf(HaveField("Timeline", "b")))))
 }
 
-func TestALookoutFindsTheClusterThatWrites(t *testing.T) {
+func TestASplitBrainDetectorFindsTheClusterThatWrites(t *testing.T) {
 	now := time.Date(2026, 12, 27, 9, 0, 0, 0, time.UTC)
 	outline := func(uid string, age time.Duration, hasEnded bool) archive.Outline {
 		return archive.Outline{Timeline: archive.Timeline{UID: uid}, End: archive.Point{Timeline: uid, Time: now.Add(-age)}, Ended: hasEnded}

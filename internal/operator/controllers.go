@@ -44,7 +44,7 @@ func (o *Operator) Controllers() []Controller {
 		{"last-snapshot", clusters, o.LastSnapshot, o.LastSnapshot.SetupWithManager},
 		{"schedule", schedules, o.Schedule, o.Schedule.SetupWithManager},
 		{"archive", schedules, o.Archive, watching(o.deps.archivers, o.Archive.SetupWithManager)},
-		{"lookout", clusters, o.Lookout, o.Lookout.SetupWithManager},
+		{"lookout", clusters, o.SplitBrainDetector, o.SplitBrainDetector.SetupWithManager},
 	}
 	if o.settings.ProtectDefinitions {
 		oneWorker := func(mgr ctrl.Manager, _ int) error { return o.Definition.SetupWithManager(mgr) }

@@ -47,11 +47,11 @@ type Operator struct {
 	Leftover       *leftover.Reconciler
 	Network        *network.Reconciler
 
-	Snapshot     *snapshot.Reconciler
-	LastSnapshot *snapshot.LastSnapshotReconciler
-	Schedule     *schedule.Reconciler
-	Archive      *schedule.ArchiveReconciler
-	Lookout      *splitbrain.Reconciler
+	Snapshot           *snapshot.Reconciler
+	LastSnapshot       *snapshot.LastSnapshotReconciler
+	Schedule           *schedule.Reconciler
+	Archive            *schedule.ArchiveReconciler
+	SplitBrainDetector *splitbrain.Reconciler
 
 	settings Settings
 	deps     Dependencies
@@ -130,7 +130,7 @@ func (o *Operator) wireBackups(s Settings, a Dependencies) {
 		Reconciler: o.Schedule, Hear: a.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
-	o.Lookout = &splitbrain.Reconciler{
+	o.SplitBrainDetector = &splitbrain.Reconciler{
 		Client: a.Client, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
 	}
 }

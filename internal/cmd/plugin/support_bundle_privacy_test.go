@@ -66,7 +66,7 @@ func TestSupportBundleHasTheLogsOfAllPodsOfItsClusterOnly(t *testing.T) {
 	var pods []client.Object
 	for name, labels := range map[string]map[string]string{
 		"agent": job.Spec.Template.Labels, "check": resource.StartupCheck(s.Cluster, resource.StartupCheckIntent{}).Labels,
-		"lookout":  resource.Lookout(s.Cluster, snapshot.Spec.Destination, resource.AgentIntent{}).Labels,
+		"lookout":  resource.SplitBrainDetector(s.Cluster, snapshot.Spec.Destination, resource.AgentIntent{}).Labels,
 		"stranger": resource.StartupCheck(other, resource.StartupCheckIntent{}).Labels,
 	} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: labels}}

@@ -30,7 +30,7 @@ func objectsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]client.Object {
 		"connection": resource.Connection(c, nil, ""), "root": resource.RootSecret(c, resource.Root{}),
 		"token": resource.TokenKeySecret(c, "demo-token", "key"), "leaf": resource.CertificateSecret(c, "demo-leaf", member.Name),
 		"job": job, "pruner": resource.Pruner(schedule, c, task.ArchiveSettings{}, resource.AgentIntent{}),
-		"lookout": resource.Lookout(c, at, resource.AgentIntent{}),
+		"lookout": resource.SplitBrainDetector(c, at, resource.AgentIntent{}),
 	}
 	for _, o := range all {
 		o.SetOwnerReferences(nil)

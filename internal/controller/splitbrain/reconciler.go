@@ -103,10 +103,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
 	var wanted *corev1.Pod
 	if at := resource.FormerArchive(c); at != nil {
-		wanted = resource.Lookout(c, *at, r.Agent)
+		wanted = resource.SplitBrainDetector(c, *at, r.Agent)
 	}
 	pod := &corev1.Pod{}
-	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.LookoutName(c.Name)}, pod)
+	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.SplitBrainDetectorName(c.Name)}, pod)
 	switch {
 	case apierrors.IsNotFound(err) && wanted != nil:
 		err = client.IgnoreAlreadyExists(r.Client.Create(ctx, wanted))
@@ -122,16 +122,16 @@ func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (curr
 	return nil, "", client.IgnoreNotFound(err)
 }
 
-func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.LookoutState {
+func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.SplitBrainDetectorState {
 	if pod != nil && pod.Status.PodIP != "" && r.Ask != nil {
-		if answer, err := r.Ask(ctx, pod.Status.PodIP); err == nil && answer.Lookout != nil {
-			return *answer.Lookout
+		if answer, err := r.Ask(ctx, pod.Status.PodIP); err == nil && answer.SplitBrainDetector != nil {
+			return *answer.SplitBrainDetector
 		}
 	}
-	return task.LookoutState{Problem: "the lookout Pod does not answer yet"}
+	return task.SplitBrainDetectorState{Problem: "the lookout Pod does not answer yet"}
 }
 
-func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.LookoutState) plan.FormerPrimary {
+func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) plan.FormerPrimary {
 	p := plan.FormerPrimary{
 		Archive: task.URI(task.FolderOf(at)), Problem: observe.OneLine(state.Problem), Paused: ptr.Deref(c.Spec.Replicas, 1) == 0,
 	}

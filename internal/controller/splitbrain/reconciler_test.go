@@ -29,10 +29,12 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	c.Status.ClusterID, c.Status.RestoredFrom = "b", &v1alpha2.ArchivePoint{Timeline: "a", Revision: 7}
 	c.Status.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(promotedAt)}
 	kube := kubetest.NewClientBuilder().WithObjects(c).WithStatusSubresource(c).Build()
-	var state task.LookoutState
+	var state task.SplitBrainDetectorState
 	r := &Reconciler{
 		Client: kube, Recorder: &events.FakeRecorder{}, Metrics: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return promotedAt },
-		Ask: func(context.Context, string) (task.FetchState, error) { return task.FetchState{Lookout: &state}, nil },
+		Ask: func(context.Context, string) (task.FetchState, error) {
+			return task.FetchState{SplitBrainDetector: &state}, nil
+		},
 	}
 	pass := func() string {
 		g.Expect(r.Reconcile(ctx, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(c)})).Error().To(Succeed())
@@ -51,7 +53,7 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	g.Expect(kube.Get(ctx, key, pod)).To(Succeed())
 	pod.Status.PodIP = "192.0.2.1"
 	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
-	for want, answer := range map[string]task.LookoutState{
+	for want, answer := range map[string]task.SplitBrainDetectorState{
 		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute)},
 		"Unknown: s3://etcd/old/ got writes until":             {End: end(7, -time.Minute), Writing: true},
 		"True: another cluster has written":                    {End: end(7, time.Minute), Writing: true},

@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// LookOut lists the archive that a promoted cluster has followed, until the Pod stops. Archive.ClusterUID is that of the cluster.
-const LookOut Kind = "look-out"
+// SplitBrainDetector lists the archive that a promoted cluster has followed, until the Pod stops. Archive.ClusterUID is that of the cluster.
+const SplitBrainDetector Kind = "look-out"
 
 // The files in the Pod of a standby. They share a volume, so the declared access is never older than the promotion.
 const (
@@ -48,8 +48,8 @@ type Primary struct {
 	OtherAccess []string `json:"otherAccess,omitempty"`
 }
 
-// LookoutState is the last sign of life of another cluster in an archive.
-type LookoutState struct {
+// SplitBrainDetectorState is the last sign of life of another cluster in an archive.
+type SplitBrainDetectorState struct {
 	End     *v1alpha2.ArchivePoint `json:"end,omitempty"`     // nil if the archive has no other cluster
 	Writing bool                   `json:"writing,omitempty"` // that end is recent, and is no end record
 	Problem string                 `json:"problem,omitempty"`

@@ -24,8 +24,8 @@ type Until struct {
 // FetchState is an agent's answer to GET /progress.
 type FetchState struct {
 	v1alpha2.SnapshotProgress
-	Standby *StandbyState `json:"standby,omitempty"`
-	Lookout *LookoutState `json:"lookout,omitempty"`
+	Standby            *StandbyState            `json:"standby,omitempty"`
+	SplitBrainDetector *SplitBrainDetectorState `json:"lookout,omitempty"`
 }
 
 const (

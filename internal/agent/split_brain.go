@@ -30,18 +30,18 @@ func (a *Agent) lookOut(ctx context.Context, t task.Task) error {
 		if err != nil {
 			state.Problem = errorMessage(task.Fetch, t.Location, "", err)
 		}
-		a.Progress.setLookout(&state)
+		a.Progress.setSplitBrainDetector(&state)
 	}
 	return nil
 }
 
 // lastSign returns the latest end of another cluster. One that writes comes first, because a paused one renews its end record.
-func lastSign(all []archive.Outline, ownUID string, now time.Time) (state task.LookoutState) {
+func lastSign(all []archive.Outline, ownUID string, now time.Time) (state task.SplitBrainDetectorState) {
 	for _, o := range all {
 		isWriting := o.IsWriting(now)
 		isLater := state.End == nil || o.End.Time.After(state.End.Time.Time)
 		if o.UID != ownUID && (isWriting && !state.Writing || isWriting == state.Writing && isLater) {
-			state = task.LookoutState{End: new(o.End.API()), Writing: isWriting}
+			state = task.SplitBrainDetectorState{End: new(o.End.API()), Writing: isWriting}
 		}
 	}
 	return state

@@ -10,10 +10,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-const componentLookout = "lookout"
+const componentSplitBrainDetector = "lookout"
 
-// LookoutName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.
-func LookoutName(cluster string) string { return cluster + "-lookout" }
+// SplitBrainDetectorName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.
+func SplitBrainDetectorName(cluster string) string { return cluster + "-lookout" }
 
 // FormerArchive returns the archive that a promoted cluster has followed. It is nil once spec.bootstrap no longer names it.
 func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
@@ -24,12 +24,12 @@ func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 	return new(task.Source(*spec.Source))
 }
 
-// Lookout returns that Pod. The cluster's NetworkPolicy for snapshots covers it.
-func Lookout(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
-	c, in.Kind = WithoutFailedSettings(c), task.LookOut
+// SplitBrainDetector returns that Pod. The cluster's NetworkPolicy for snapshots covers it.
+func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
+	c, in.Kind = WithoutFailedSettings(c), task.SplitBrainDetector
 	agent := agentContainer(in, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
 	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))
-	meta := clusterHelperMeta(c, LookoutName(c.Name), componentLookout)
+	meta := clusterHelperMeta(c, SplitBrainDetectorName(c.Name), componentSplitBrainDetector)
 	meta.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(c.Name)
 	maps.Copy(meta.Labels, ArchivePodLabels(c))
 	excludeFromBackups(&meta)
