@@ -106,6 +106,7 @@ func (u *AuthUser) UnmarshalJSON(data []byte) error {
 	}
 	err := json.Unmarshal(data, &read)
 	*u = AuthUser(read.fields)
-	u.PasswordSecretRef.Name, u.PasswordKey = read.Ref.Name, read.Ref.Key
+	u.PasswordSecretRef.Name = read.Ref.Name
+	u.PasswordKey = read.Ref.Key
 	return err
 }

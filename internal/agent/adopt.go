@@ -38,7 +38,8 @@ func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtif
 	if t.Expect.Checksum != "" && found.Checksum != t.Expect.Checksum {
 		return nil, time.Time{}, fmt.Errorf("adopt %s: %w: it has another checksum", place.URI(), store.ErrForeign)
 	}
-	found.TotalKeys, found.Duration = t.Expect.TotalKeys, t.Expect.Duration
+	found.TotalKeys = t.Expect.TotalKeys
+	found.Duration = t.Expect.Duration
 	// A tool that copies a bucket may drop the metadata with these facts.
 	found.EtcdVersion, found.ClusterID = cmp.Or(found.EtcdVersion, t.Expect.EtcdVersion), cmp.Or(found.ClusterID, t.Expect.ClusterID)
 	return found, stored.Modified, nil

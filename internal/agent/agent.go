@@ -73,7 +73,8 @@ func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Repor
 		a.Log.Error(err, "the task failed", "task", kind, "reason", reason)
 		return task.Report{Reason: reason, Message: errorMessage(kind, t.Location, reason, err), EndedAt: a.Now()}
 	}
-	report.Succeeded, report.EndedAt = true, a.Now()
+	report.Succeeded = true
+	report.EndedAt = a.Now()
 	return report
 }
 

@@ -95,10 +95,12 @@ func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *tas
 	var proof task.ArchiveProof
 	switch {
 	case err == nil:
-		proof.Proven, proof.Message = true, fmt.Sprintf("%s and the archived changes give exactly %s", from, to)
+		proof.Proven = true
+		proof.Message = fmt.Sprintf("%s and the archived changes give exactly %s", from, to)
 	case slices.ContainsFunc([]error{archive.ErrMismatch, archive.ErrDamaged, archive.ErrMissing, archive.ErrDiverged}, isFault),
 		reasonOf(ctx, err) == task.SnapshotDamaged:
-		proof.Broken, proof.Message = true, fmt.Sprintf("%s and the archived changes do not give %s: %v", from, to, err)
+		proof.Broken = true
+		proof.Message = fmt.Sprintf("%s and the archived changes do not give %s: %v", from, to, err)
 	default:
 		proof.Message = fmt.Sprintf("the archive was not compared with %s: %v", to, err)
 	}

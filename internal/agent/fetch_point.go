@@ -142,7 +142,8 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 	case err != nil:
 		return restored{}, nil, err
 	case pin != nil:
-		target.Timeline, target.Revision = pin.Timeline, pin.Revision
+		target.Timeline = pin.Timeline
+		target.Revision = pin.Revision
 	case f.task.Until.OrEmpty:
 		awaitQuiet(ctx, from, f.Patience)
 	}
@@ -196,7 +197,8 @@ func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
 	if bad := (*archive.TargetError)(nil); errors.As(err, &bad) {
 		for _, p := range bad.Nearest {
 			if p.Timeline == timeline && p.Revision > newest.Revision {
-				newest, ok = p, true
+				newest = p
+				ok = true
 			}
 		}
 	}
@@ -222,8 +224,10 @@ func (f pointFetch) load(ctx context.Context, from archive.Archive, target archi
 			return p, err
 		}
 		f.Log.Info("trying an older snapshot", "cause", err.Error())
-		damage, target.Avoid = err, append(target.Avoid, p.Base.Snapshot.Name)
-		target.Timeline, target.Revision = p.Timeline, p.Revision // an older snapshot must not lead to older data
+		damage = err
+		target.Avoid = append(target.Avoid, p.Base.Snapshot.Name)
+		target.Timeline = p.Timeline
+		target.Revision = p.Revision // an older snapshot must not lead to older data
 	}
 }
 

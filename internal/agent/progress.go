@@ -57,7 +57,8 @@ func (p *Progress) merge(step archive.Step, done, total int64) {
 func (p *Progress) setStandby(state func() *task.StandbyState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.now, p.standby = v1alpha2.SnapshotProgress{}, state
+	p.now = v1alpha2.SnapshotProgress{}
+	p.standby = state
 }
 
 func (p *Progress) setSplitBrainDetector(state *task.SplitBrainDetectorState) {

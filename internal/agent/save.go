@@ -144,7 +144,8 @@ func (a *Agent) storeStream(
 		defer packed.Close()
 		data := newHashReader(packed)
 		data.most = snapshot.Bytes + snapshot.Bytes/100 // data that cannot be compressed becomes slightly larger
-		sent, stored = data, &data.size
+		sent = data
+		stored = &data.size
 	}
 	if err := place.Write(ctx, mark, over, sent); err != nil {
 		return transfer{}, err

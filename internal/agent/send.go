@@ -26,7 +26,8 @@ func (a *Agent) send(ctx context.Context, t task.Task) error {
 	if err != nil || config.RootCAs == nil {
 		return withReason(task.BadTask, errors.Join(fmt.Errorf("%w: the certificate for the transfer is missing", errTask), err))
 	}
-	config.ClientCAs, config.ClientAuth = config.RootCAs, tls.RequireAndVerifyClientCert
+	config.ClientCAs = config.RootCAs
+	config.ClientAuth = tls.RequireAndVerifyClientCert
 	listener, err := tls.Listen("tcp", t.Sender.Address, config)
 	if err != nil {
 		return fmt.Errorf("listen for the new member: %w", err)

@@ -116,7 +116,8 @@ func (s *standby) follow(ctx context.Context) error {
 		s.Log.Info("cannot follow the archive", "cause", err.Error())
 		state.Problem = errorMessage(task.Fetch, s.task.Location, "", err)
 	case began.Sub(reached.Time) > archive.SilenceLimit:
-		s.currentAt, state.Problem = reached.Time, "nothing is archived any more: the primary or its archiver is down"
+		s.currentAt = reached.Time
+		state.Problem = "nothing is archived any more: the primary or its archiver is down"
 	default:
 		s.currentAt = began.Add(-reached.Behind)
 	}
@@ -211,14 +212,16 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	p, err := plan(listing, s.kept.Reached)
-	s.ended, s.isListed = p.Ended, p.Revision > 0
+	s.ended = p.Ended
+	s.isListed = p.Revision > 0
 	return cmp.Or(s.kept.extend(ctx, from, p), err)
 }
 
 // loadEnd replaces the copy by the newest point of a timeline that can be restored, if that has at least this revision.
 func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, least int64) error {
 	anyVersion := s.pointFetch // after an upgrade of the primary, the copy goes on, and checkUsable asks for the new version
-	anyVersion.task.EtcdVersion, s.ended = "", false
+	anyVersion.task.EtcdVersion = ""
+	s.ended = false
 	return s.reload(func() (restored, error) {
 		p, err := anyVersion.loadAtLeast(ctx, from, archive.Target{Timeline: timeline}, least)
 		return restored{p.Point, from.PlainIn(p)}, err
@@ -245,7 +248,8 @@ func (s *standby) reload(write func() (restored, error)) error {
 // has the point that the status showed to the person who promoted it.
 func (s *standby) promote(ctx context.Context) (err error) {
 	for deadline := s.Now().Add(s.Patience); ctx.Err() == nil; rest(ctx, followInterval) {
-		s.surveys, s.nextReload = surveys{isFinal: true}, time.Time{}
+		s.surveys = surveys{isFinal: true}
+		s.nextReload = time.Time{}
 		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {
 			break
 		}
@@ -261,7 +265,8 @@ func (s *standby) promote(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	s.kept.Reached, s.kept.Plain = merged.Point, merged.plain
+	s.kept.Reached = merged.Point
+	s.kept.Plain = merged.plain
 	if err := s.checkUsable(s.temporary()); err != nil {
 		return err
 	}

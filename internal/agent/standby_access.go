@@ -141,7 +141,8 @@ func (s *standby) describePrimary() *task.Primary {
 	all := s.kept.Timelines
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }); i >= 0 {
 		newer := archive.Newer(all, all[i])
-		p.Since, p.Ancestors = all[i].Start, apiPoints(archive.Ancestors(all, all[i].ID))
+		p.Since = all[i].Start
+		p.Ancestors = apiPoints(archive.Ancestors(all, all[i].ID))
 		p.Newer = apiPoints(newer[max(len(newer)-maxListed, 0):])
 	}
 	return p

@@ -63,7 +63,8 @@ func (s *standby) stateAfter(obstacle error) followState {
 // isDue takes note of the state, and reports whether it is time for a survey.
 func (v *surveys) isDue(now time.Time, state followState) bool {
 	if state != v.state {
-		v.state, v.since = state, now
+		v.state = state
+		v.since = now
 		return true
 	}
 	interval := surveyInterval
@@ -87,7 +88,8 @@ func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time,
 	age := now.Sub(v.wholeAt)
 	isWhole := age >= wholeInterval || v.state.isTroubled() && age >= v.backOff(now)
 	if isWhole {
-		v.watch, v.wholeAt = archive.Watch{}, now
+		v.watch = archive.Watch{}
+		v.wholeAt = now
 	}
 	wakesDormant := v.state != flowing || now.Sub(v.dormantAt) >= archive.WatchInterval
 	if wakesDormant {
@@ -187,7 +189,8 @@ func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found boo
 		isSameCluster := o.UID != "" && o.UID == heir.UID
 		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
 		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
-			heir, found = o, true
+			heir = o
+			found = true
 		}
 	}
 	return heir, found

@@ -120,7 +120,8 @@ func (d *temporaryMember) restore(ctx context.Context, file string) error {
 		return scratchError(err)
 	}
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		return withReason(task.BadTask, fmt.Errorf("start etcdutl: %w", err))
 	}
@@ -145,7 +146,8 @@ func (d *temporaryMember) start(ctx context.Context) (stop func(), err error) {
 		"--listen-client-urls="+d.clientURL, "--advertise-client-urls="+d.clientURL,
 		"--listen-peer-urls="+d.peerURL, "--initial-advertise-peer-urls="+d.peerURL,
 		"--initial-cluster="+temporaryName+"="+d.peerURL, "--initial-cluster-token="+temporaryName)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		return nil, withReason(task.BadTask, fmt.Errorf("start etcd: %w", err))
 	}

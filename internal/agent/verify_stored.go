@@ -206,7 +206,9 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, mo
 	if to.err == nil && !isRefused {
 		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum is that of all stored bytes
 	}
-	got.stored, got.checksum, got.key = packed.size, packed.Sum(), key
+	got.stored = packed.size
+	got.checksum = packed.Sum()
+	got.key = key
 	return got, err
 }
 

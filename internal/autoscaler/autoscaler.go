@@ -87,9 +87,12 @@ func read(u *unstructured.Unstructured, c *v1alpha2.EtcdCluster, now time.Time) 
 		f = o.convert(c)
 	}
 	if f.Obstacle != "" {
-		f.Method, f.Obstacle = "", "the VerticalPodAutoscaler "+u.GetName()+" "+f.Obstacle
+		f.Method = ""
+		f.Obstacle = "the VerticalPodAutoscaler " + u.GetName() + " " + f.Obstacle
 	}
 	sum := sha256.Sum256(fmt.Append(nil, o.Spec))
-	f.Name, f.Age, f.PolicyHash = u.GetName(), now.Sub(u.GetCreationTimestamp().Time), hex.EncodeToString(sum[:6])
+	f.Name = u.GetName()
+	f.Age = now.Sub(u.GetCreationTimestamp().Time)
+	f.PolicyHash = hex.EncodeToString(sum[:6])
 	return f
 }

@@ -130,7 +130,8 @@ func (o *object) recommendation(policy containerPolicy) (target, upperBound plan
 	for _, r := range o.Status.Recommendation.ContainerRecommendations {
 		if r.ContainerName == resource.EtcdContainer {
 			for _, i := range indexes(policy.ControlledResources) {
-				target[i], upperBound[i] = r.Target[i], r.UpperBound[i]
+				target[i] = r.Target[i]
+				upperBound[i] = r.UpperBound[i]
 			}
 		}
 	}

@@ -125,7 +125,8 @@ func (s *session) login(ctx context.Context, conn grpc.ClientConnInterface) (tok
 }
 
 func (s *session) loginAt(ctx context.Context, at Target) (token string, err error) {
-	at.TLS, at.MinPingInterval = s.target.TLS, s.target.MinPingInterval
+	at.TLS = s.target.TLS
+	at.MinPingInterval = s.target.MinPingInterval
 	voter, err := s.adapter.dial(at)
 	if err != nil {
 		return "", err

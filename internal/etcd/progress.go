@@ -31,7 +31,8 @@ func (m *Metrics) Progress(ctx context.Context, port Target) (p Progress, err er
 		if p.MemberID, err = strconv.ParseUint(id, 16, 64); err != nil {
 			return fmt.Errorf("parse %s: %w: %w", idMetric, ErrNoMetrics, err)
 		}
-		p.HasLeader, p.RaftAppliedIndex = sum(families[leaderMetric]) > 0, uint64(sum(families[appliedMetric]))
+		p.HasLeader = sum(families[leaderMetric]) > 0
+		p.RaftAppliedIndex = uint64(sum(families[appliedMetric]))
 		return nil
 	})
 	return p, err

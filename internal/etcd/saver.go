@@ -134,7 +134,8 @@ func (s *Snapshot) nextMessage() error {
 	message, err := s.stream.Recv()
 	inTime := late.Stop()
 	if err == nil {
-		s.current, s.left = message.Blob, message.RemainingBytes
+		s.current = message.Blob
+		s.left = message.RemainingBytes
 		if len(s.current) > 0 || s.left == 0 {
 			return nil
 		}

@@ -87,7 +87,8 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 		return nil, fmt.Errorf("%w: the operator does not have the recorded password of root", etcd.ErrAuthFailed)
 	}
 	target := d.Target
-	target.Username, target.Password = etcd.Root, secret
+	target.Username = etcd.Root
+	target.Password = secret
 	client, err := d.Dialer.Dial(target)
 	if err != nil {
 		return nil, err
@@ -139,7 +140,8 @@ func (d Connection) tryPassword(ctx context.Context, user *auth.User, next strin
 		return nil
 	}
 	target := d.Target
-	target.Username, target.Password = user.Name, secret
+	target.Username = user.Name
+	target.Password = secret
 	client, err := d.Dialer.Dial(target)
 	if err != nil {
 		return err

@@ -72,7 +72,8 @@ func newestMeta(db io.ReaderAt) (found []byte, _ error) {
 		transaction := binary.NativeEndian.Uint64(meta[metaTransaction:])
 		valid := binary.NativeEndian.Uint32(meta) == boltMagic && binary.NativeEndian.Uint64(meta[metaChecksum:]) == sum.Sum64()
 		if valid && transaction >= newest {
-			newest, found = transaction, meta
+			newest = transaction
+			found = meta
 			pageSize = int64(binary.NativeEndian.Uint32(meta[metaPageSize:])) // a snapshot may come from another kind of machine
 		}
 	}

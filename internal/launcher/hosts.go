@@ -39,7 +39,8 @@ func (h Hosts) Follow(ctx context.Context, peers, known string) {
 	var forget <-chan time.Time
 	for {
 		if now := ReadPeers(peers); now != known {
-			known, forget = now, time.After(denialLifetime)
+			known = now
+			forget = time.After(denialLifetime)
 			h.logError(h.Write(now))
 		}
 		select {

@@ -104,7 +104,8 @@ func (l Launcher) inspectVolume() (volumeContents, error) {
 	case found.hasLog:
 		err = l.Volume.removeEmptyLog(l.Marker, &found)
 	case found.hasUnfinishedLog && !found.neverStarted:
-		found.neverStarted, err = true, l.Volume.prepareEmpty(l.Marker)
+		found.neverStarted = true
+		err = l.Volume.prepareEmpty(l.Marker)
 	}
 	return found, err
 }

@@ -50,7 +50,8 @@ func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
 	if err := errors.Join(os.RemoveAll(v.snapDir()), os.Remove(logs[0]), syncDir(v.walDir())); err != nil {
 		return refuseUnreadable(err)
 	}
-	found.hasLog, found.neverStarted = false, true
+	found.hasLog = false
+	found.neverStarted = true
 	return nil
 }
 

@@ -114,7 +114,8 @@ func (r *logReader) next() (kind byte, err error) {
 		if err != nil {
 			return 0, err
 		}
-		sum, left = crc32.Update(sum, checksumTable, data), left-len(data)
+		sum = crc32.Update(sum, checksumTable, data)
+		left = left - len(data)
 		_ = r.skip(len(data)) // cannot fail: the data is in the buffer
 	}
 	r.checksum = head.checksum

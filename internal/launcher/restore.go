@@ -87,7 +87,8 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error 
 	defer runtime.UnlockOSThread()
 	tool := exec.CommandContext(ctx, restoreTool(command[0]), append(args, "--data-dir="+v.restorePath())...)
 	output := &outputTail{}
-	tool.Stdout, tool.Stderr = os.Stderr, io.MultiWriter(os.Stderr, output)
+	tool.Stdout = os.Stderr
+	tool.Stderr = io.MultiWriter(os.Stderr, output)
 	tool.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	defer FlushEarly(Volume{DataDir: v.restorePath()}.db())() // etcdutl copies and checks gigabytes before it flushes them
 	err = tool.Run()

@@ -29,7 +29,9 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	running, end := context.WithCancel(ctx)
 	defer end()
 	etcd := exec.CommandContext(running, command[0], command[1:]...)
-	etcd.Stdin, etcd.Stdout, etcd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	etcd.Stdin = os.Stdin
+	etcd.Stdout = os.Stdout
+	etcd.Stderr = os.Stderr
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	etcd.WaitDelay = stopTimeout
 	etcd.Cancel = func() error {

@@ -43,7 +43,8 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	output := &errorFinder{}
 	etcd := exec.CommandContext(running, r.Command[0], r.Command[1:]...)
 	both := io.MultiWriter(os.Stderr, output) // with two writers, os/exec would write to output from two goroutines
-	etcd.Stdout, etcd.Stderr = both, both
+	etcd.Stdout = both
+	etcd.Stderr = both
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	etcd.WaitDelay = time.Second
 	if r.StopWithin > 0 {

@@ -108,6 +108,7 @@ func startAlone(ctx context.Context, command []string, check StartupCheck) error
 		}
 	}
 	check.Command = slices.DeleteFunc(slices.Clone(command), func(arg string) bool { return strings.HasPrefix(arg, "--listen-") })
-	check.Command, check.URL = append(check.Command, "--listen-client-urls="+clients, "--listen-peer-urls="+peers), urls[0]
+	check.Command = append(check.Command, "--listen-client-urls="+clients, "--listen-peer-urls="+peers)
+	check.URL = urls[0]
 	return check.Run(ctx)
 }

@@ -59,7 +59,8 @@ func NewAuthority(r AuthorityRequest) (Authority, error) {
 	}
 	template.Subject = pkix.Name{CommonName: authorityName(r.Cluster, r.Generation)}
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
-	template.IsCA, template.MaxPathLenZero = true, true
+	template.IsCA = true
+	template.MaxPathLenZero = true
 	certificate, err := sign(r.Random, template, template, key.Public(), key)
 	if err != nil {
 		return Authority{}, fmt.Errorf("create CA: %w", err)
@@ -159,8 +160,10 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 			ca.NotBefore.Format(time.RFC3339), ca.NotAfter.Format(time.RFC3339))
 	}
 	template.Subject = r.subject()
-	template.DNSNames, template.IPAddresses = r.DNSNames, r.IPs
-	template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, r.Usages
+	template.DNSNames = r.DNSNames
+	template.IPAddresses = r.IPs
+	template.KeyUsage = x509.KeyUsageDigitalSignature
+	template.ExtKeyUsage = r.Usages
 	certificate, err := sign(r.Random, template, ca, key.Public(), a.material.key)
 	if err != nil {
 		return Material{}, fmt.Errorf("issue certificate for %q: %w", r.CommonName, err)

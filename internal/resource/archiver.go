@@ -131,8 +131,12 @@ func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 // volumes have grown, and lacks the requests that were made once.
 func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	spec := c.Spec
-	spec.Bootstrap, spec.Recovery, spec.Join, spec.Standby = nil, nil, nil, false
-	spec.Version, spec.Storage = WantedVersion(c), StorageLike(c)
+	spec.Bootstrap = nil
+	spec.Recovery = nil
+	spec.Join = nil
+	spec.Standby = false
+	spec.Version = WantedVersion(c)
+	spec.Storage = StorageLike(c)
 	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
 		return json.RawMessage(text)
 	}
@@ -200,10 +204,13 @@ func standApart(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 // Pruner returns the Pod that deletes changes from the archive of a schedule. c is nil if the cluster is gone.
 func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings task.ArchiveSettings, in AgentIntent) *corev1.Pod {
 	c = cmp.Or(c, &v1alpha2.EtcdCluster{})
-	in.Kind, settings.Namespace, settings.Cluster = task.Prune, s.Namespace, s.Spec.ClusterRef.Name
+	in.Kind = task.Prune
+	settings.Namespace = s.Namespace
+	settings.Cluster = s.Spec.ClusterRef.Name
 	settings.ClusterUID = string(c.UID)
 	pod := archivePod(s, c, componentPruner, task.Task{Location: s.Spec.Destination, Archive: &settings}, in)
-	pod.Name, pod.Spec.ActiveDeadlineSeconds = s.Name+"-archive-pruner", new(int64(pruneTimeout.Seconds()))
+	pod.Name = s.Name + "-archive-pruner"
+	pod.Spec.ActiveDeadlineSeconds = new(int64(pruneTimeout.Seconds()))
 	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
 	return pod
 }
@@ -233,7 +240,8 @@ func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, compo
 		}
 	}
 	agent := agentContainer(in, encodeTask(t))
-	agent.Resources, agent.VolumeMounts = smallRequests(resources), []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
+	agent.Resources = smallRequests(resources)
+	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
 	pod := helperPod(clusterHelperMeta(c, "", component), helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
 	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
 	giveToSchedule(pod, s, c)
@@ -243,7 +251,8 @@ func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, compo
 func giveToSchedule(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster) {
 	owner := metav1.NewControllerRef(s, v1alpha2.GroupVersion.WithKind("EtcdSnapshotSchedule"))
 	owner.BlockOwnerDeletion = new(false)
-	pod.Namespace, pod.OwnerReferences = s.Namespace, []metav1.OwnerReference{*owner}
+	pod.Namespace = s.Namespace
+	pod.OwnerReferences = []metav1.OwnerReference{*owner}
 	pod.Labels[v1alpha2.LabelSchedule], pod.Labels[v1alpha2.LabelSnapshotOf] = s.Name, SnapshotLabel(s.Spec.ClusterRef.Name)
 	maps.Copy(pod.Labels, ArchivePodLabels(c))
 	excludeFromBackups(&pod.ObjectMeta)

@@ -15,7 +15,8 @@ import (
 func DisruptionBudget(c *v1alpha2.EtcdCluster, voters, want, idle int32) *policyv1.PodDisruptionBudget {
 	selector := MemberPodLabels(c.UID)
 	if c.Status.TakeOver != nil { // users may go back to version 0.5 of the operator, which never corrects the selector
-		selector, idle = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelRole: v1alpha2.RoleVoter}, 0
+		selector = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelRole: v1alpha2.RoleVoter}
+		idle = 0
 	}
 	need := intstr.FromInt32(int32(quorum.Size(int(max(voters, want)))) + idle)
 	// Without a quorum no member is Ready, although each is needed to restore the quorum. With AlwaysAllow a drain could

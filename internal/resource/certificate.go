@@ -74,7 +74,8 @@ func MemberTrust(m *v1alpha2.EtcdMember, p Plane) (hash string, secured bool) {
 	}
 	leaf, trust := m.Spec.TLS.ClientServerSecretRef, m.Spec.TLS.ClientTrustRef
 	if p == PeerPlane {
-		leaf, trust = m.Spec.TLS.PeerSecretRef, m.Spec.TLS.PeerTrustRef
+		leaf = m.Spec.TLS.PeerSecretRef
+		trust = m.Spec.TLS.PeerTrustRef
 	}
 	if trust != nil {
 		hash = strings.TrimPrefix(trust.Name, TrustName(m.Spec.ClusterName, p, ""))

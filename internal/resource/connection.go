@@ -71,7 +71,8 @@ func ServiceURL(c *v1alpha2.EtcdCluster, tls bool) string {
 		port = cmp.Or(want.Port, port)
 	}
 	if source := c.Spec.TLS; source != nil && source.Client != nil && source.Client.ServerSecretRef != nil {
-		service, port = HeadlessServiceOf(c), ClientPort
+		service = HeadlessServiceOf(c)
+		port = ClientPort
 	}
 	return fmt.Sprintf("%s://%s.%s.svc:%d", scheme(tls), service, c.Namespace, port)
 }

@@ -39,7 +39,9 @@ func addFirstData(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 	etcd.Args, etcd.VolumeMounts = slices.Insert(etcd.Args, 0, fileArg), append(etcd.VolumeMounts, scratch)
 
 	c := installContainer(m, in)
-	c.Name, c.Image, c.Command = AuthContainer, etcd.Image, slices.Clone(etcd.Command)
+	c.Name = AuthContainer
+	c.Image = etcd.Image
+	c.Command = slices.Clone(etcd.Command)
 	c.Args = append(launcherArgs(m, in), fileArg, "--enable-auth="+string(m.Spec.InitialAuth), "--", etcdPath)
 	c.Env = append(launcherEnv(), secretKeyEnv("ROOT_PASSWORD", OperatorRootName(m.Spec.ClusterName), rootPassword, true))
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volumeData, MountPath: DataRoot}, scratch)

@@ -66,7 +66,8 @@ func IsAstray(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
 func JoinBudget(c *v1alpha2.EtcdCluster, members int32) *policyv1.PodDisruptionBudget {
 	b := DisruptionBudget(c, 0, 0, 0)
 	if IsLearning(c) {
-		members, b.Spec.UnhealthyPodEvictionPolicy = 0, new(policyv1.AlwaysAllow)
+		members = 0
+		b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.AlwaysAllow)
 	}
 	b.Spec.MinAvailable = new(intstr.FromInt32(members))
 	return b

@@ -105,7 +105,8 @@ func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.Per
 // MarkPVC records. Once the PVC has no owner, only these marks show how to use its data again.
 func MarkInheritedPVC(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) {
 	marked := m.DeepCopy()
-	marked.Spec.DataDirectory, marked.Spec.HeadlessService = InheritedDirectory(m, pod, pvc), m.Annotations[inheritedServiceName]
+	marked.Spec.DataDirectory = InheritedDirectory(m, pod, pvc)
+	marked.Spec.HeadlessService = m.Annotations[inheritedServiceName]
 	MarkPVC(marked, pvc)
 }
 

@@ -39,7 +39,8 @@ type MemberIntent struct {
 func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	name, inherited := MemberName(c.Name, c.UID, in.Ordinal), map[string]string{}
 	if in.Volume != nil && (IsInheritedPVC(in.Volume) || in.Volume.Annotations[v1alpha2.AnnotationSubdirectory] != "") {
-		name, inherited = in.Volume.Labels[v1alpha2.LabelMember], in.Volume.Annotations
+		name = in.Volume.Labels[v1alpha2.LabelMember]
+		inherited = in.Volume.Annotations
 	}
 	own := memberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
 
@@ -72,7 +73,8 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 		field.apply(m, c)
 	}
 	if in.Bequest != nil {
-		m.Spec.ClaimName, m.Spec.Subdirectory = in.Bequest.Name, subdirectory(in.Ordinal)
+		m.Spec.ClaimName = in.Bequest.Name
+		m.Spec.Subdirectory = subdirectory(in.Ordinal)
 		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is renewed later
 			m.Spec.Storage.StorageClassName = in.Bequest.Spec.StorageClassName
 		}

@@ -97,7 +97,9 @@ func podSecurity(platformIDs bool) *corev1.PodSecurityContext {
 		SeccompProfile:      &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
 	if !platformIDs {
-		security.RunAsUser, security.RunAsGroup, security.FSGroup = new(int64(nonRootID)), new(int64(nonRootID)), new(int64(nonRootID))
+		security.RunAsUser = new(int64(nonRootID))
+		security.RunAsGroup = new(int64(nonRootID))
+		security.FSGroup = new(int64(nonRootID))
 	}
 	return security
 }

@@ -54,7 +54,8 @@ func Reader(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, 
 	if r == nil {
 		return inspector
 	}
-	in.Kind, t.Sender = task.Send, task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
+	in.Kind = task.Send
+	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
 	pod := volumePod(c, name, componentReader, t, in)
 	pod.Spec.Containers[0].Name = SenderContainer
 	mountTransferSecret(c, &pod.Spec)
@@ -88,7 +89,8 @@ func Sweeper(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) *co
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
 	c = WithoutFailedSettings(c)
 	agent := agentContainer(in, encodeTask(t))
-	agent.Resources, agent.Ports = smallRequests(withoutUntriedRecommendation(c)), nil
+	agent.Resources = smallRequests(withoutUntriedRecommendation(c))
+	agent.Ports = nil
 	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsPVC: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
@@ -162,7 +164,8 @@ func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
 	if node == "" {
 		return
 	}
-	pod.Spec.TopologySpreadConstraints, pod.Spec.NodeSelector = nil, nil
+	pod.Spec.TopologySpreadConstraints = nil
+	pod.Spec.NodeSelector = nil
 	pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
 		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
 			MatchFields: []corev1.NodeSelectorRequirement{

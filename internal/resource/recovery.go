@@ -82,9 +82,11 @@ func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	if r == nil {
 		return nil, false
 	}
-	nodesOff, force = r.Request.NodesOff, r.Request.Force
+	nodesOff = r.Request.NodesOff
+	force = r.Request.Force
 	if asked != nil && asked.Token == r.Request.Token {
-		nodesOff, force = slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodesOff, asked.NodesOff)))), force || asked.Force
+		nodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodesOff, asked.NodesOff))))
+		force = force || asked.Force
 	}
 	return nodesOff, force
 }
@@ -102,7 +104,8 @@ func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
 // RequestOrigin returns when spec.recovery was written at the latest, so that it also expires while no operator runs. followsSpec is false
 // if an earlier version of the plugin wrote it: that sets no timeout, and removes its request as soon as the status has it.
 func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
-	at, followsSpec = now, true
+	at = now
+	followsSpec = true
 	for _, f := range c.ManagedFields {
 		if f.Subresource != "" || f.FieldsV1 == nil || f.Time == nil || !strings.Contains(f.FieldsV1.String(), `"f:token"`) {
 			continue
@@ -163,7 +166,8 @@ func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
 	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot}
 	if a := s.Status.Artifact; a != nil {
-		data.ClusterID, data.Revision = a.ClusterID, a.Revision
+		data.ClusterID = a.ClusterID
+		data.Revision = a.Revision
 	}
 	isCopy := s.Status.CompletedAt.Before(&s.CreationTimestamp) // a backup tool has created it again
 	if data.ClusterID != "" && data.ClusterID == c.Status.ClusterID && !isCopy {

@@ -86,7 +86,8 @@ func resizableFields(r corev1.ResourceRequirements) map[string]int64 {
 
 // DiffersOnlyInSize reports whether a and b are equal apart from CPU and memory.
 func DiffersOnlyInSize(a, b corev1.ResourceRequirements) bool {
-	a, b = *a.DeepCopy(), *b.DeepCopy()
+	a = *a.DeepCopy()
+	b = *b.DeepCopy()
 	for _, list := range []corev1.ResourceList{a.Requests, a.Limits, b.Requests, b.Limits} {
 		for _, name := range Resizable {
 			delete(list, name)

@@ -202,7 +202,8 @@ func fetchContainer(m *v1alpha2.EtcdMember, in PodIntent, t task.Task) corev1.Co
 	c.Command = []string{"/etcd-launcher", "start"}
 	c.Args = append([]string{"--install=" + launcherPath}, launcherArgs(m, in)...)
 	c.Args = append(c.Args, "--", operatorPath, "snapshot", string(task.Fetch), "--task="+encodeTask(t))
-	c.TerminationMessagePolicy, c.TerminationMessagePath = corev1.TerminationMessageReadFile, task.TerminationPath
+	c.TerminationMessagePolicy = corev1.TerminationMessageReadFile
+	c.TerminationMessagePath = task.TerminationPath
 	c.VolumeMounts = append(c.VolumeMounts,
 		corev1.VolumeMount{Name: volumeData, MountPath: DataRoot},
 		corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})

@@ -32,7 +32,8 @@ func ClientService(c *v1alpha2.EtcdCluster) *corev1.Service {
 	if want := c.Spec.ClientService; want != nil {
 		addAnnotations(s, withoutOwnKeys(want.Annotations))
 		s.Spec.Type = cmp.Or(want.Type, corev1.ServiceTypeClusterIP)
-		s.Spec.Ports[0].Port, s.Spec.Ports[0].NodePort = cmp.Or(want.Port, ClientPort), want.NodePort
+		s.Spec.Ports[0].Port = cmp.Or(want.Port, ClientPort)
+		s.Spec.Ports[0].NodePort = want.NodePort
 		s.Spec.LoadBalancerSourceRanges = want.LoadBalancerSourceRanges
 		if want.TrafficDistribution != "" {
 			s.Spec.TrafficDistribution = new(want.TrafficDistribution)

@@ -163,11 +163,15 @@ func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
 	t.Archive = in.Archive
 	if in.Kind == task.Save {
 		origin, _ := OriginOf(s)
-		t.Adopt, t.OriginalUID, t.Expect = in.Adopt, string(origin.UID), origin.Artifact
-		t.Endpoints, t.ClusterID = in.Source.Endpoints, in.Source.ClusterID
+		t.Adopt = in.Adopt
+		t.OriginalUID = string(origin.UID)
+		t.Expect = origin.Artifact
+		t.Endpoints = in.Source.Endpoints
+		t.ClusterID = in.Source.ClusterID
 		return t
 	}
-	t.Location, t.Exact = task.Exact(s), true
+	t.Location = task.Exact(s)
+	t.Exact = true
 	if s.Status.Artifact != nil {
 		t.Expect = *s.Status.Artifact
 	}

@@ -48,7 +48,9 @@ func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
 	}
 	origin := SnapshotOrigin{UID: s.UID, Namespace: s.Namespace, URI: task.URI(task.Exact(s))}
 	if s.Status.Artifact != nil {
-		origin.StartedAt, origin.CompletedAt, origin.Artifact = s.Status.StartedAt, s.Status.CompletedAt, *s.Status.Artifact
+		origin.StartedAt = s.Status.StartedAt
+		origin.CompletedAt = s.Status.CompletedAt
+		origin.Artifact = *s.Status.Artifact
 	}
 	text, err := json.Marshal(origin)
 	if err != nil {

@@ -34,9 +34,12 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsPVC: s.Spec.Destination.PVC != nil}
 	pod := helperSpec(helper, agentContainer(in, taskText))
 	if in.Members == nil && in.Earlier != nil {
-		pod.ImagePullSecrets, pod.PriorityClassName = in.Earlier.ImagePullSecrets, in.Earlier.PriorityClassName
-		pod.Affinity, pod.Tolerations = in.Earlier.Affinity, in.Earlier.Tolerations
-		pod.NodeSelector, pod.SchedulerName = in.Earlier.NodeSelector, in.Earlier.SchedulerName
+		pod.ImagePullSecrets = in.Earlier.ImagePullSecrets
+		pod.PriorityClassName = in.Earlier.PriorityClassName
+		pod.Affinity = in.Earlier.Affinity
+		pod.Tolerations = in.Earlier.Tolerations
+		pod.NodeSelector = in.Earlier.NodeSelector
+		pod.SchedulerName = in.Earlier.SchedulerName
 	}
 	pod.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
 	agent := &pod.Containers[0]
@@ -70,7 +73,8 @@ func useEtcdImage(pod *corev1.PodSpec, in AgentIntent) {
 	agent := &pod.Containers[0]
 	staged := path.Join(agentDir, path.Base(operatorPath))
 	install := *agent.DeepCopy()
-	install.Name, install.Ports = "install-agent", nil
+	install.Name = "install-agent"
+	install.Ports = nil
 	install.Command = []string{operatorPath, "snapshot", "install", staged}
 	install.VolumeMounts = []corev1.VolumeMount{{Name: volumeAgent, MountPath: agentDir}}
 	pod.InitContainers = []corev1.Container{install}
@@ -91,7 +95,8 @@ func addEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 		if in.Source.Client != "" {
 			keys := []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey}
 			if in.Source.HasClientCAs {
-				sources, keys = nil, append(keys, trustFile)
+				sources = nil
+				keys = append(keys, trustFile)
 			}
 			sources = append(sources, corev1.VolumeProjection{Secret: &corev1.SecretProjection{
 				LocalObjectReference: corev1.LocalObjectReference{Name: in.Source.Client},

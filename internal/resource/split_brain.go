@@ -26,7 +26,8 @@ func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 
 // SplitBrainDetector returns that Pod. The cluster's NetworkPolicy for snapshots covers it.
 func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
-	c, in.Kind = WithoutFailedSettings(c), task.SplitBrainDetector
+	c = WithoutFailedSettings(c)
+	in.Kind = task.SplitBrainDetector
 	agent := agentContainer(in, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
 	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))
 	meta := clusterHelperMeta(c, SplitBrainDetectorName(c.Name), componentSplitBrainDetector)

@@ -54,7 +54,8 @@ func setFirstStart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.InitialAuth = RootLoginOf(c)
 	if spec := RestoreOf(c); spec != nil && spec.Source != nil {
-		m.Spec.Restore.Source, m.Spec.Restore.Until = task.Source(*spec.Source), spec.Until.DeepCopy()
+		m.Spec.Restore.Source = task.Source(*spec.Source)
+		m.Spec.Restore.Until = spec.Until.DeepCopy()
 	}
 }
 

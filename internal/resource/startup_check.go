@@ -57,16 +57,23 @@ func CheckedExtras(t v1alpha2.MemberTemplate) string {
 // KeepCheckedSettings returns a copy of c in which all settings that StartupCheckHash covers are taken from former. If a check fails,
 // any of these settings may be the cause.
 func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
-	c, former = c.DeepCopy(), former.DeepCopy()
+	c = c.DeepCopy()
+	former = former.DeepCopy()
 	spec, kept := &c.Spec, &former.Spec
-	spec.Version, spec.Options, spec.ImagePullSecrets = kept.Version, kept.Options, kept.ImagePullSecrets
-	spec.Tolerations, spec.PriorityClassName = kept.Tolerations, kept.PriorityClassName
-	spec.NodeSelector, spec.SchedulerName, spec.Customization = kept.NodeSelector, kept.SchedulerName, kept.Customization
+	spec.Version = kept.Version
+	spec.Options = kept.Options
+	spec.ImagePullSecrets = kept.ImagePullSecrets
+	spec.Tolerations = kept.Tolerations
+	spec.PriorityClassName = kept.PriorityClassName
+	spec.NodeSelector = kept.NodeSelector
+	spec.SchedulerName = kept.SchedulerName
+	spec.Customization = kept.Customization
 	if !equality.Semantic.DeepEqual(nodeAffinity(spec.Affinity), nodeAffinity(kept.Affinity)) {
 		spec.Affinity = kept.Affinity
 	}
 	if !equality.Semantic.DeepEqual(ResourcesOf(c).Limits, ResourcesOf(former).Limits) {
-		spec.Resources, spec.VerticalAutoscaling = ResourcesOf(former), false
+		spec.Resources = ResourcesOf(former)
+		spec.VerticalAutoscaling = false
 	}
 	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationRestartedAt, restartedAt(former))
 	return c

@@ -109,14 +109,18 @@ func SuccessorPVC(c *v1alpha2.EtcdCluster) *corev1.PersistentVolumeClaim {
 // SuccessorPod returns the Pod of the successor.
 func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) *corev1.Pod {
 	m := SuccessorMember(c, nil)
-	m.Spec, in.Grant = p.Member, GrantEmpty
+	m.Spec = p.Member
+	in.Grant = GrantEmpty
 	pod, meta := Pod(m, in.PodIntent), clusterHelperMeta(successorTarget(c), m.Name, componentSuccessor)
-	pod.Labels, pod.OwnerReferences, pod.Spec.SchedulingGates = meta.Labels, meta.OwnerReferences, nil
+	pod.Labels = meta.Labels
+	pod.OwnerReferences = meta.OwnerReferences
+	pod.Spec.SchedulingGates = nil
 	pod.Annotations[v1alpha2.AnnotationSuccessor] = encodeJSON(p)
 	pod.Spec.Affinity = ignoreMembers(c, pod.Spec.Affinity)
 	reserve := 0
 	if m.Spec.Subdirectory != "" {
-		pod.Spec.Tolerations, reserve = append(slices.Clone(pod.Spec.Tolerations), tolerateCordon), sharedReserve
+		pod.Spec.Tolerations = append(slices.Clone(pod.Spec.Tolerations), tolerateCordon)
+		reserve = sharedReserve
 	}
 
 	t, access := successorFetch(c, m, in)
@@ -131,7 +135,11 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 	reach.Name, reach.Args[slices.Index(reach.Args, string(task.Fetch))] = installerContainer, string(task.Reach)
 	check := func(name, what string) corev1.Container {
 		o := *etcd.DeepCopy()
-		o.Name, o.Ports, o.StartupProbe, o.LivenessProbe, o.ReadinessProbe = name, nil, nil, nil, nil
+		o.Name = name
+		o.Ports = nil
+		o.StartupProbe = nil
+		o.LivenessProbe = nil
+		o.ReadinessProbe = nil
 		o.Args = slices.Concat([]string{
 			"--check=" + what, fmt.Sprintf("--expected-bytes=%d", in.Bytes), fmt.Sprintf("--reserve-bytes=%d", reserve),
 		}, restoreArgs(m.Spec.Restore), o.Args)
@@ -146,13 +154,16 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in SuccessorIntent) (task.Task, func(*corev1.PodSpec)) {
 	t := fetchTask(m)
 	if len(in.Survivor.Endpoints) > 0 {
-		t.Endpoints, t.ClusterID = in.Survivor.Endpoints, in.Survivor.ClusterID
+		t.Endpoints = in.Survivor.Endpoints
+		t.ClusterID = in.Survivor.ClusterID
 		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
 	}
 	if t.Until != nil {
-		t.Until.AtLeast, t.Until.Own = in.Revision, c.Status.ClusterID
+		t.Until.AtLeast = in.Revision
+		t.Until.Own = c.Status.ClusterID
 	}
-	t.Quota, t.RemovedUsers = Quota(m.Spec.Options, UsableSize(m)), removedUsers(c)
+	t.Quota = Quota(m.Spec.Options, UsableSize(m))
+	t.RemovedUsers = removedUsers(c)
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
@@ -182,7 +193,8 @@ func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource
 		{Member: m.Name, URL: ClientURLOf(m, secured), MinPingInterval: MinPingInterval(m.Spec.Options)},
 	}}
 	if secured {
-		access.Trust, access.Client = TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane)), OperatorClientName(c.Name)
+		access.Trust = TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane))
+		access.Client = OperatorClientName(c.Name)
 		access.HasClientCAs = len(ClientsOnlyCAs(c, ClientPlane)) > 0
 	}
 	return access

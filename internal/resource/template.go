@@ -197,7 +197,10 @@ func StartHash(t v1alpha2.MemberTemplate) string {
 // storage.
 func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
 	a.Customization = b.Customization
-	a.Version, a.Options, a.ImagePullSecrets, a.RestartedAt = b.Version, b.Options, b.ImagePullSecrets, b.RestartedAt
+	a.Version = b.Version
+	a.Options = b.Options
+	a.ImagePullSecrets = b.ImagePullSecrets
+	a.RestartedAt = b.RestartedAt
 	a.SignedTokens = b.SignedTokens
 	return !equality.Semantic.DeepEqual(a, b)
 }
@@ -221,11 +224,20 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	spec := &target.Spec
 	spec.VerticalAutoscaling = false // the template includes the recommendation of its time
 	setTokens(spec, t.SignedTokens)
-	spec.Version, spec.Resources, spec.Affinity = t.Version, t.Resources, t.Affinity
-	spec.TopologySpreadConstraints, spec.Options, spec.ImagePullSecrets = t.TopologySpreadConstraints, t.Options, t.ImagePullSecrets
-	spec.Tolerations, spec.PriorityClassName = t.Tolerations, t.PriorityClassName
-	spec.NodeSelector, spec.SchedulerName, spec.Customization = t.NodeSelector, t.SchedulerName, t.Customization
-	spec.Storage.Size, spec.Storage.Medium, spec.Storage.StorageClassName = t.Storage.Size, t.Storage.Medium, t.Storage.StorageClassName
+	spec.Version = t.Version
+	spec.Resources = t.Resources
+	spec.Affinity = t.Affinity
+	spec.TopologySpreadConstraints = t.TopologySpreadConstraints
+	spec.Options = t.Options
+	spec.ImagePullSecrets = t.ImagePullSecrets
+	spec.Tolerations = t.Tolerations
+	spec.PriorityClassName = t.PriorityClassName
+	spec.NodeSelector = t.NodeSelector
+	spec.SchedulerName = t.SchedulerName
+	spec.Customization = t.Customization
+	spec.Storage.Size = t.Storage.Size
+	spec.Storage.Medium = t.Storage.Medium
+	spec.Storage.StorageClassName = t.Storage.StorageClassName
 	metav1.SetMetaDataAnnotation(&target.ObjectMeta, v1alpha2.AnnotationRestartedAt, t.RestartedAt)
 	return target
 }

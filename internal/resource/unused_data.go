@@ -115,7 +115,8 @@ func PreviousData(pvcs []corev1.PersistentVolumeClaim) (names []string, setAside
 	slices.SortFunc(all, func(a, b namedData) int { return b.SetAsideAt.Compare(a.SetAsideAt) })
 	for _, d := range all {
 		if d.ClusterToken == all[0].ClusterToken && len(names) < maxVolumes {
-			names, setAsideAt = append(names, d.name), all[0].SetAsideAt
+			names = append(names, d.name)
+			setAsideAt = all[0].SetAsideAt
 		}
 	}
 	slices.Sort(names)

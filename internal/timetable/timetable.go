@@ -19,7 +19,8 @@ const everyPrefix = "@every "
 // Parse returns a function that returns the first run after a time. Runs of "@every" count from created, the creation
 // time of the object with the schedule, so that they do not depend on when they are computed.
 func Parse(spec, zone string, created time.Time) (next func(after time.Time) time.Time, err error) {
-	spec, zone = strings.Join(strings.Fields(spec), " "), strings.TrimSpace(zone) // this also drops line breaks, which YAML often adds
+	spec = strings.Join(strings.Fields(spec), " ")
+	zone = strings.TrimSpace(zone) // this also drops line breaks, which YAML often adds
 	if zone == "Local" {
 		return nil, errors.New("spec.timeZone: Local is the operator's own time zone: use a name of the IANA database, such as Europe/Berlin")
 	}

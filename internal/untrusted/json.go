@@ -51,7 +51,8 @@ func defuse(text []byte) (defused []byte, changed bool) {
 		}
 		if run == maxDigits+1 || (c == 'e' || c == 'E') && beginsLongExponent(text, i) {
 			if !changed {
-				defused, changed = bytes.Clone(text), true
+				defused = bytes.Clone(text)
+				changed = true
 			}
 			defused[i] = 'x'
 		}

@@ -71,7 +71,8 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		if err != nil {
 			return target, fmt.Errorf("read the password: %w", err)
 		}
-		target.Username, target.Password = a.user, etcd.NewSecret(strings.TrimRight(string(text), "\r\n"))
+		target.Username = a.user
+		target.Password = etcd.NewSecret(strings.TrimRight(string(text), "\r\n"))
 	}
 	return target, nil
 }

@@ -106,13 +106,15 @@ func (c *command) createTrust(ctx context.Context, s *Source, name string) (*cor
 
 func agentJob(s *Source, at v1alpha2.SnapshotLocation, name, image string, trust *corev1.ConfigMap) (*batchv1.Job, error) {
 	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name, UID: types.UID(name)}}
-	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination = s.name(), at
+	snapshot.Spec.ClusterRef.Name = s.name()
+	snapshot.Spec.Destination = at
 	source := resource.AgentSource{ClusterID: observe.FormatID(s.Etcd.ClusterID), DatabaseBytes: s.databaseBytes}
 	for _, pod := range s.Pods {
 		source.Endpoints = append(source.Endpoints, task.Endpoint{Member: pod.Name, URL: s.endpoint(pod.Name, trust != nil)})
 	}
 	if trust != nil {
-		source.Trust, source.Client = trust.Name, s.secretName("clientSecret")
+		source.Trust = trust.Name
+		source.Client = s.secretName("clientSecret")
 	}
 	job, err := resource.AgentJob(snapshot, resource.AgentIntent{
 		Kind: task.Save, Number: 1, OperatorImage: image, Source: source, Members: agentSettings(s),

@@ -54,7 +54,8 @@ type command struct {
 
 // Command returns the command etcd-migrate.
 func Command(streams genericiooptions.IOStreams, now func() time.Time) *cobra.Command {
-	streams.Out, streams.ErrOut = printable.Writer{To: streams.Out}, printable.Writer{To: streams.ErrOut}
+	streams.Out = printable.Writer{To: streams.Out}
+	streams.ErrOut = printable.Writer{To: streams.ErrOut}
 	c := &command{IOStreams: streams, now: now, flags: genericclioptions.NewConfigFlags(true)}
 	root := &cobra.Command{
 		Use:   "etcd-migrate [NAMESPACE/CLUSTER]...",
@@ -121,7 +122,8 @@ func (c *command) connect() error {
 	if err != nil {
 		return fmt.Errorf("read kubeconfig: %w", err)
 	}
-	config.QPS, config.Burst = 50, 100
+	config.QPS = 50
+	config.Burst = 100
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, batchv1.AddToScheme, policyv1.AddToScheme, coordinationv1.AddToScheme,
@@ -139,7 +141,8 @@ func (c *command) connect() error {
 	if err != nil {
 		return err
 	}
-	c.reader, c.forwarder = reader{kubernetes, forwarder.Adapter()}, forwarder
+	c.reader = reader{kubernetes, forwarder.Adapter()}
+	c.forwarder = forwarder
 	return nil
 }
 
@@ -186,7 +189,8 @@ func (c *command) find(ctx context.Context, args []string) (keys []types.Namespa
 	for _, arg := range args {
 		namespace, name, found := strings.Cut(arg, "/")
 		if !found {
-			namespace, name = *c.flags.Namespace, arg
+			namespace = *c.flags.Namespace
+			name = arg
 		}
 		if namespace == "" || name == "" {
 			return nil, fmt.Errorf("%q has no namespace: use NAMESPACE/CLUSTER, or -n NAMESPACE", arg)
@@ -325,7 +329,8 @@ func (c *command) inspect(ctx context.Context, key types.NamespacedName) (*Sourc
 	if err != nil {
 		return nil, nil, err
 	}
-	s.Version, s.RootSecret = c.version, c.rootSecret
+	s.Version = c.version
+	s.RootSecret = c.rootSecret
 	if err := c.reader.findRootSecret(ctx, s); err != nil {
 		return nil, nil, err
 	}
@@ -384,7 +389,9 @@ func (c *command) changeOne(ctx context.Context, m *migration) error {
 	if len(reasons) > 0 {
 		return errors.New(strings.Join(reasons, "; "))
 	}
-	m.source, m.target, m.isNew = s, translate(s), true
+	m.source = s
+	m.target = translate(s)
+	m.isNew = true
 	if err := c.save(ctx, s); err != nil {
 		return err
 	}

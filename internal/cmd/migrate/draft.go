@@ -140,7 +140,9 @@ func (d *draft) readFile(file string) error {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
 	spec := &d.cluster.Spec
-	d.given, d.cluster.Labels, d.cluster.Annotations = given.Spec, given.Labels, given.Annotations
+	d.given = given.Spec
+	d.cluster.Labels = given.Labels
+	d.cluster.Annotations = given.Annotations
 	if given.Spec.TLS != nil { // two sources of certificates do not merge
 		spec.TLS = nil
 	}
@@ -206,7 +208,8 @@ func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
 		if len(password) == 0 {
 			return // checkSecrets reports it
 		}
-		old.Username, old.Password = etcd.Root, etcd.NewSecret(string(password))
+		old.Username = etcd.Root
+		old.Password = etcd.NewSecret(string(password))
 		if err := r.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
 			d.refuse("the old etcd rejects the password for Secret %s: use the present password of root (%v)", name, err)
 		}

@@ -124,7 +124,8 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 	if err != nil {
 		return err
 	}
-	j.record.Release, j.old.release = key, release
+	j.record.Release = key
+	j.old.release = release
 	j.checkWritable(ctx, release.secret.DeepCopy())
 	j.checkLock(release)
 	return nil

@@ -115,7 +115,8 @@ func (j *joining) readAccess(ctx context.Context) (err error) {
 		return fmt.Errorf("read the password of root: %w", err)
 	}
 	if target.Endpoint = j.old.endpoints[0]; target.Username == "" && password != "" {
-		target.Username, target.Password = etcd.Root, etcd.NewSecret(password)
+		target.Username = etcd.Root
+		target.Password = etcd.NewSecret(password)
 	}
 	if !resource.IsSecure(target.Endpoint) {
 		target.TLS = nil
@@ -209,7 +210,8 @@ func (j *joining) checkMembers() {
 		}
 		m := retiree{Name: old.list.Members[at].Name, PeerURL: old.list.Members[at].PeerURLs[0]}
 		if len(old.pods) > 0 {
-			m.Pod, m.Hostname = old.pods[i].Name, old.pods[i].Spec.Hostname
+			m.Pod = old.pods[i].Name
+			m.Hostname = old.pods[i].Spec.Hostname
 		}
 		j.record.Members = append(j.record.Members, m)
 	}
@@ -254,7 +256,8 @@ func (j *joining) draftCluster(ctx context.Context) error {
 	if err := j.inheritSpec(ctx); err != nil {
 		return err
 	}
-	spec.Replicas, spec.Version = new(int32(max(len(old.list.Members), 3)|1)), old.answers[0].Version
+	spec.Replicas = new(int32(max(len(old.list.Members), 3) | 1))
+	spec.Version = old.answers[0].Version
 	if versionWithoutProbes.MatchString(spec.Version) {
 		spec.Version = upload.VersionFor(spec.Version)
 	}
@@ -293,7 +296,9 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 	var lost []string
 	spec.Options, lost = s.options()
 	j.noteLost(withoutTokenFlag(lost))
-	spec.Resources, spec.NodeSelector, spec.PriorityClassName = s.container.Resources, pod.NodeSelector, pod.PriorityClassName
+	spec.Resources = s.container.Resources
+	spec.NodeSelector = pod.NodeSelector
+	spec.PriorityClassName = pod.PriorityClassName
 	spec.Tolerations = slices.DeleteFunc(pod.Tolerations, func(t corev1.Toleration) bool { // Kubernetes adds these to every Pod
 		return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
 	})
@@ -318,7 +323,11 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 func (j *joining) inheritOwnSpec(ctx context.Context) error {
 	old, spec := j.old.cluster, &j.cluster.Spec
 	old.Spec.DeepCopyInto(spec)
-	spec.Bootstrap, spec.Recovery, spec.TLS, spec.HeadlessService, spec.ClientService = nil, nil, nil, "", nil
+	spec.Bootstrap = nil
+	spec.Recovery = nil
+	spec.TLS = nil
+	spec.HeadlessService = ""
+	spec.ClientService = nil
 	if old.Status.VolumeSize != nil && old.Status.VolumeSize.Cmp(spec.Storage.Size) > 0 {
 		spec.Storage.Size = *old.Status.VolumeSize
 	}

@@ -270,7 +270,8 @@ func (j *joining) dropForeignRelease(ctx context.Context) error {
 		return err
 	}
 	if err != nil || !release.has(j.record.Source) {
-		j.record.Release, release = client.ObjectKey{}, nil
+		j.record.Release = client.ObjectKey{}
+		release = nil
 	}
 	j.old.release = release
 	return nil

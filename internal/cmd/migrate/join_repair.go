@@ -117,7 +117,8 @@ func (j *joining) repair(ctx context.Context) error {
 		return err
 	}
 	if j.changesNamespace() && j.isConcluded() && !j.isLabelled(j.old.set) { // nothing but the record speaks for the source
-		j.record.Release, j.old = client.ObjectKey{}, oldEtcd{}
+		j.record.Release = client.ObjectKey{}
+		j.old = oldEtcd{}
 	}
 	var steps []step
 	if j.record.Source.Kind != kindMachines {

@@ -155,7 +155,9 @@ func (j *joining) moveServices(ctx context.Context) error {
 			err = j.moveAcross(ctx, s, j.addressHolder(i))
 		default:
 			err = j.changeService(ctx, s, func(o *corev1.Service) {
-				o.Spec.Selector, o.Spec.Ports, o.Spec.PublishNotReadyAddresses = voters, s.NewPorts, false
+				o.Spec.Selector = voters
+				o.Spec.Ports = s.NewPorts
+				o.Spec.PublishNotReadyAddresses = false
 			})
 		}
 		if err != nil {
@@ -185,7 +187,8 @@ func (j *joining) own(o client.Object) {
 func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.Service) error {
 	err := j.changeService(ctx, s, func(o *corev1.Service) {
 		name := fmt.Sprintf("%s.%s.svc.%s", resource.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
-		o.Spec.Type, o.Spec.ExternalName = corev1.ServiceTypeExternalName, name
+		o.Spec.Type = corev1.ServiceTypeExternalName
+		o.Spec.ExternalName = name
 		setAddresses(o, nil)
 	})
 	if err != nil {
@@ -201,7 +204,10 @@ func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.S
 }
 
 func setAddresses(o *corev1.Service, addresses []string) {
-	o.Spec.ClusterIP, o.Spec.ClusterIPs, o.Spec.IPFamilies, o.Spec.IPFamilyPolicy = cmp.Or(addresses...), addresses, nil, nil
+	o.Spec.ClusterIP = cmp.Or(addresses...)
+	o.Spec.ClusterIPs = addresses
+	o.Spec.IPFamilies = nil
+	o.Spec.IPFamilyPolicy = nil
 	if len(addresses) > 1 {
 		o.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
 	}
@@ -250,10 +256,13 @@ func (j *joining) returnService(ctx context.Context, s oldService, holder *corev
 	return j.withAddresses(ctx, s, func(addresses []string) error {
 		return j.changeService(ctx, s, func(o *corev1.Service) {
 			if o.Spec.Type == corev1.ServiceTypeExternalName {
-				o.Spec.Type, o.Spec.ExternalName = corev1.ServiceTypeClusterIP, ""
+				o.Spec.Type = corev1.ServiceTypeClusterIP
+				o.Spec.ExternalName = ""
 				setAddresses(o, addresses)
 			} else if o.Spec.Selector[v1alpha2.LabelClusterUID] == string(j.cluster.UID) { // Helm may have added its labels
-				o.Spec.Selector, o.Spec.Ports, o.Spec.PublishNotReadyAddresses = s.Selector, s.Ports, s.Unready
+				o.Spec.Selector = s.Selector
+				o.Spec.Ports = s.Ports
+				o.Spec.PublishNotReadyAddresses = s.Unready
 			}
 		})
 	})
@@ -303,7 +312,8 @@ func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []disc
 	}
 	resource.AddOwner(slice, corev1.SchemeGroupVersion.WithKind("Service"), service)
 	slice.Labels = map[string]string{discoveryv1.LabelServiceName: s.Name, discoveryv1.LabelManagedBy: "etcd-migrate"}
-	slice.AddressType, slice.Endpoints = discoveryv1.AddressTypeIPv4, endpoints
+	slice.AddressType = discoveryv1.AddressTypeIPv4
+	slice.Endpoints = endpoints
 	if strings.Contains(endpoints[0].Addresses[0], ":") {
 		slice.AddressType = discoveryv1.AddressTypeIPv6
 	}

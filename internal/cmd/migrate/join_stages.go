@@ -24,7 +24,8 @@ import (
 // begin checks the old etcd and adds one learner. The EtcdCluster may exist from an interrupted run.
 func (j *joining) begin(ctx context.Context) error {
 	existing := j.cluster
-	j.draft, j.record = newDraft(client.ObjectKeyFromObject(existing)), joinRecord{Source: j.record.Source}
+	j.draft = newDraft(client.ObjectKeyFromObject(existing))
+	j.record = joinRecord{Source: j.record.Source}
 	if err := j.inspect(ctx); err != nil {
 		return err
 	}

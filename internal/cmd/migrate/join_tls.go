@@ -136,7 +136,8 @@ func (p *oldPlane) tryKey(key []byte, from string) {
 	for _, ca := range p.roots.Certificates() {
 		authority, err := pki.ParseAuthority(map[string][]byte{pki.ChainEntry: pki.NewBundle(ca).PEM(), pki.PrivateKeyEntry: key})
 		if err == nil && p.authority == nil {
-			p.authority, p.keyFrom = &authority, from
+			p.authority = &authority
+			p.keyFrom = from
 		}
 	}
 }

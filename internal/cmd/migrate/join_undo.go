@@ -110,7 +110,8 @@ func (j *joining) returnClients(ctx context.Context) error {
 func (j *joining) dropProtection(ctx context.Context) error {
 	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && (o.Spec.Join.Stage == v1alpha2.JoinLeave || j.isUnstarted()) {
-			o.Spec.DeletionProtection, o.Spec.Storage.PersistentVolumeClaimRetentionPolicy = false, nil
+			o.Spec.DeletionProtection = false
+			o.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
 		}
 	})
 }

@@ -169,7 +169,9 @@ func (s *settings) volumeOf(file string) (volume corev1.Volume, name string) {
 		rest, isBelow := strings.CutPrefix(path.Clean(file)+"/", path.Clean(mount.MountPath)+"/")
 		i := slices.IndexFunc(s.pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })
 		if isBelow && i >= 0 && len(mount.MountPath) > longest {
-			volume, name, longest = s.pod.Spec.Volumes[i], path.Join(mount.SubPath, rest), len(mount.MountPath)
+			volume = s.pod.Spec.Volumes[i]
+			name = path.Join(mount.SubPath, rest)
+			longest = len(mount.MountPath)
 		}
 	}
 	return volume, name

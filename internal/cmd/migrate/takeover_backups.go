@@ -75,7 +75,8 @@ func (t *Target) translateBackups(s *Source) {
 			continue
 		}
 		schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: o.GetName()}}
-		schedule.Spec.Schedule, schedule.Spec.Destination = before.Spec.Schedule, before.Spec.Destination
+		schedule.Spec.Schedule = before.Spec.Schedule
+		schedule.Spec.Destination = before.Spec.Destination
 		schedule.Spec.ClusterRef.Name = s.name()
 		t.Schedules = append(t.Schedules, schedule)
 	}
@@ -118,7 +119,8 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 		return nil, fmt.Errorf("no EtcdSnapshot can refer to a file with this name or path; to restore the backup, use %s directly", file.URI)
 	}
 	snapshot := &v1alpha2.EtcdSnapshot{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name}}
-	snapshot.Spec.ClusterRef.Name, snapshot.Spec.Destination = s.name(), at
+	snapshot.Spec.ClusterRef.Name = s.name()
+	snapshot.Spec.Destination = at
 	snapshot.Status = v1alpha2.EtcdSnapshotStatus{
 		Phase: v1alpha2.SnapshotComplete, CompletedAt: &complete.LastTransitionTime,
 		Artifact: &v1alpha2.SnapshotArtifact{URI: file.URI, SizeBytes: file.SizeBytes, Checksum: file.Checksum},

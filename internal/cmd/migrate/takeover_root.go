@@ -90,7 +90,8 @@ func (m *migration) resumeAuthentication(ctx context.Context) error {
 
 // acceptsRoot reports whether authentication is on, and root has this password.
 func (m *migration) acceptsRoot(ctx context.Context, target etcd.Target, password etcd.Secret) bool {
-	target.Username, target.Password = etcd.Root, password
+	target.Username = etcd.Root
+	target.Password = password
 	member, err := m.reader.dialer.Dial(target)
 	if err != nil {
 		return false

@@ -145,7 +145,8 @@ func (r reader) readOthers(ctx context.Context, s *Source) error {
 		}
 		s.Services = append(s.Services, service)
 	}
-	s.State, s.Budget = &corev1.ConfigMap{}, &policyv1.PodDisruptionBudget{}
+	s.State = &corev1.ConfigMap{}
+	s.Budget = &policyv1.PodDisruptionBudget{}
 	if err := r.get(ctx, s.namespace(), s.name()+s.origin().state, s.State); client.IgnoreNotFound(err) != nil {
 		return err
 	} else if err != nil {
@@ -264,7 +265,8 @@ func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[stri
 		}
 		switch auth, err := member.AuthStatus(ctx); {
 		case err == nil:
-			s.Authentication, knowsAuth = auth.Enabled, true
+			s.Authentication = auth.Enabled
+			knowsAuth = true
 		case errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission):
 			a.err = fmt.Errorf("authentication is on, but the certificate in spec.security.tls.clientSecret is not for etcd's user root: %w", err)
 		case a.err == nil:

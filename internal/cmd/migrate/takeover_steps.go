@@ -210,7 +210,8 @@ func (m *migration) createCluster(ctx context.Context) error {
 		return err
 	}
 	return m.changeStatus(ctx, c, func() {
-		c.Status.ClusterID, c.Status.ClusterToken = observe.FormatID(m.source.Etcd.ClusterID), m.source.clusterToken()
+		c.Status.ClusterID = observe.FormatID(m.source.Etcd.ClusterID)
+		c.Status.ClusterToken = m.source.clusterToken()
 		c.Status.AuthEnabled = m.source.Authentication
 	})
 }

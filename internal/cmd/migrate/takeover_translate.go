@@ -129,7 +129,8 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 	}
 	tls := v1alpha2.EtcdMemberTLS{PeerAutoTLS: resource.IsSelfSigned(pod)}
 	if c.Spec.TLS != nil && c.Spec.TLS.Client != nil {
-		tls.ClientServerSecretRef, tls.ClientMTLS = c.Spec.TLS.Client.ServerSecretRef, c.Spec.TLS.Client.OperatorClientSecretRef != nil
+		tls.ClientServerSecretRef = c.Spec.TLS.Client.ServerSecretRef
+		tls.ClientMTLS = c.Spec.TLS.Client.OperatorClientSecretRef != nil
 	}
 	if c.Spec.TLS != nil && c.Spec.TLS.Peer != nil {
 		tls.PeerSecretRef = c.Spec.TLS.Peer.SecretRef

@@ -212,7 +212,8 @@ func (m *migration) returnCluster(ctx context.Context) error {
 		before := &m.source.Services[i]
 		err := restore(ctx, m, before, func(o *corev1.Service) {
 			restoreMetadata(o, before)
-			o.Spec.Selector, o.Spec.Ports = before.Spec.Selector, before.Spec.Ports
+			o.Spec.Selector = before.Spec.Selector
+			o.Spec.Ports = before.Spec.Ports
 			o.Spec.PublishNotReadyAddresses = before.Spec.PublishNotReadyAddresses
 			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
 		})

@@ -22,7 +22,8 @@ type userDialer struct {
 // Dial implements etcd.Dialer. Passwords are sent only over TLS.
 func (d userDialer) Dial(to etcd.Target) (etcd.Client, error) {
 	if to.TLS != nil {
-		to.Username, to.Password = d.name, d.password
+		to.Username = d.name
+		to.Password = d.password
 	}
 	return d.Dialer.Dial(to)
 }

@@ -55,7 +55,9 @@ func (r *lenientReader) List(ctx context.Context, into client.ObjectList, opts .
 	for i := range members.Items {
 		if m := &members.Items[i]; m.Status.PVCName != "" {
 			pvc := corev1.PersistentVolumeClaim{}
-			pvc.Name, pvc.Namespace, pvc.Labels = m.Status.PVCName, m.Namespace, m.Labels
+			pvc.Name = m.Status.PVCName
+			pvc.Namespace = m.Namespace
+			pvc.Labels = m.Labels
 			pvc.OwnerReferences = m.OwnerReferences
 			pvc.UID = types.UID(m.Status.VolumeUID)
 			pvcs.Items = append(pvcs.Items, pvc)
@@ -82,7 +84,8 @@ func (o *Observation) AssumeCorrect(seen *plan.Cluster) {
 			kind = "PodDisruptionBudget"
 		}
 		if slices.Contains(o.Unreadable, kind) && !object.Exists {
-			object.Exists, object.Current = true, true
+			object.Exists = true
+			object.Current = true
 		}
 	}
 }

@@ -78,7 +78,8 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	if o.State = state; obs.checkUser(o) != nil {
 		return nil, obs.checkUser(o)
 	}
-	o.Cluster, o.Planned = state.Cluster, seen
+	o.Cluster = state.Cluster
+	o.Planned = seen
 	o.Decision = plan.Next(seen)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
@@ -117,7 +118,8 @@ func (obs *Observer) unreachableReason(o *Observation) error {
 			reached = true
 			continue
 		}
-		o.Failures[m.Object.Name], blocked = err, err
+		o.Failures[m.Object.Name] = err
+		blocked = err
 	}
 	if reached {
 		return nil

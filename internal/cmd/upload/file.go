@@ -86,7 +86,9 @@ func (f *File) inspect(content io.Reader) error {
 	if string(data.Sum(nil)) != string(announced) {
 		return errChecksum
 	}
-	f.ClusterVersion, f.Revision, f.DatabaseBytes = facts.ClusterVersion, facts.Revision, f.SizeBytes
+	f.ClusterVersion = facts.ClusterVersion
+	f.Revision = facts.Revision
+	f.DatabaseBytes = f.SizeBytes
 	f.AuthEnabled = facts.AuthEnabled
 	return nil
 }

@@ -68,7 +68,10 @@ func (c *idleCache) allowQuickCheck(key types.NamespacedName, now time.Time, isU
 }
 
 func (c *idleCache) remember(key types.NamespacedName, inputs string, until time.Time) {
-	c.change(key, func(e *idleEntry) { e.inputs, e.until = inputs, until })
+	c.change(key, func(e *idleEntry) {
+		e.inputs = inputs
+		e.until = until
+	})
 }
 
 func (c *idleCache) change(key types.NamespacedName, change func(*idleEntry)) {
@@ -122,7 +125,8 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName) (string, error) {
 	from, secret := r.APIReader, client.Object(&corev1.Secret{})
 	if r.Names != nil {
-		from, secret = r.Names, secretMetadata()
+		from = r.Names
+		secret = secretMetadata()
 	}
 	err := from.Get(ctx, key, secret)
 	return string(secret.GetUID()) + "/" + secret.GetResourceVersion(), client.IgnoreNotFound(err)

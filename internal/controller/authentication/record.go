@@ -70,7 +70,8 @@ func (r *Reconciler) writeRecord(ctx context.Context, s *authState, record auth.
 	root := s.root
 	var digest string
 	digest, root.Kept = record.Users[resource.RootUser]
-	root.Password, root.Next = s.passwords[digest].Reveal(), s.passwords[record.Next].Reveal()
+	root.Password = s.passwords[digest].Reveal()
+	root.Next = s.passwords[record.Next].Reveal()
 	if root.Kept != s.root.Kept || root.Password != s.root.Password || root.Next != s.root.Next {
 		if err := r.writeSecret(ctx, s, root); err != nil {
 			return err
@@ -86,7 +87,8 @@ func (r *Reconciler) writeSecret(ctx context.Context, s *authState, root resourc
 	if err := r.Client.Update(ctx, secret); err != nil {
 		return fmt.Errorf("update Secret %s: %w", secret.Name, err)
 	}
-	s.secret, s.root = secret, root
+	s.secret = secret
+	s.root = root
 	return nil
 }
 

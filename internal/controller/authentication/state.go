@@ -40,7 +40,9 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 		Restored: resource.IsRestored(c) || hasRestoredMember(observed) || resource.HasJoined(c), WasOn: c.Status.AuthEnabled,
 	}}
 	if p := c.Status.Promotion; p != nil {
-		s.auth.Promoted, s.auth.KeepsAccess, s.auth.Overwrites = true, p.KeepsAccess, resource.OverwriteOf(c) == v1alpha2.OverwriteAll
+		s.auth.Promoted = true
+		s.auth.KeepsAccess = p.KeepsAccess
+		s.auth.Overwrites = resource.OverwriteOf(c) == v1alpha2.OverwriteAll
 	}
 	var err error
 	if s.secret, err = r.readSecret(ctx, c.Namespace, resource.OperatorRootName(c.Name)); err != nil {
@@ -68,7 +70,9 @@ func hasRestoredMember(observed *observe.State) bool {
 func (s *authState) planRecord() auth.Record {
 	record := auth.Record{Users: map[string]string{}, Next: s.passwordDigest(s.root.Next)}
 	if kept := s.cluster.Status.Auth; kept != nil {
-		record.Enabled, record.Adopted, record.Roles = kept.KeptOn, kept.Adopted, slices.Clone(kept.Roles)
+		record.Enabled = kept.KeptOn
+		record.Adopted = kept.Adopted
+		record.Roles = slices.Clone(kept.Roles)
 		record.Held = kept.Held
 		for _, u := range kept.Users {
 			record.Users[u.Name] = u.PasswordDigest

@@ -38,10 +38,12 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 	after := before.DeepCopy()
 	conditions := condition.NewWriter(&after.Status.Conditions, before.Generation, r.Now())
 	if s.hasNoRecord { // nothing is left to manage
-		after.Status.Auth, after.Status.AuthEnabled = recordWithoutSpec(before), false
+		after.Status.Auth = recordWithoutSpec(before)
+		after.Status.AuthEnabled = false
 		conditions.Remove(v1alpha2.ConditionAuthReady)
 	} else {
-		after.Status.Auth, after.Status.AuthHistory = s.statusRecord(), s.statusHistory()
+		after.Status.Auth = s.statusRecord()
+		after.Status.AuthHistory = s.statusHistory()
 		if s.observedEtcd() {
 			after.Status.AuthEnabled = s.auth.Observed.Enabled
 		}

@@ -39,7 +39,8 @@ func applySettings(from v1alpha2.CertManagerCertificates, to *cmv1.CertificateSp
 		names = append(names, settingDuration)
 	}
 	if from.RenewBefore != nil {
-		to.RenewBefore, to.RenewBeforePercentage = from.RenewBefore, nil // cert-manager accepts only one of them
+		to.RenewBefore = from.RenewBefore
+		to.RenewBeforePercentage = nil // cert-manager accepts only one of them
 		names = append(names, settingRenewBefore)
 	}
 	if key := from.PrivateKey; key != nil {

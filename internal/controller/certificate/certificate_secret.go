@@ -108,7 +108,8 @@ func (p *plane) secretToWrite(holder string) *corev1.Secret {
 	if secret == nil {
 		name, member := resource.LeafName(holder, p.kind), holder
 		if holder == p.operatorSecret() {
-			name, member = holder, ""
+			name = holder
+			member = ""
 		}
 		secret = resource.CertificateSecret(p.cluster, name, member)
 	}

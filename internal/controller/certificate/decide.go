@@ -98,7 +98,9 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 	t.Successor = m.name == resource.SuccessorName(p.cluster)
 	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)
-	t.InUse, t.Memory, t.Spare = process, m.inMemory(), m.isSpare()
+	t.InUse = process
+	t.Memory = m.inMemory()
+	t.Spare = m.isSpare()
 	if t.Given.Bundle = p.bundleFingerprints(next); !secured { // its first start with TLS takes the bundle that is published then
 		t.Given.Bundle = p.publishedFingerprints()
 	}
@@ -117,7 +119,8 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 		}
 	case shown != nil: // the Secret was lost while the member runs
 		offers = preferShown(offers, t.Has.Leaf)
-		t.Has.Leaf.Serial, t.Has.Leaf.Renew = unknownSerial, p.now
+		t.Has.Leaf.Serial = unknownSerial
+		t.Has.Leaf.Renew = p.now
 		t.Given.Leaf = t.Has.Leaf
 	}
 	if p.hasNoHandshakes(m) {
@@ -179,7 +182,8 @@ func (p *plane) buildTrustClient(holder string, offers []offer) trust.Client {
 	c := trust.Client{Name: holder, Operator: holder == p.operatorSecret(), Offers: offeredLeaves(offers)}
 	p.offers[holder] = offers
 	if stored.usable {
-		c.Given, c.For = p.describeLeaf(stored.material.Chain, holder, pki.ClientUsages()), p.now.Sub(stored.sameCAsSince)
+		c.Given = p.describeLeaf(stored.material.Chain, holder, pki.ClientUsages())
+		c.For = p.now.Sub(stored.sameCAsSince)
 	}
 	return c
 }

@@ -59,7 +59,9 @@ func (p *plane) expiries() []expiry {
 
 func (e *expiry) keepEarliest(c *x509.Certificate, end time.Time, subject string) {
 	if e.Certificate == nil || end.Before(e.end) {
-		e.Certificate, e.end, e.subject = c, end, subject
+		e.Certificate = c
+		e.end = end
+		e.subject = subject
 	}
 }
 

@@ -101,7 +101,8 @@ func (p *plane) suffices(secret *corev1.Secret, need pki.Need) bool {
 	case !p.isInherited() || len(need.Names) == 0:
 		return false
 	}
-	need.Names, need.Usages = nil, p.verifiedUsages()
+	need.Names = nil
+	need.Usages = p.verifiedUsages()
 	for _, m := range p.members {
 		if p.certificates[m.name].usable {
 			need.Names = append(need.Names, p.hostOf(m.name))

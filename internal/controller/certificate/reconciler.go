@@ -107,7 +107,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, before *clusterState, step *step) (reconcile.Result, error) {
 	from, names := r.APIReader, r.APIReader
 	if step.onlyRecords {
-		from, names = kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdCluster{}), r.Names
+		from = kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdCluster{})
+		names = r.Names
 	}
 	s, err := r.readState(ctx, from, names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
@@ -171,7 +172,9 @@ func (r *Reconciler) finishReconcile(
 	var conflict *nameConflict
 	var problems []problem
 	if errors.As(stepErr, &conflict) {
-		problems, stepErr, step = []problem{conflict.problem()}, nil, nil
+		problems = []problem{conflict.problem()}
+		stepErr = nil
+		step = nil
 	}
 	if kube.IsBlocked(stepErr) || errors.As(stepErr, new(*rejection)) {
 		problems = []problem{{v1alpha2.ReasonCertificatePending, stepErr.Error()}}

@@ -107,7 +107,8 @@ func certManagerSource(p *plane) (s certificateSource) {
 		}
 		usages, need := p.verifiedUsages(), p.needOfMembers(o.secretReference)
 		if o.operator {
-			usages, need = pki.ClientUsages(), p.needOfOperator(o, s.wantedCAs)
+			usages = pki.ClientUsages()
+			need = p.needOfOperator(o, s.wantedCAs)
 		}
 		m, err := p.issuedMaterial(o, need)
 		if s.lastStep == nil {
@@ -236,12 +237,15 @@ func (p *plane) setCertificateSpec(c *cmv1.Certificate, o wantedCertificate) {
 }
 
 func (p *plane) setNamesAndUsages(s *cmv1.CertificateSpec, o wantedCertificate) {
-	s.CommonName, s.DNSNames, s.IPAddresses = rootUser, nil, nil
+	s.CommonName = rootUser
+	s.DNSNames = nil
+	s.IPAddresses = nil
 	s.Usages = []cmv1.KeyUsage{cmv1.UsageDigitalSignature, cmv1.UsageClientAuth}
 	if !o.operator {
 		// It has no common name: etcd's gateway connects as a client with this certificate, and etcd would take the name for a user.
 		dns, ips := p.sharedNames()
-		s.CommonName, s.DNSNames = "", dns
+		s.CommonName = ""
+		s.DNSNames = dns
 		for _, ip := range ips {
 			s.IPAddresses = append(s.IPAddresses, ip.String())
 		}

@@ -61,7 +61,8 @@ func (s *clusterState) tlsStatus(planes []*plane, publish bool) *v1alpha2.TLSSta
 		case p.nextStage() != trust.StageSelfSigned && !s.isPlaneInUse(p.kind) && p.deleteUnneededOnPlane() == nil:
 			*into = nil
 		default:
-			(*into).Stage, (*into).Message = v1alpha2.TLSStage(p.nextStage()), p.stageProgress()
+			(*into).Stage = v1alpha2.TLSStage(p.nextStage())
+			(*into).Message = p.stageProgress()
 		}
 	}
 	if *status == (v1alpha2.TLSStatus{}) {
@@ -93,14 +94,16 @@ func (p *plane) planeStatus(publish bool) *v1alpha2.PlaneTLSStatus {
 	messages = append(messages, p.warnings...)
 	if p.decided {
 		d := p.decision
-		status.Phase, status.AtOnce = v1alpha2.TLSPhase(d.Phase), d.RestartTogether || d.Reconnect
+		status.Phase = v1alpha2.TLSPhase(d.Phase)
+		status.AtOnce = d.RestartTogether || d.Reconnect
 		messages = append(messages, d.Message)
 		if publish {
 			p.setBundleTimes(status)
 		}
 	}
 	status.Message = strings.Join(messages, "; ")
-	status.NotAfter, status.RootsNotAfter = nil, nil
+	status.NotAfter = nil
+	status.RootsNotAfter = nil
 	for _, e := range p.expiries() {
 		switch {
 		case e.Certificate == nil:
@@ -117,7 +120,8 @@ func (p *plane) planeStatus(publish bool) *v1alpha2.PlaneTLSStatus {
 func (p *plane) setBundleTimes(status *v1alpha2.PlaneTLSStatus) {
 	bundle := p.memberBundle()
 	before := status.CAs
-	status.Bundle, status.CAs = bundle.Hash(), nil
+	status.Bundle = bundle.Hash()
+	status.CAs = nil
 	for _, fingerprint := range bundle.Fingerprints() {
 		ca := v1alpha2.TrustedCA{Fingerprint: fingerprint, Since: metav1.NewTime(p.now)}
 		ca.ClientsOnly = slices.Contains(p.decision.ClientsOnly, fingerprint)
@@ -141,31 +145,37 @@ func (s *clusterState) readyCondition(planes []*plane, problems []problem) metav
 		for i, problem := range problems {
 			messages[i] = problem.message
 		}
-		c.Reason, c.Message = problems[0].reason, strings.Join(messages, "; ")
+		c.Reason = problems[0].reason
+		c.Message = strings.Join(messages, "; ")
 		return c
 	}
 	var messages []string
 	for _, p := range planes {
 		switch {
 		case !p.decided:
-			c.Reason, c.Message = v1alpha2.ReasonCertificatePending, fmt.Sprintf("there is no CA for %s connections yet: creating it", p.kind)
+			c.Reason = v1alpha2.ReasonCertificatePending
+			c.Message = fmt.Sprintf("there is no CA for %s connections yet: creating it", p.kind)
 			return c
 		case p.decision.Phase != trust.PhaseSettled || !p.isBundlePublished():
-			c.Reason, c.Message = p.decision.Reason, fmt.Sprintf("%s: %s", p.kind, p.decision.Message)
+			c.Reason = p.decision.Reason
+			c.Message = fmt.Sprintf("%s: %s", p.kind, p.decision.Message)
 			return c
 		}
 		messages = append(append(messages, fmt.Sprintf("%s: %s", p.kind, p.decision.Message)), p.warnings...)
 	}
 	for _, p := range s.allPlanes(planes) {
 		if progress := p.stageProgress(); progress != "" {
-			c.Reason, c.Message = v1alpha2.ReasonChangingTransport, progress
+			c.Reason = v1alpha2.ReasonChangingTransport
+			c.Message = progress
 			return c
 		}
 	}
 	if resource.StageOf(s.cluster, resource.PeerPlane) == v1alpha2.TLSSelfSigned {
 		messages = append(messages, "peer: members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer")
 	}
-	c.Status, c.Reason, c.Message = metav1.ConditionTrue, v1alpha2.ReasonCertificatesValid, strings.Join(messages, "; ")
+	c.Status = metav1.ConditionTrue
+	c.Reason = v1alpha2.ReasonCertificatesValid
+	c.Message = strings.Join(messages, "; ")
 	return c
 }
 

@@ -230,7 +230,8 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 	}
 	usages, bundle := p.verifiedUsages(), p.memberBundle()
 	if holder == p.operatorSecret() || p.findApplication(holder) != nil {
-		usages, bundle = pki.ClientUsages(), p.clientBundle()
+		usages = pki.ClientUsages()
+		bundle = p.clientBundle()
 	}
 	data, err := m.Data(bundle)
 	if err != nil {

@@ -120,7 +120,8 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return r.postpone(ctx, state.Cluster, scanPause)
 	}
 	r.scans.end(key)
-	known.Last, known.Took = begun, r.Now().Sub(begun)
+	known.Last = begun
+	known.Took = r.Now().Sub(begun)
 	r.took.Store(key, known.Took)
 	if err := r.updateStatus(ctx, state, outcome, begun); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -145,7 +146,8 @@ func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha
 		known.Phase = comparisonPhase(c.UID, known.Period)
 	}
 	if last := c.Status.Consistency; last != nil {
-		known.Last, known.CoversVoters = last.CheckedAt.Time, coversVoters(last, c.Status.Members)
+		known.Last = last.CheckedAt.Time
+		known.CoversVoters = coversVoters(last, c.Status.Members)
 	}
 	if took, ok := r.took.Load(client.ObjectKeyFromObject(c)); ok {
 		known.Took = took.(time.Duration)

@@ -72,7 +72,8 @@ func (r *PolicyReconciler) advance(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, defrags []v1alpha2.EtcdDefrag,
 ) (time.Duration, error) {
 	st := &policy.Status
-	st.ObservedGeneration, st.Active = policy.Generation, nil
+	st.ObservedGeneration = policy.Generation
+	st.Active = nil
 	var ended []v1alpha2.EtcdDefrag
 	for i := range defrags {
 		o := &defrags[i]

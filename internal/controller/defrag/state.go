@@ -79,10 +79,12 @@ func (r *Reconciler) readMembers(ctx context.Context, cluster client.ObjectKey, 
 	if err != nil {
 		return fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	s.members, s.run.Members = map[string]*v1alpha2.EtcdMember{}, map[string]defrag.Progress{}
+	s.members = map[string]*v1alpha2.EtcdMember{}
+	s.run.Members = map[string]defrag.Progress{}
 	for i := range all.Items {
 		if m := &all.Items[i]; m.Spec.Removal == nil {
-			s.members[m.Name], s.run.Members[m.Name] = m, progressOf(m.Status.Defragmentation, request)
+			s.members[m.Name] = m
+			s.run.Members[m.Name] = progressOf(m.Status.Defragmentation, request)
 		}
 	}
 	return nil
@@ -130,7 +132,8 @@ func ruleOf(rule *v1alpha2.DefragRule) plan.DefragRule {
 	if rule.MinReclaim != nil {
 		r.MinReclaim = rule.MinReclaim.Value()
 	}
-	r.FreeShare, r.QuotaUsage = percent(rule.FreeShareAbove), percent(rule.QuotaUsageAbove)
+	r.FreeShare = percent(rule.FreeShareAbove)
+	r.QuotaUsage = percent(rule.QuotaUsageAbove)
 	return r
 }
 

@@ -16,7 +16,9 @@ import (
 
 func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decision) {
 	st := &etcdDefrag.Status
-	st.ObservedGeneration, st.Members, st.Defragmented = etcdDefrag.Generation, nil, 0
+	st.ObservedGeneration = etcdDefrag.Generation
+	st.Members = nil
+	st.Defragmented = 0
 	for _, t := range d.Turns {
 		st.Members = append(st.Members, entryOf(t))
 		if t.Outcome == defrag.Done {

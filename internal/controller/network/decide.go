@@ -67,7 +67,8 @@ func (s *state) decideRemoval() decision {
 		switch p := &s.have[i]; {
 		case p.DeletionTimestamp != nil && s.isOurs(p): // it waits for the finalizer of another program
 		case s.isOurs(p):
-			d.remove, ours = p, append(ours, p.Name)
+			d.remove = p
+			ours = append(ours, p.Name)
 		case resource.IsolatesMembers(p, s.cluster, s.pods):
 			others = append(others, p.Name)
 		}

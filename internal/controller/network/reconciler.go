@@ -53,7 +53,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		err = r.write(ctx, d)
 	}
 	if kube.IsBlocked(err) {
-		d, err = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error()), nil
+		d = stall(v1alpha2.ReasonPolicyRefused, "%.1000s", err.Error())
+		err = nil
 	}
 	if err != nil {
 		return reconcile.Result{}, err
@@ -105,11 +106,17 @@ func (r *Reconciler) write(ctx context.Context, d decision) (err error) {
 	var verb, name string
 	switch {
 	case d.create != nil:
-		verb, name, err = "create", d.create.Name, r.Client.Create(ctx, d.create)
+		verb = "create"
+		name = d.create.Name
+		err = r.Client.Create(ctx, d.create)
 	case d.update != nil:
-		verb, name, err = "update", d.update.Name, r.Client.Update(ctx, d.update)
+		verb = "update"
+		name = d.update.Name
+		err = r.Client.Update(ctx, d.update)
 	default:
-		verb, name, err = "delete", d.remove.Name, r.Client.Delete(ctx, d.remove, client.Preconditions{UID: &d.remove.UID})
+		verb = "delete"
+		name = d.remove.Name
+		err = r.Client.Delete(ctx, d.remove, client.Preconditions{UID: &d.remove.UID})
 	}
 	if err != nil {
 		return fmt.Errorf("%s NetworkPolicy %s: %w", verb, name, err)

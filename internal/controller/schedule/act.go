@@ -27,7 +27,9 @@ func (r *Reconciler) createSnapshot(
 	err := r.Client.Create(ctx, snapshot)
 	switch {
 	case apierrors.IsAlreadyExists(err):
-		d.Step, d.Missed, d.Reason = backup.SkipRun(step), d.Missed+1, v1alpha2.ReasonNameTaken
+		d.Step = backup.SkipRun(step)
+		d.Missed = d.Missed + 1
+		d.Reason = v1alpha2.ReasonNameTaken
 		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, so this run of the schedule takes no snapshot", snapshot.Name)
 		return d, nil
 	case kube.IsBlocked(err):

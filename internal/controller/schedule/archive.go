@@ -185,7 +185,10 @@ func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
 	if orders.EndAt != 0 && given.EndAt == 0 {
 		notes.WithdrawnAt = s.plan.Now
 	}
-	orders.Sync, orders.EndAt, notes.Synced, notes.Sealed = given.Sync, given.EndAt, given.Synced, given.Sealed
+	orders.Sync = given.Sync
+	orders.EndAt = given.EndAt
+	notes.Synced = given.Synced
+	notes.Sealed = given.Sealed
 	resource.SetOrders(pod, orders)
 	resource.SetNotes(pod, notes)
 }
@@ -203,7 +206,9 @@ func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
 	if s.reader.KnowsKeys {
 		orders.Reader = s.reader
 	}
-	orders.Reader.Avoid, orders.Newest, orders.Pruned = s.unreliableObjects(), s.newestBase(), s.archive.Recorded.PrunedFor
+	orders.Reader.Avoid = s.unreliableObjects()
+	orders.Newest = s.newestBase()
+	orders.Pruned = s.archive.Recorded.PrunedFor
 	if s.cluster != nil && !s.plan.ClusterPaused { // a paused cluster has lost its number of members
 		orders.Spec = resource.ArchivedSpec(s.cluster)
 	}

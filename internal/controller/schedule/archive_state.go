@@ -56,7 +56,8 @@ func (r *ArchiveReconciler) readArchive(ctx context.Context, from client.Reader,
 		RefusedSteps: map[backup.ArchiveStep]string{}, NoBucket: !task.InBucket(schedule.Spec.Destination),
 	}
 	store := r.checkSecrets(ctx, schedule)
-	s.archive.Obstacle, s.publicKey = store.obstacle, store.publicKey
+	s.archive.Obstacle = store.obstacle
+	s.publicKey = store.publicKey
 	if err := errors.Join(r.readSource(ctx, from, s), s.readVolumes(ctx, from)); err != nil {
 		return nil, err
 	}
@@ -99,14 +100,16 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	if c == nil || a.ClusterID == "" || !a.Continuous {
 		return nil
 	}
-	a.Sync, a.Downgrading = resource.SyncRequest(c), !s.reader.Understands(c.Status.Version)
+	a.Sync = resource.SyncRequest(c)
+	a.Downgrading = !s.reader.Understands(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
 		a.Serves = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
 	}
 	in := r.Agent
 	if in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0); err == nil && a.Access.Reason == "" {
-		s.wanted, s.endpoints = resource.Archiver(s.schedule, c, in), in.Source.Endpoints
+		s.wanted = resource.Archiver(s.schedule, c, in)
+		s.endpoints = in.Source.Endpoints
 	}
 	return err
 }
@@ -126,7 +129,8 @@ func (s *archiveState) readVolumes(ctx context.Context, from client.Reader) erro
 		switch m := &members.Items[i]; {
 		case resource.IsSpare(m), m.Spec.Removal != nil && m.Spec.Removal.Confirmed:
 		case !m.Spec.Dormant:
-			a.Stopped, a.Volumes = false, nil
+			a.Stopped = false
+			a.Volumes = nil
 			return nil
 		default:
 			s.members[m.Name] = m
@@ -188,7 +192,8 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 		p.SilentFor = s.plan.Now.Sub(heard.At)
 	}
 	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have got its address
-		p.Answered, p.Answer = true, backup.Answer{
+		p.Answered = true
+		p.Answer = backup.Answer{
 			Stored: state.Stored, Lag: state.Lag + p.SilentFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle: backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
@@ -208,7 +213,9 @@ func (s *archiveState) addReader(pod *corev1.Pod) {
 		return
 	}
 	v, result := &a.Volumes[i], agentResult(pod)
-	v.Reader, v.Read, v.Problem = pod.Name, result.IsOver(), podProblem(pod)
+	v.Reader = pod.Name
+	v.Read = result.IsOver()
+	v.Problem = podProblem(pod)
 	switch data := task.ParseReport(result.Exit.Message).Member; {
 	case !result.Succeeded():
 	case data == nil || data.ClusterID != a.ClusterID || data.Revision == 0:

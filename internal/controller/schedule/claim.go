@@ -41,7 +41,8 @@ func (r *Reconciler) createPVC(ctx context.Context, s *scheduleState, d backup.S
 	case err != nil && !apierrors.IsAlreadyExists(err):
 		return d, fmt.Errorf("create PersistentVolumeClaim %s: %w", pvc.Name, err)
 	}
-	s.plan.Obstacle, s.plan.LacksPVC = backup.Obstacle{}, false
+	s.plan.Obstacle = backup.Obstacle{}
+	s.plan.LacksPVC = false
 	return d, nil
 }
 

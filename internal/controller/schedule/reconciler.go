@@ -90,15 +90,20 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 		r.enlargePVC(ctx, s)
 		return r.createSnapshot(ctx, s, d, step)
 	case backup.MarkForDeletion:
-		about, err = s.snapshots[step.Snapshot], r.markForDeletion(ctx, s.snapshots[step.Snapshot])
+		about = s.snapshots[step.Snapshot]
+		err = r.markForDeletion(ctx, s.snapshots[step.Snapshot])
 	case backup.DeleteSnapshot:
-		about, err = s.snapshots[step.Snapshot], r.deleteSnapshot(ctx, s.snapshots[step.Snapshot])
+		about = s.snapshots[step.Snapshot]
+		err = r.deleteSnapshot(ctx, s.snapshots[step.Snapshot])
 	case backup.RequestVerification:
-		about, err = s.snapshots[step.Snapshot], r.requestVerification(ctx, s, s.snapshots[step.Snapshot])
+		about = s.snapshots[step.Snapshot]
+		err = r.requestVerification(ctx, s, s.snapshots[step.Snapshot])
 	case backup.UpdateAccess:
-		about, err = s.snapshots[step.Snapshot], r.updateAccess(ctx, s, s.snapshots[step.Snapshot])
+		about = s.snapshots[step.Snapshot]
+		err = r.updateAccess(ctx, s, s.snapshots[step.Snapshot])
 	case backup.AddFinalizer, backup.RemoveFinalizer:
-		about, err = s.schedule, r.setFinalizer(ctx, s.schedule, step == backup.ScheduleStep(backup.AddFinalizer{}))
+		about = s.schedule
+		err = r.setFinalizer(ctx, s.schedule, step == backup.ScheduleStep(backup.AddFinalizer{}))
 	}
 	if kube.IsBlocked(err) { // no error, so that the status is still updated and reports the rejection
 		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (the refused step: %s)", about.GetName(), err, d.Message)

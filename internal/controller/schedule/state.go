@@ -154,7 +154,8 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	destination, operatorProvides := task.DestinationOf(s.schedule)
 	if destination.PVC != nil {
 		pvc := r.lookAtPVC(ctx, s, doubt)
-		doubt, s.plan.StoreCreated = doubt || pvc.isMissing, pvc.created
+		doubt = doubt || pvc.isMissing
+		s.plan.StoreCreated = pvc.created
 	}
 	if !doubt {
 		return
@@ -197,7 +198,8 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 		planned.Store = string(store)
 	}
 	if artifact := snapshot.Status.Artifact; artifact != nil {
-		planned.ClusterID, planned.Revision = artifact.ClusterID, artifact.Revision
+		planned.ClusterID = artifact.ClusterID
+		planned.Revision = artifact.Revision
 	}
 	switch {
 	case meta.IsStatusConditionTrue(snapshot.Status.Conditions, v1alpha2.ConditionVerified):

@@ -83,10 +83,14 @@ func readRecord(status *v1alpha2.EtcdSnapshotScheduleStatus) backup.ScheduleReco
 }
 
 func writeRecord(status *v1alpha2.EtcdSnapshotScheduleStatus, record backup.ScheduleRecord) {
-	status.Active, status.ExpectedSince = record.Active, metaTime(record.Since)
-	status.LastSuccessfulSnapshot, status.LastSuccessfulTime = record.Success.Snapshot, metaTime(record.Success.At)
-	status.LastVerifiedSnapshot, status.LastVerifiedTime = record.Verified.Snapshot, metaTime(record.Verified.At)
-	status.ConsecutiveFailures, status.LastFailure = int32(record.Failures), record.Failure
+	status.Active = record.Active
+	status.ExpectedSince = metaTime(record.Since)
+	status.LastSuccessfulSnapshot = record.Success.Snapshot
+	status.LastSuccessfulTime = metaTime(record.Success.At)
+	status.LastVerifiedSnapshot = record.Verified.Snapshot
+	status.LastVerifiedTime = metaTime(record.Verified.At)
+	status.ConsecutiveFailures = int32(record.Failures)
+	status.LastFailure = record.Failure
 }
 
 // metaTime returns nil for the zero time. The API stores whole seconds.

@@ -86,8 +86,12 @@ func (r *Reconciler) runAgent(
 
 func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.Job, error) {
 	in := s.agentIntent(task.Kind(step.Kind))
-	in.Number, in.Request = step.Number, step.Request
-	in.OperatorImage, in.EtcdRepository, in.PlatformUserIDs, in.Proxy = r.OperatorImage, r.EtcdRepository, r.PlatformUserIDs, r.Proxy
+	in.Number = step.Number
+	in.Request = step.Request
+	in.OperatorImage = r.OperatorImage
+	in.EtcdRepository = r.EtcdRepository
+	in.PlatformUserIDs = r.PlatformUserIDs
+	in.Proxy = r.Proxy
 	job, err := resource.AgentJob(s.snapshot, in)
 	if err != nil {
 		return nil, fmt.Errorf("build the Job for attempt %d of EtcdSnapshot %s: %w", step.Number, s.snapshot.Name, err)
@@ -138,7 +142,8 @@ func (s *snapshotState) waitInstead(reason, message string) backup.SnapshotDecis
 	}
 	if d.Record.Final() && !s.input.Deleting { // a verification waits, and the snapshot stays complete
 		d.Verifying = backup.Verifying{Waits: message != "", Message: message}
-		d.Reason, d.Message = "", ""
+		d.Reason = ""
+		d.Message = ""
 	}
 	return d
 }

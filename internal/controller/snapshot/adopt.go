@@ -28,7 +28,8 @@ func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) er
 	origin, copied := resource.OriginOf(s.snapshot)
 	restore := resource.RestoreOf(c)
 	awaited := c.Status.ClusterID == "" && restore != nil && restore.SnapshotRef != nil && restore.SnapshotRef.Name == s.snapshot.Name
-	s.input.Adopts, s.prerequisites.source.DatabaseBytes = copied || awaited, origin.Artifact.SizeBytes
+	s.input.Adopts = copied || awaited
+	s.prerequisites.source.DatabaseBytes = origin.Artifact.SizeBytes
 	return nil
 }
 

@@ -30,7 +30,8 @@ func attemptOf(job *batchv1.Job, now time.Time) backup.Attempt {
 		Job: job.Name, Number: resource.AttemptNumber(job), Request: job.Annotations[v1alpha2.AnnotationVerify], EndsBy: deadlineOf(job),
 	}
 	if !job.DeletionTimestamp.IsZero() {
-		t.JobDeleting, t.JobDeletingSince = true, job.DeletionTimestamp.Time
+		t.JobDeleting = true
+		t.JobDeletingSince = job.DeletionTimestamp.Time
 	}
 	for _, c := range job.Status.Conditions {
 		if c.Status != corev1.ConditionTrue {
@@ -38,11 +39,16 @@ func attemptOf(job *batchv1.Job, now time.Time) backup.Attempt {
 		}
 		switch since := c.LastTransitionTime.Time; {
 		case c.Type == batchv1.JobComplete:
-			t.State, t.Ended = backup.AttemptSucceeded, since
+			t.State = backup.AttemptSucceeded
+			t.Ended = since
 		case c.Type == batchv1.JobFailed:
-			t.State, t.Ended, t.PodRemains = backup.AttemptFailed, since, false // overrides the result of the earlier condition FailureTarget
+			t.State = backup.AttemptFailed
+			t.Ended = since
+			t.PodRemains = false // overrides the result of the earlier condition FailureTarget
 		case c.Type == batchv1.JobFailureTarget && t.State == backup.AttemptRunning && now.Sub(since) > podEndTimeout:
-			t.State, t.Ended, t.PodRemains = backup.AttemptFailed, since.Add(podEndTimeout), true
+			t.State = backup.AttemptFailed
+			t.Ended = since.Add(podEndTimeout)
+			t.PodRemains = true
 		}
 	}
 	t.PodRemains = t.PodRemains || job.Status.Active > 0 || job.Status.Terminating != nil && *job.Status.Terminating > 0
@@ -75,7 +81,9 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
 	}
 	if t.State == backup.AttemptSucceeded {
-		s.artifact, s.storedAt, s.prefixKeys = report.Artifact, report.StoredAt, report.PrefixKeys
+		s.artifact = report.Artifact
+		s.storedAt = report.StoredAt
+		s.prefixKeys = report.PrefixKeys
 		s.proofs[job.Name] = report.Proof
 		t.Message = report.Message
 		return
@@ -83,9 +91,11 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	if report.Succeeded || report.Reason == "" {
 		report.Reason = task.Interrupted
 	}
-	t.Reason, t.Message = string(report.Reason), cmp.Or(report.Message, string(report.Reason))
+	t.Reason = string(report.Reason)
+	t.Message = cmp.Or(report.Message, string(report.Reason))
 	t.Foreign = report.Reason == task.ForeignObject
-	t.Final, t.ConcernsStored = report.Reason.Final(), report.Reason.ConcernsStored()
+	t.Final = report.Reason.Final()
+	t.ConcernsStored = report.Reason.ConcernsStored()
 	if report.Reason != task.Interrupted {
 		return
 	}

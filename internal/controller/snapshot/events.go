@@ -91,7 +91,8 @@ func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, 
 	}
 	kind, reason := corev1.EventTypeWarning, "SnapshotDrill"+string(d.Outcome)
 	if d.Outcome == backup.VerificationPassed {
-		kind, reason = corev1.EventTypeNormal, "SnapshotVerified"
+		kind = corev1.EventTypeNormal
+		reason = "SnapshotVerified"
 	}
 	r.Recorder.Eventf(s, nil, kind, reason, "Drill", "%s", s.Status.Verification.Message)
 }

@@ -38,7 +38,8 @@ func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s
 	}
 	t := attemptOf(job, r.Now())
 	t.Outdated = pod == nil || pod.Status.Phase != corev1.PodRunning // the operator waits only for a Job whose Pod runs
-	s.jobs[job.Name], s.input.Inherited = job, []backup.Attempt{t}
+	s.jobs[job.Name] = job
+	s.input.Inherited = []backup.Attempt{t}
 	return nil
 }
 

@@ -64,7 +64,8 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		}
 	}
 	err = s.avoidOriginal(ctx, r.Client, kind)
-	s.input.Cluster, s.input.Store = s.prerequisites.clusterObstacle, s.prerequisites.storeObstacle
+	s.input.Cluster = s.prerequisites.clusterObstacle
+	s.input.Store = s.prerequisites.storeObstacle
 	return err
 }
 
@@ -130,7 +131,8 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	deadline := s.input.Deadline
 	in.Archive = s.archiveSettings(kind)
 	if kind == task.Save {
-		in.Source, in.Adopt = s.prerequisites.source, s.input.Adopts
+		in.Source = s.prerequisites.source
+		in.Adopt = s.input.Adopts
 		if s.input.Record.Attempts > 0 { // the first attempt gets the full deadline, later ones what is left of it
 			deadline = s.input.Created.Add(deadline).Sub(s.input.Now)
 		}

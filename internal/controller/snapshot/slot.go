@@ -36,7 +36,8 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	}
 	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.MaxConcurrent)
 	waiting := s.waitInstead(progress.AwaitingTurn, message)
-	waiting.Problem, waiting.RequeueAfter = d.Problem, delay
+	waiting.Problem = d.Problem
+	waiting.RequeueAfter = delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
 	return waiting
 }
@@ -92,7 +93,8 @@ func RunningAgents(ctx context.Context, cached client.Reader, shard string) (slo
 		key := types.NamespacedName{Namespace: job.Namespace, Name: owner.Name}
 		if cluster, ok := worksInShard(ctx, cached, key, shard); ok && began.After(work[newest[cluster]]) {
 			delete(work, newest[cluster])
-			work[key], newest[cluster] = began, key
+			work[key] = began
+			newest[cluster] = key
 		}
 	}
 	return work, nil

@@ -281,7 +281,8 @@ func (r *Reconciler) podOf(ctx context.Context, job *batchv1.Job) (*corev1.Pod, 
 // podRefusal returns why Kubernetes rejects the Pod of a Job, empty if it does not. The Job itself shows that only in Events.
 func (r *Reconciler) podRefusal(ctx context.Context, job *batchv1.Job) string {
 	pod := &corev1.Pod{ObjectMeta: *job.Spec.Template.ObjectMeta.DeepCopy(), Spec: *job.Spec.Template.Spec.DeepCopy()}
-	pod.Namespace, pod.Name = job.Namespace, job.Name
+	pod.Namespace = job.Namespace
+	pod.Name = job.Name
 	if err := r.Client.Create(ctx, pod, client.DryRunAll); kube.IsBlocked(err) {
 		return "Kubernetes rejects its Pod: " + err.Error()
 	}

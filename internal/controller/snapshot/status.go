@@ -37,9 +37,11 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 	now := &metav1.Time{Time: s.input.Now.Truncate(time.Second)}
 	s.setAccepted(&st, d, now)
 	st.ObservedGeneration = s.snapshot.Generation
-	st.Phase, st.Attempts = v1alpha2.SnapshotPhase(d.Record.Phase), int32(d.Record.Attempts)
+	st.Phase = v1alpha2.SnapshotPhase(d.Record.Phase)
+	st.Attempts = int32(d.Record.Attempts)
 	setTimes(&st, d.Record, now)
-	st.Progress, st.LastProblem = nil, nil
+	st.Progress = nil
+	st.LastProblem = nil
 	if d.Problem.Message != "" {
 		st.LastProblem = &v1alpha2.SnapshotProblem{Job: d.Problem.Job, Message: d.Problem.Message}
 	}
@@ -47,7 +49,8 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 		st.Progress = s.progress
 	}
 	if st.Phase == v1alpha2.SnapshotComplete && st.Artifact == nil && d.Basis != nil {
-		st.Artifact, st.PrefixKeys = s.artifactOf(d.Basis), s.prefixKeys
+		st.Artifact = s.artifactOf(d.Basis)
+		st.PrefixKeys = s.prefixKeys
 		d.Message = artifactSummary(st.Artifact)
 		if !s.storedAt.IsZero() {
 			s.setAdopted(&st)
@@ -139,7 +142,8 @@ func setVerified(conditions condition.Writer, s *snapshotState, d backup.Snapsho
 	c := metav1.Condition{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionUnknown, Reason: d.Basis.Reason, Message: d.Basis.Message}
 	switch d.Outcome {
 	case backup.VerificationPassed:
-		c.Status, c.Reason = metav1.ConditionTrue, string(backup.VerificationPassed)
+		c.Status = metav1.ConditionTrue
+		c.Reason = string(backup.VerificationPassed)
 		c.Message = restoredMessage
 	case backup.VerificationFailed:
 		c.Status = metav1.ConditionFalse

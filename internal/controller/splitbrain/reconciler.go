@@ -92,7 +92,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	state.Problem = cmp.Or(problem, state.Problem)
 	verdict, isKnown := plan.TwoPrimaries(describe(c, *at, state))
 	found := &metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: metav1.ConditionUnknown}
-	found.Reason, found.Message = verdict.Reason, verdict.Message
+	found.Reason = verdict.Reason
+	found.Message = verdict.Message
 	if isKnown {
 		found.Status = map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}[verdict.Holds]
 	}

@@ -38,7 +38,8 @@ type token struct {
 func (a authority) clone() authority {
 	a.users, a.roles = maps.Clone(a.users), maps.Clone(a.roles)
 	if a.users == nil {
-		a.users, a.roles = map[string]user{}, map[string][]etcd.Permission{}
+		a.users = map[string]user{}
+		a.roles = map[string][]etcd.Permission{}
 	}
 	a.changes++
 	return a

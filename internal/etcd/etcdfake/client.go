@@ -172,7 +172,8 @@ func (p *Process) status() etcd.Status {
 		Alarms:           slices.Clone(p.state().alarms),
 	}
 	if !before36(s.Version) {
-		s.StorageVersion, s.DBSizeQuota = cmp.Or(p.data.storage, "3.5")+".0", cmp.Or(p.args.Quota, defaultQuota)
+		s.StorageVersion = cmp.Or(p.data.storage, "3.5") + ".0"
+		s.DBSizeQuota = cmp.Or(p.args.Quota, defaultQuota)
 		if target := p.state().target; target != "" {
 			s.Downgrade = target + ".0"
 		}

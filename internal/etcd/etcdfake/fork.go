@@ -12,8 +12,11 @@ func (w *World) Fork(clock clock.PassiveClock) *World {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f := New(clock)
-	f.corruptions, f.versionsChecked, f.defragmentationTime = w.corruptions, w.versionsChecked, w.defragmentationTime
-	f.hidesLogins, f.hashCheckTime = w.hidesLogins, w.hashCheckTime
+	f.corruptions = w.corruptions
+	f.versionsChecked = w.versionsChecked
+	f.defragmentationTime = w.defragmentationTime
+	f.hidesLogins = w.hidesLogins
+	f.hashCheckTime = w.hashCheckTime
 	maps.Copy(f.firstLogs, w.firstLogs)
 	maps.Copy(f.cuts, w.cuts)
 	maps.Copy(f.ailments, w.ailments)

@@ -59,7 +59,8 @@ func (c *client) CompactTwice(ctx context.Context, revision int64) error {
 			return etcd.ErrFutureRevision
 		}
 		s := *p.state()
-		s.compact, s.unhashed = revision, revision
+		s.compact = revision
+		s.unhashed = revision
 		s.compactions++
 		return changeError(p.world.commit(p, &s, ""))
 	})

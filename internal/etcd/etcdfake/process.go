@@ -95,7 +95,10 @@ func (p *Process) Keys() []string {
 
 // SetDBSize sets the size of the database that the member reports, in bytes.
 func (p *Process) SetDBSize(total, inUse int64) {
-	p.world.change(func() { p.data.dbSize, p.data.dbSizeInUse = total, inUse })
+	p.world.change(func() {
+		p.data.dbSize = total
+		p.data.dbSizeInUse = inUse
+	})
 }
 
 // IsDefragmenting reports whether the member does not answer because it is being defragmented.
@@ -120,6 +123,8 @@ func (p *Process) end(code int, message string) {
 		p.data.dbSize = p.fragmentedSize
 	}
 	p.exit = &Exit{Code: code, Message: message}
-	p.serving, p.leader, p.match = false, 0, nil
+	p.serving = false
+	p.leader = 0
+	p.match = nil
 	p.world.processes = slices.DeleteFunc(slices.Clone(p.world.processes), func(q *Process) bool { return q == p })
 }

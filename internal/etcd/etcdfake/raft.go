@@ -63,7 +63,8 @@ func (w *World) stopRemoved() bool {
 func (w *World) dropLostLeaders() {
 	for _, p := range w.processes {
 		if p.leads() && (!p.mayLead() || w.countSupporters(p) < p.state().majority()) {
-			p.leader, p.match = 0, nil
+			p.leader = 0
+			p.match = nil
 		}
 	}
 	for _, p := range w.processes {
@@ -144,7 +145,8 @@ func (w *World) makeLeader(p *Process) {
 	}
 	for _, q := range followers {
 		q.setLeader(p.data.memberID)
-		q.match, q.data.term = nil, term+1
+		q.match = nil
+		q.data.term = term + 1
 	}
 	p.match = map[uint64]uint64{p.data.memberID: p.data.log.lastIndex()}
 	w.propose(p, p.state(), "")
@@ -232,7 +234,8 @@ func (w *World) publishMembers() bool {
 			continue
 		}
 		m, _ := l.state().member(p.data.memberID)
-		m.Name, m.ClientURLs = p.args.Name, []string{p.args.ClientURL}
+		m.Name = p.args.Name
+		m.ClientURLs = []string{p.args.ClientURL}
 		p.serving = true
 		w.propose(l, l.state().replace(m), "")
 		return true

@@ -30,8 +30,11 @@ func (r peerReader) Sample(ctx context.Context, port etcd.Target) (etcd.Sample, 
 	}
 	p.count()
 	s := p.counted
-	s.Started, s.HasLeader, s.Occupied = p.started, p.leader != 0, p.isDefragmenting()
-	s.Logged, s.Applied = p.data.log.lastIndex(), p.data.log.lastIndex()
+	s.Started = p.started
+	s.HasLeader = p.leader != 0
+	s.Occupied = p.isDefragmenting()
+	s.Logged = p.data.log.lastIndex()
+	s.Applied = p.data.log.lastIndex()
 	return s, nil
 }
 
@@ -58,7 +61,8 @@ func (p *Process) count() {
 
 func (p *Process) countSyncs(n uint64) {
 	s, onDisk := &p.counted, cmp.Or(p.ailment().SyncTime, usualSyncTime)
-	s.Syncs, s.Commits = s.Syncs+n, s.Commits+n
+	s.Syncs = s.Syncs + n
+	s.Commits = s.Commits + n
 	s.SyncTime += time.Duration(n) * (onDisk + p.cpuWait())
 	s.CommitTime += time.Duration(n) * (onDisk + p.cpuWait())
 	switch {

@@ -172,7 +172,8 @@ func (c *cluster) roles(t testing.TB, names ...string) (leader string, followers
 func (c *cluster) rolesAndTerm(t testing.TB, names ...string) (leader string, followers []string, term uint64) {
 	t.Helper()
 	c.eventually(t, "agree on a leader", func() error {
-		leader, followers = "", nil
+		leader = ""
+		followers = nil
 		seen := map[uint64]bool{}
 		for _, name := range names {
 			s, err := c.dial(t, name).Status(within(t, patience))
@@ -181,7 +182,8 @@ func (c *cluster) rolesAndTerm(t testing.TB, names ...string) (leader string, fo
 			}
 			seen[s.Leader] = true
 			if s.Leader == s.MemberID {
-				leader, term = name, s.RaftTerm
+				leader = name
+				term = s.RaftTerm
 			} else {
 				followers = append(followers, name)
 			}

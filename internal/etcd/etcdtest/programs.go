@@ -82,7 +82,9 @@ func BuildLauncher(t testing.TB) string {
 	run := func(args ...string) string {
 		var stderr strings.Builder
 		cmd := exec.Command("go", append(args, "./cmd/etcd-launcher")...)
-		cmd.Dir, cmd.Env, cmd.Stderr = repository(t), append(os.Environ(), "CGO_ENABLED=0"), &stderr
+		cmd.Dir = repository(t)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		cmd.Stderr = &stderr
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%s: %v: %s", cmd, err, &stderr)
@@ -132,7 +134,9 @@ func FreeAddress(t testing.TB) string {
 	defer ports.Unlock()
 	for first := firstPort; ports.pvc == nil && first < endOfPorts; first += portsOfAProcess {
 		if l, err := net.Listen("tcp", loopback(first)); err == nil {
-			ports.pvc, ports.first, ports.last = l, first, first
+			ports.pvc = l
+			ports.first = first
+			ports.last = first
 		}
 	}
 	for tries := 0; ports.pvc != nil && tries < portsOfAProcess; tries++ {

@@ -82,7 +82,9 @@ func (c *cluster) checkHealthyRemoval(t testing.TB, members []string) {
 	var leader, via, other string
 	c.eventually(t, "refuse to remove the leader", func() error {
 		now, followers := c.roles(t, members...)
-		leader, via, other = now, followers[0], followers[1]
+		leader = now
+		via = followers[0]
+		other = followers[1]
 		c.h.Kill(t, other)
 		c.restart(t, other)
 		c.waitServing(t, other)

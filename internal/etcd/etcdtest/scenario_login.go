@@ -20,7 +20,8 @@ func (c *cluster) enableAuth(t testing.TB, via string) {
 	wantOK(t, "grant role app", client.GrantRole(within(t, patience), "app", "app"))
 	wantOK(t, "grant prefix app/", client.GrantPermission(within(t, patience), "app", etcd.Prefix("app/", etcd.ReadWrite)))
 	wantOK(t, "enable", client.EnableAuth(within(t, patience)))
-	c.user, c.password = etcd.Root, rootPassword
+	c.user = etcd.Root
+	c.password = rootPassword
 	for name := range c.args { // wait until each member has applied it
 		c.wantAuth(t, name, true)
 	}

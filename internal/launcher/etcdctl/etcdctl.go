@@ -41,7 +41,8 @@ func Exec(given []string) error {
 			return fmt.Errorf("read the password of %s: %w", name, err)
 		}
 		environment = slices.DeleteFunc(environment, func(v string) bool { return strings.HasPrefix(v, userVariable+"=") })
-		given, environment = rest, append(environment, userVariable+"="+name+":"+password)
+		given = rest
+		environment = append(environment, userVariable+"="+name+":"+password)
 	}
 	args := slices.Concat([]string{program}, missingFlags(given, os.Getenv, etcd), given)
 	if err := syscall.Exec(program, args, environment); err != nil {

@@ -23,9 +23,11 @@ func userWithoutPassword(given []string, env func(string) string) (name string, 
 		case arg == "--password" || strings.HasPrefix(arg, "--password="):
 			return "", given
 		case found:
-			name, rest = value, slices.Delete(slices.Clone(given), i, i+1)
+			name = value
+			rest = slices.Delete(slices.Clone(given), i, i+1)
 		case arg == "--user" && i+1 < end:
-			name, rest = given[i+1], slices.Delete(slices.Clone(given), i, i+2) //nolint:gosec // i+1 < end
+			name = given[i+1]
+			rest = slices.Delete(slices.Clone(given), i, i+2) //nolint:gosec // i+1 < end
 		}
 	}
 	if name == "" || strings.Contains(name, ":") || env("ETCDCTL_PASSWORD") != "" {

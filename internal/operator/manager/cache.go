@@ -75,7 +75,8 @@ func dropLargeData(in any) any {
 			size += len(value)
 		}
 		if size > maxCachedData {
-			o.Data, o.BinaryData = nil, nil
+			o.Data = nil
+			o.BinaryData = nil
 		}
 	}
 	return in
@@ -103,7 +104,10 @@ func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, err
 				return in, nil
 			}
 			trimmed := certificate.SecretMetadata()
-			trimmed.Namespace, trimmed.Name, trimmed.UID, trimmed.ResourceVersion = o.Namespace, o.Name, o.UID, o.ResourceVersion
+			trimmed.Namespace = o.Namespace
+			trimmed.Name = o.Name
+			trimmed.UID = o.UID
+			trimmed.ResourceVersion = o.ResourceVersion
 			// With this label, a Secret requests a client certificate for a cluster.
 			if cluster, found := o.Labels[v1alpha2.LabelClientCertificateOf]; found {
 				trimmed.Labels = map[string]string{v1alpha2.LabelClientCertificateOf: cluster}
@@ -126,7 +130,8 @@ func trimNode(in any) (any, error) {
 	trimmed := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
 		Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion, Labels: node.Labels,
 	}}
-	trimmed.Spec.Taints, trimmed.Spec.Unschedulable = node.Spec.Taints, node.Spec.Unschedulable
+	trimmed.Spec.Taints = node.Spec.Taints
+	trimmed.Spec.Unschedulable = node.Spec.Unschedulable
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {
 			trimmed.Status.Conditions = append(trimmed.Status.Conditions, corev1.NodeCondition{Type: c.Type, Status: c.Status})

@@ -23,7 +23,8 @@ func labelLeader(mgr ctrl.Manager, o Options) error {
 		return nil
 	}
 	pod := &corev1.Pod{}
-	pod.Namespace, pod.Name = o.PodNamespace, o.PodName
+	pod.Namespace = o.PodNamespace
+	pod.Name = o.PodName
 	return mgr.Add(everyReplica(func(ctx context.Context) error {
 		if !setLeaderLabel(ctx, mgr.GetClient(), pod, "null") {
 			return nil

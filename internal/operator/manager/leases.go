@@ -63,7 +63,9 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace, shard string) error {
 	}
 	former := *own
 	former.LeaseMeta.Name = formerLeaseName
-	b.own, b.former, b.lost = &optionalLease{Interface: own}, &optionalLease{Interface: &former}, make(chan string, 1)
+	b.own = &optionalLease{Interface: own}
+	b.former = &optionalLease{Interface: &former}
+	b.lost = make(chan string, 1)
 	if b.namespace = own.LeaseMeta.Namespace; shard != v1alpha2.DefaultShard {
 		b.former.Interface = unusedLease{own}
 	}

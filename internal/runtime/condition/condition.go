@@ -28,7 +28,8 @@ func NewWriter(conditions *[]metav1.Condition, generation int64, now time.Time) 
 
 // Put adds c, or replaces the condition of its type. The time of the last transition changes only with the status.
 func (w Writer) Put(c metav1.Condition) {
-	c.ObservedGeneration, c.LastTransitionTime = w.generation, w.now
+	c.ObservedGeneration = w.generation
+	c.LastTransitionTime = w.now
 	if len(c.Message) > maxMessage { // it may quote a Pod, and Kubernetes would refuse the whole status
 		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "")
 	}

@@ -42,7 +42,8 @@ func readAccess(ctx context.Context, from client.Reader, a *access, failed int) 
 		_, secured := resource.MemberTrust(m, resource.ClientPlane)
 		return secured
 	}
-	a.source.ClusterID, a.source.UID = a.cluster.Status.ClusterID, a.cluster.UID
+	a.source.ClusterID = a.cluster.Status.ClusterID
+	a.source.UID = a.cluster.UID
 	a.source.DatabaseBytes = databaseBytes(a.cluster)
 	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts prefer the voters in turn.
 	for i, m := range voters {
@@ -114,7 +115,8 @@ func readTrust(ctx context.Context, from client.Reader, a *access, voters []*v1a
 		pending("the CA bundle")
 		return nil
 	}
-	a.source.Trust, a.source.HasClientCAs = trust, len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
+	a.source.Trust = trust
+	a.source.HasClientCAs = len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
 	asks := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
 	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, asks) {
 		return nil
@@ -145,7 +147,8 @@ func readPasswords(ctx context.Context, from client.Reader, a *access, attempts 
 	}
 	if keys := resource.PasswordKeys(secret); len(keys) > 0 {
 		// While the password changes, etcd accepts one of two. If an attempt fails with one, the next attempt uses the other.
-		a.source.Root, a.source.PasswordKey = secret.Name, keys[attempts%len(keys)]
+		a.source.Root = secret.Name
+		a.source.PasswordKey = keys[attempts%len(keys)]
 	}
 	return nil
 }

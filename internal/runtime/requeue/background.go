@@ -225,7 +225,8 @@ func (b *background) finish(ctx context.Context, req reconcile.Request, p *runni
 		after = progress.RetryDelay
 	}
 	if p.outdated {
-		after, priority = progress.CacheDelay, max(priority, 0)
+		after = progress.CacheDelay
+		priority = max(priority, 0)
 	}
 	if after > 0 {
 		enqueue(b.queue, req, after, priority)

@@ -113,7 +113,11 @@ func (k *Keeper) decide(
 	if c.UID == "" {
 		f.Selected = k.Name == v1alpha2.DefaultShard
 	}
-	k.gates.with(key, func(g *gate) { f.Open, f.Replaced, f.Busy = g.open, g.uid != c.UID, len(g.passes) > 0 })
+	k.gates.with(key, func(g *gate) {
+		f.Open = g.open
+		f.Replaced = g.uid != c.UID
+		f.Busy = len(g.passes) > 0
+	})
 	switch kube.OwnerOf(c) {
 	case "":
 		f.Owner = ownership.Nobody
@@ -228,7 +232,11 @@ func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached 
 		return progress.CacheDelay, err
 	}
 	w.foreign = ""
-	k.gates.with(key, func(g *gate) { g.open, g.uid = true, cached.UID; g.wakeVisitors(priority) })
+	k.gates.with(key, func(g *gate) {
+		g.open = true
+		g.uid = cached.UID
+		g.wakeVisitors(priority)
+	})
 	return 0, nil
 }
 

@@ -100,7 +100,8 @@ func (l *Limiter) placesByNamespace() map[string]int {
 
 func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 	if l.waiting == nil {
-		l.waiting, l.granted = map[types.NamespacedName]waiter{}, Work{}
+		l.waiting = map[types.NamespacedName]waiter{}
+		l.granted = Work{}
 	}
 	if now.Sub(l.readAt).Abs() < progress.RetryDelay {
 		return nil
@@ -114,7 +115,8 @@ func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 		return !running[key].IsZero() || now.Sub(at) >= cacheLag
 	})
 	maps.DeleteFunc(l.waiting, func(_ types.NamespacedName, w waiter) bool { return now.After(w.expires) })
-	l.running, l.readAt = running, now
+	l.running = running
+	l.readAt = now
 	return nil
 }
 

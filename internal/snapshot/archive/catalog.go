@@ -128,7 +128,8 @@ func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, f
 			return Segment{}, false, err
 		}
 		if len(segments) > 0 {
-			s, found = slices.MaxFunc(append(segments, s), compareSegments), true
+			s = slices.MaxFunc(append(segments, s), compareSegments)
+			found = true
 		}
 		if found {
 			listed++

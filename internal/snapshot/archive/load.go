@@ -130,14 +130,16 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 				next := segments[i+len(ahead)]
 				fetch := sync.OnceValues(func() ([]byte, error) { return a.fetch(ctx, next) })
 				running.Go(func() { _, _ = fetch() })
-				ahead, requested = append(ahead, fetch), requested+next.Bytes
+				ahead = append(ahead, fetch)
+				requested = requested + next.Bytes
 			}
 			l := loaded{Segment: s}
 			var err error
 			if l.content, err = a.decodeOriginal(ctx, s, ahead[0]); errors.As(err, &l.unusable) {
 				err = nil
 			}
-			ahead, done = slices.Delete(ahead, 0, 1), done+s.Bytes
+			ahead = slices.Delete(ahead, 0, 1)
+			done = done + s.Bytes
 			a.report(StepSegments, done, total)
 			if !yield(l, cmp.Or(err, ctx.Err())) {
 				return

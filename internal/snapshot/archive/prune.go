@@ -119,13 +119,15 @@ func (a Archive) pruneSegments(ctx context.Context, r retention, p *Pruned) erro
 			if !r.hasExpired(s.Point()) {
 				p.NeededKeys = addKey(p.NeededKeys, s.Key)
 			} else if s.HiddenVersion == "" && compareSegments(s, last) < 0 {
-				expired, bytes = append(expired, s.Name), bytes+s.Bytes
+				expired = append(expired, s.Name)
+				bytes = bytes + s.Bytes
 			}
 		}
 		if err := a.deleteAll(ctx, expired); err != nil {
 			return err
 		}
-		p.Segments, p.Bytes = p.Segments+len(expired), p.Bytes+bytes
+		p.Segments = p.Segments + len(expired)
+		p.Bytes = p.Bytes + bytes
 	}
 	return nil
 }

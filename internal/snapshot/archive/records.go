@@ -43,7 +43,8 @@ type Timeline struct {
 func TimelineOf(s task.ArchiveSettings, clusterID string, start time.Time) Timeline {
 	t := Timeline{ID: clusterID, Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Start: start.UTC()}
 	if s.Parent != nil {
-		t.Parent, t.ParentRevision = s.Parent.Timeline, s.Parent.Revision
+		t.Parent = s.Parent.Timeline
+		t.ParentRevision = s.Parent.Revision
 	}
 	for _, p := range s.Ancestors {
 		t.Ancestors = append(t.Ancestors, Point{Timeline: p.Timeline, Revision: p.Revision})

@@ -99,7 +99,8 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 	case err != nil:
 		return Plan{}, err
 	case wantsEnd:
-		p.Time, p.Behind = o.End.Time, o.End.Behind
+		p.Time = o.End.Time
+		p.Behind = o.End.Behind
 	}
 	p.Ended = o.Ended && p.Revision == o.End.Revision
 	return p, nil
@@ -159,7 +160,8 @@ func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, Ba
 		if !errors.Is(err, ErrDamaged) {
 			return b, record, err
 		}
-		failure, o.Bases = err, without(o.Bases, []string{b.Snapshot.Name})
+		failure = err
+		o.Bases = without(o.Bases, []string{b.Snapshot.Name})
 	}
 }
 
@@ -206,7 +208,8 @@ func (a Archive) findTime(ctx context.Context, p *Plan, segments []Segment, revi
 			times = append(times, l.changes[revision-l.After-1].Time)
 		}
 	}
-	p.Revision, p.Time = revision, slices.MinFunc(times, time.Time.Compare)
+	p.Revision = revision
+	p.Time = slices.MinFunc(times, time.Time.Compare)
 	return nil
 }
 
@@ -233,7 +236,8 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 		p.UncertainUntil = next.foundAt
 		return nil // the point keeps the last time at which it is known to have been the newest
 	}
-	p.Time, p.Behind = at.UTC(), 0
+	p.Time = at.UTC()
+	p.Behind = 0
 	return nil
 }
 
@@ -254,15 +258,18 @@ func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at t
 			return next, err
 		}
 		if l.unusable != nil {
-			next.unusable, next.unusableUntil = l.unusable, l.Last
+			next.unusable = l.unusable
+			next.unusableUntil = l.Last
 			continue
 		}
 		first := l.changes[from-l.After]
-		next.foundAt, next.wasWatched = first.Time, next.wasWatched || !first.Late
+		next.foundAt = first.Time
+		next.wasWatched = next.wasWatched || !first.Late
 		next.isAhead = next.isAhead || l.isAhead()
 		for _, c := range l.changes {
 			if c.Revision > p.Revision && !c.Time.After(at) {
-				p.Revision, p.Time = c.Revision, c.Time
+				p.Revision = c.Revision
+				p.Time = c.Time
 			}
 		}
 	}

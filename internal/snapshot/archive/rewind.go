@@ -61,7 +61,8 @@ func (r *rewind) setAside(l loaded) {
 
 func (r *rewind) fail(fault *TargetError, good, lastBad int64) {
 	if r.fault == nil || good < r.good.Revision {
-		r.fault, r.good = fault, Point{Timeline: r.base.Timeline, Revision: good}
+		r.fault = fault
+		r.good = Point{Timeline: r.base.Timeline, Revision: good}
 	}
 	r.lastBad = max(r.lastBad, lastBad)
 }
@@ -74,7 +75,8 @@ func (r *rewind) skipTo(revision int64) {
 	fault, lastBad := refusal(ErrMissing, "no object has %s", revisions(revision, r.next)), r.next
 	for _, l := range r.unusable {
 		if l.After < r.next && l.Last > revision {
-			fault, lastBad = l.unusable, max(lastBad, l.Last)
+			fault = l.unusable
+			lastBad = max(lastBad, l.Last)
 		}
 	}
 	r.fail(fault, revision, lastBad)

@@ -133,13 +133,15 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 	case kind > recordAuth:
 		return fmt.Errorf("a record has the unknown kind %d", kind)
 	case kind != recordChange && kind != recordLateChange:
-		s.revision, s.isList = d.revision, kind == recordLeaseList
+		s.revision = d.revision
+		s.isList = kind == recordLeaseList
 		d.samples = append(d.samples, s)
 		return nil
 	case s.time.Before(d.time):
 		return fmt.Errorf("the time goes back after revision %d", d.revision)
 	}
-	d.revision, d.time = d.revision+1, s.time
+	d.revision = d.revision + 1
+	d.time = s.time
 	c := Change{Revision: d.revision, Time: s.time, Late: kind == recordLateChange, Rows: rows}
 	d.changes = append(d.changes, c)
 	return c.check()
@@ -162,7 +164,8 @@ func (d *recordDecoder) readParts(record []byte) (rows []Row, s sample, err erro
 			s.leases = append(s.leases, l)
 		case partAuthEntry:
 			if s.auth == nil {
-				s.auth, d.auths = Auth{}, d.auths+1
+				s.auth = Auth{}
+				d.auths = d.auths + 1
 			}
 			m.err = s.auth.addEntry(m.text)
 		default:

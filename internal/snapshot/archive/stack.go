@@ -56,7 +56,8 @@ func (s *stack) push(row database.Row) error {
 		return fmt.Errorf("set merged keys aside: %w", err)
 	}
 	s.batches = append(s.batches, batch{len(s.top), crc32.ChecksumIEEE(s.top)})
-	s.written, s.top = s.size(), s.top[:0]
+	s.written = s.size()
+	s.top = s.top[:0]
 	return nil
 }
 
@@ -75,7 +76,8 @@ func (s *stack) pop() (rows []database.Row, err error) {
 	}
 	for len(rest) > 0 {
 		row, size := database.Row{Revision: number(), Index: number(), Deleted: number() == 1}, number()
-		row.Data, rest = rest[:size], rest[size:]
+		row.Data = rest[:size]
+		rest = rest[size:]
 		rows = append(rows, row)
 	}
 	s.top = s.top[:0]
@@ -86,7 +88,9 @@ func (s *stack) pop() (rows []database.Row, err error) {
 // readBatch shortens the file, which makes room for the growing database.
 func (s *stack) readBatch() error {
 	last := s.batches[len(s.batches)-1]
-	s.batches, s.written, s.top = s.batches[:len(s.batches)-1], s.written-int64(last.bytes), s.top[:last.bytes]
+	s.batches = s.batches[:len(s.batches)-1]
+	s.written = s.written - int64(last.bytes)
+	s.top = s.top[:last.bytes]
 	if _, err := s.file.ReadAt(s.top, s.written); err != nil {
 		return err
 	}

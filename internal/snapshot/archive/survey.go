@@ -63,7 +63,10 @@ func (s *Survey) updateWith(ctx context.Context, a Archive, bases []Base) error 
 	if err != nil {
 		return err
 	}
-	s.reader, s.bases, s.artifacts, s.hours = a.Reader, bases, artifacts, map[time.Time]hourSummary{}
+	s.reader = a.Reader
+	s.bases = bases
+	s.artifacts = artifacts
+	s.hours = map[time.Time]hourSummary{}
 	for i, hour := range hours {
 		s.hours[hour] = summaries[i]
 	}

@@ -30,7 +30,8 @@ func (m *message) scan() bool {
 	default:
 		n = protowire.ConsumeFieldValue(field, kind, m.rest)
 	}
-	m.field, m.number = field, int64(number)
+	m.field = field
+	m.number = int64(number)
 	return m.skip(n)
 }
 

@@ -60,7 +60,9 @@ func (w *Writer) SkipTo(revision int64) error {
 	case revision < w.open.Last:
 		return fmt.Errorf("skip from revision %d to %d: %w", w.open.Last, revision, ErrOutOfOrder)
 	case revision > w.open.Last:
-		w.open.After, w.open.Last, w.open.AfterGap = revision, revision, true
+		w.open.After = revision
+		w.open.Last = revision
+		w.open.AfterGap = true
 	}
 	return nil
 }

@@ -153,7 +153,9 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 	if found {
 		a.notePassed(last)
 		a.board.change(func(f *facts) {
-			f.Stored, f.endStored, f.storedAt = last.Last, last.End, last.Time
+			f.Stored = last.Last
+			f.endStored = last.End
+			f.storedAt = last.Time
 			if last.Time.Before(f.safeUntil) { // otherwise a clock was wrong
 				f.safeUntil = last.Time
 			}
@@ -161,7 +163,8 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 	}
 	a.recorder = &recorder{Archiver: a, ended: last.End, endedAt: a.Now()}
 	if waiting, exists := a.spool.newest(); exists && waiting.Last > last.Last {
-		last, found = waiting, true
+		last = waiting
+		found = true
 	}
 	if found {
 		a.recorder.beginAt(last.Point())

@@ -87,7 +87,8 @@ func (s *session) lookUp(ctx context.Context, id int64) error {
 func (f *follower) addLease(l archive.Lease) error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
-	f.leases.known[l.ID], f.leases.isListed = l.TTL, false
+	f.leases.known[l.ID] = l.TTL
+	f.leases.isListed = false
 	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLease(f.Now(), l) })
 }
 

@@ -33,7 +33,8 @@ func (r *recorder) beginAt(p archive.Point) {
 	const nameLength = 8
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.writer, r.sealed = archive.NewWriter(p, strings.ToLower(rand.Text()[:nameLength])), p.Time
+	r.writer = archive.NewWriter(p, strings.ToLower(rand.Text()[:nameLength]))
+	r.sealed = p.Time
 }
 
 // last returns the last recorded revision, or 0.

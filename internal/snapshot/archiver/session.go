@@ -166,7 +166,8 @@ func (s *session) sample(ctx context.Context) {
 		if !isUrgent && s.Now().Sub(sampledAt) < s.Limits.Sample {
 			continue
 		}
-		sampledAt, tried = s.Now(), order
+		sampledAt = s.Now()
+		tried = order
 		s.sampleOnce(ctx, order, isUrgent)
 	}
 }

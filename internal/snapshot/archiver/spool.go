@@ -60,7 +60,8 @@ func openSpool(dir string, limit int64) (*spool, error) {
 			continue
 		}
 		s.number, _ = strconv.Atoi(f.Name())
-		s.entries, s.size = append(s.entries, entry{Segment: segment, file: file}), s.size+segment.Bytes
+		s.entries = append(s.entries, entry{Segment: segment, file: file})
+		s.size = s.size + segment.Bytes
 	}
 	return s, nil
 }
@@ -90,14 +91,16 @@ func (s *spool) add(e entry, data []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.number++
-	e.file, e.Bytes = filepath.Join(s.dir, fmt.Sprintf("%012d", s.number)), int64(len(data))
+	e.file = filepath.Join(s.dir, fmt.Sprintf("%012d", s.number))
+	e.Bytes = int64(len(data))
 	text := slices.Concat(make([]byte, sha256.Size), []byte(e.Name+"\n"), data)
 	sum := sha256.Sum256(text[sha256.Size:])
 	copy(text, sum[:])
 	if err := os.WriteFile(e.file, text, 0o600); err != nil {
 		e.data = bytes.Clone(data)
 	}
-	s.entries, s.size = append(s.entries, e), s.size+e.Bytes
+	s.entries = append(s.entries, e)
+	s.size = s.size + e.Bytes
 	select {
 	case s.added <- struct{}{}:
 	default:

@@ -47,10 +47,13 @@ func (f facts) isStopped() bool { return f.orders.EndAt != 0 && !f.endRefuted &&
 
 func (f *facts) noteStored(e entry) {
 	if e.After > f.Stored {
-		f.lastBreak, f.isSurveyed = e.After, false
+		f.lastBreak = e.After
+		f.isSurveyed = false
 	}
 	f.Stored, f.Synced = max(f.Stored, e.Last), cmp.Or(e.sync, f.Synced)
-	f.endStored, f.endPending, f.storedAt = e.End, false, e.Time
+	f.endStored = e.End
+	f.endPending = false
+	f.storedAt = e.Time
 	f.CaughtUp = f.CaughtUp || !e.confirmed.IsZero()
 	f.safeUntil = later(f.safeUntil, e.confirmed)
 }
@@ -113,7 +116,8 @@ func (a *Archiver) report(of topic, err error) {
 func (a *Archiver) State() task.ArchiverState {
 	f := a.board.read()
 	state := f.ArchiverState
-	state.Timeline, state.Ended = a.Timeline.ID, f.endStored || f.endPending
+	state.Timeline = a.Timeline.ID
+	state.Ended = f.endStored || f.endPending
 	if f.storedAt.Sub(a.Now()) > archive.ClockSlack {
 		state.AheadUntil = f.storedAt.Truncate(time.Minute).Add(time.Minute)
 	}
@@ -132,7 +136,8 @@ func (a *Archiver) State() task.ArchiverState {
 		}
 	}
 	if state.Ended {
-		state.Reason, state.Message = task.Interrupted, "the end record is being written or withdrawn"
+		state.Reason = task.Interrupted
+		state.Message = "the end record is being written or withdrawn"
 	}
 	return state
 }

@@ -81,9 +81,12 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	s.orders, s.stored, s.listedAt = before.orders, before.Stored, s.Now()
 	promise, keys := s.own.Promise(before.Stored), s.neededKeys()
 	s.board.change(func(f *facts) {
-		f.Surveyed, f.isSurveyed = true, f.lastBreak == before.lastBreak
+		f.Surveyed = true
+		f.isSurveyed = f.lastBreak == before.lastBreak
 		f.notePromise(promise)
-		f.Keys, f.Rival, f.Unlisted = keys, s.rival, ""
+		f.Keys = keys
+		f.Rival = s.rival
+		f.Unlisted = ""
 		if !s.own.Lists(s.orders.Newest) {
 			f.Unlisted = s.orders.Newest
 		}
@@ -101,7 +104,9 @@ func (s *surveyor) judgeAgain(reader task.Reader) {
 }
 
 func (f *facts) notePromise(p archive.Promise) {
-	f.Since, f.Gaps, f.NeedsSnapshot = p.Since, gapsOf(p), p.Needs
+	f.Since = p.Since
+	f.Gaps = gapsOf(p)
+	f.NeedsSnapshot = p.Needs
 }
 
 // forgetStale makes the next listing cover the segments that may have changed.
@@ -109,7 +114,8 @@ func (s *surveyor) forgetStale(f facts) {
 	switch now := s.Now(); {
 	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.wholeAt) >= wholeInterval:
 		s.own.ForgetAll()
-		s.wholeAt, s.recentAt = now, now
+		s.wholeAt = now
+		s.recentAt = now
 	case !f.isSurveyed, f.orders.Newest != s.orders.Newest, now.Sub(s.recentAt) >= recentInterval:
 		s.own.ForgetRecent()
 		s.recentAt = now

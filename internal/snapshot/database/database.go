@@ -164,7 +164,8 @@ func readAll(tx *bbolt.Tx) (Facts, error) {
 		return Facts{}, err
 	}
 	if _, toCompact := compactions(tx); known && toCompact <= f.CompactRevision {
-		f.HashKV, f.HashKVKnown = hash, true
+		f.HashKV = hash
+		f.HashKVKnown = true
 	}
 	return f, readOtherBuckets(tx)
 }

@@ -64,7 +64,8 @@ func readLog(dir string) (end logEnd, err error) {
 		if err != nil {
 			return logEnd{}, err
 		}
-		parts[i], end.writtenAt = fileutil.NewFileReader(file), info.ModTime()
+		parts[i] = fileutil.NewFileReader(file)
+		end.writtenAt = info.ModTime()
 		end.bytes += info.Size()
 	}
 	if err := checkLog(dir); err != nil {
@@ -124,10 +125,12 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 		if err := proto.Unmarshal(record.Data, &owner); err != nil {
 			return fmt.Errorf("%w: read the member ID in the write-ahead log: %w", ErrDamaged, err)
 		}
-		e.clusterID, e.memberID = owner.GetClusterID(), owner.GetNodeID()
+		e.clusterID = owner.GetClusterID()
+		e.memberID = owner.GetNodeID()
 	case wal.EntryType:
 		entry := wal.MustUnmarshalEntry(record.Data)
-		e.term, e.index = entry.GetTerm(), entry.GetIndex()
+		e.term = entry.GetTerm()
+		e.index = entry.GetIndex()
 		e.resumesAt = e.index
 		kept, _ := slices.BinarySearch(e.keyless, e.index)
 		if e.keyless = e.keyless[:kept]; !mayChangeKeys(entry) {
@@ -159,7 +162,9 @@ func (e *logEnd) addSnapshot(record []byte) error {
 		return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
 	}
 	if at.GetIndex() > e.index {
-		e.term, e.index, e.keyless = at.GetTerm(), at.GetIndex(), nil
+		e.term = at.GetTerm()
+		e.index = at.GetIndex()
+		e.keyless = nil
 	}
 	return nil
 }

@@ -36,7 +36,8 @@ func Inspect(dir string) (task.MemberData, error) {
 	}
 	found.Revision = facts.Revision + end.revisionsAfter(facts.AppliedIndex)
 	if facts.AppliedIndex > found.Index { // after a crash, the database can be ahead of the log
-		found.Term, found.Index = max(found.Term, facts.AppliedTerm), facts.AppliedIndex
+		found.Term = max(found.Term, facts.AppliedTerm)
+		found.Index = facts.AppliedIndex
 	}
 	return found, nil
 }

@@ -68,7 +68,8 @@ func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
 	web := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	client, err := c.connect(context.WithoutCancel(ctx), c.location, c.access, web)
 	if err == nil {
-		c.client, c.login = client, login
+		c.client = client
+		c.login = login
 	}
 	return client, err
 }

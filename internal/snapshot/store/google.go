@@ -29,7 +29,8 @@ type google struct{ bucket *storage.BucketHandle }
 func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error) {
 	endpoint := strings.TrimSuffix(task.EndpointOf(at), "/")
 	login, toLogin := &googleLogin{next: web.Transport}, *web
-	toLogin.Transport, toLogin.Timeout = login, loginTimeout
+	toLogin.Transport = login
+	toLogin.Timeout = loginTimeout
 	tokens, err := googleTokens(context.WithValue(ctx, oauth2.HTTPClient, &toLogin), endpoint, at.GCS.WorkloadIdentity, access)
 	if err != nil {
 		return nil, err
@@ -145,8 +146,10 @@ func (g google) write(ctx context.Context, o newObject) error {
 	defer abort()
 	condition := storage.Conditions{DoesNotExist: o.over == nil, GenerationMatch: generation(valueOf(o.over).version)}
 	to := g.bucket.Object(o.key).If(condition).NewWriter(ctx)
-	to.ChunkSize, to.ChunkRetryDeadline = o.partBytes, retryTimeout
-	to.ContentType, to.Metadata = "application/octet-stream", metadata(o.mark)
+	to.ChunkSize = o.partBytes
+	to.ChunkRetryDeadline = retryTimeout
+	to.ContentType = "application/octet-stream"
+	to.Metadata = metadata(o.mark)
 	if _, err := io.Copy(to, o.data); err != nil {
 		return err // Close would store the part that was sent
 	}

@@ -101,7 +101,8 @@ func lookup(l v1alpha2.S3Location, u *url.URL) minio.BucketLookupType {
 func transport(access Access) (http.RoundTripper, error) {
 	dial, proxy := (&net.Dialer{Timeout: connectTimeout}).DialContext, http.ProxyFromEnvironment
 	if access.Dial != nil {
-		dial, proxy = access.Dial, nil
+		dial = access.Dial
+		proxy = nil
 	}
 	t := &http.Transport{
 		Proxy: proxy,

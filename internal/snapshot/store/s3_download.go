@@ -49,7 +49,8 @@ func (d *download) connect() error {
 	case errorCode(err) == "PreconditionFailed":
 		return fmt.Errorf("read %s: %w", d.from.URI(), errConcurrentWrite)
 	case errorCode(err) == "InvalidRange" && d.version == "": // the object is empty
-		d.end, d.body = 0, io.NopCloser(strings.NewReader(""))
+		d.end = 0
+		d.body = io.NopCloser(strings.NewReader(""))
 		return nil
 	case err != nil:
 		return d.from.explainReadError(d.ctx, err)
@@ -67,12 +68,15 @@ func (d *download) readHeader(info minio.ObjectInfo, answer http.Header) error {
 	whole, ranged := objectSize(answer.Get("Content-Range"))
 	switch {
 	case d.version == "" && ranged:
-		d.version, d.bytes = info.ETag, whole
+		d.version = info.ETag
+		d.bytes = whole
 		d.end = min(d.end, whole)
 	case d.version == "" && info.Size < 0:
 		return errNoLength
 	case d.version == "": // the store ignored the range and sends the whole object
-		d.version, d.bytes, d.end = info.ETag, info.Size, info.Size
+		d.version = info.ETag
+		d.bytes = info.Size
+		d.end = info.Size
 	case !ranged && d.offset > 0:
 		return errNoRange
 	}

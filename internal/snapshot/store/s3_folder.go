@@ -14,7 +14,8 @@ import (
 // at returns the place of another object in the same bucket.
 func (b *Bucket) at(key, hiddenVersion string) *Bucket {
 	other := *b
-	other.key, other.hiddenVersion = key, hiddenVersion
+	other.key = key
+	other.hiddenVersion = hiddenVersion
 	return &other
 }
 

@@ -112,7 +112,8 @@ func (r *rangeReader) nextRange() error {
 	}
 	came := <-r.requested[0]
 	r.requested = r.requested[1:]
-	r.left, r.buffer = came.data, came.data
+	r.left = came.data
+	r.buffer = came.data
 	return came.err
 }
 

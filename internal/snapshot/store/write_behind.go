@@ -118,7 +118,8 @@ func (b *behindWriter) startSpan() error {
 		err = b.sync(b.flushed, b.flushing, finishFlush)
 		dropCache(b.file, b.flushed, b.flushing-b.flushed)
 	}
-	b.flushed, b.flushing = b.flushing, b.written
+	b.flushed = b.flushing
+	b.flushing = b.written
 	return err
 }
 

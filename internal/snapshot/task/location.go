@@ -56,13 +56,15 @@ func partsOf(at v1alpha2.SnapshotLocation) parts {
 	case azure != nil:
 		p = parts{root: "az://" + azure.Container + "/", key: &azure.Key, endpoint: azure.Endpoint, credentials: azure.CredentialsSecretRef}
 		if id := azure.WorkloadIdentity; id != nil {
-			p.serviceAccount, p.audience = id.ServiceAccountName, "api://AzureADTokenExchange"
+			p.serviceAccount = id.ServiceAccountName
+			p.audience = "api://AzureADTokenExchange"
 		}
 	case gcs != nil:
 		p = parts{root: "gs://" + gcs.Bucket + "/", key: &gcs.Key, credentials: gcs.CredentialsSecretRef}
 		p.endpoint = cmp.Or(gcs.Endpoint, GoogleEndpoint)
 		if id := gcs.WorkloadIdentity; id != nil {
-			p.serviceAccount, p.audience = id.ServiceAccountName, "https://iam.googleapis.com/"+id.Provider
+			p.serviceAccount = id.ServiceAccountName
+			p.audience = "https://iam.googleapis.com/" + id.Provider
 		}
 	case at.PVC != nil:
 		p = parts{root: "pvc://" + at.PVC.ClaimName + "/", key: &at.PVC.SubPath}

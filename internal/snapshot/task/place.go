@@ -108,10 +108,12 @@ func HostOf(at v1alpha2.SnapshotLocation) string {
 // ReachedAs returns the place at with the credentials and settings of another location in the same bucket. Its encryption stays.
 func ReachedAs(at, model v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	to := WithKey(model, KeyOf(at))
-	to.EncryptionSecretRef, to.RequireEncryption = at.EncryptionSecretRef.DeepCopy(), at.RequireEncryption
+	to.EncryptionSecretRef = at.EncryptionSecretRef.DeepCopy()
+	to.RequireEncryption = at.RequireEncryption
 	switch {
 	case at.S3 != nil:
-		to.S3.Endpoint, to.S3.Bucket = at.S3.Endpoint, at.S3.Bucket
+		to.S3.Endpoint = at.S3.Endpoint
+		to.S3.Bucket = at.S3.Bucket
 	case at.Azure != nil:
 		to.Azure.Endpoint = at.Azure.Endpoint
 	case at.GCS != nil:

@@ -101,7 +101,8 @@ func (q *search) segmentsOf(ctx context.Context, a archive.Archive, timeline str
 	isPast := map[string]bool{} // by writer: its first segment after the period may still have changes in it
 	for _, s := range all {
 		if !isPast[s.Writer] {
-			segments, isPast[s.Writer] = append(segments, s), q.isTooNew(s.Time)
+			segments = append(segments, s)
+			isPast[s.Writer] = q.isTooNew(s.Time)
 		}
 	}
 	if len(segments) > 0 && segments[0].AfterGap {

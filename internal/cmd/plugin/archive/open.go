@@ -186,7 +186,8 @@ func (o opener) localLogin() (map[string][]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the file in %s: %w", googleKeyFile, err)
 		}
-		login[task.GoogleKey], isSet = key, true
+		login[task.GoogleKey] = key
+		isSet = true
 	}
 	if !isSet {
 		return nil, fmt.Errorf("%s needs %s", localCredentials, o.variables())
@@ -241,7 +242,8 @@ func ShowProgress(s *cli.Session, a *archive.Archive) (end func()) {
 	a.Progress = func(step archive.Step, done, total int64) {
 		now := s.Clock.Now()
 		if step != current {
-			current, began = step, now
+			current = step
+			began = now
 		} else if now.Sub(shown) < 100*time.Millisecond {
 			return
 		}

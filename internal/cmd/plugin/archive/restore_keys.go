@@ -178,7 +178,8 @@ func downloadBase(ctx context.Context, a archive.Archive, t archive.Target, path
 		if err = a.DownloadFile(ctx, plan, path); !errors.Is(err, archive.ErrDamaged) {
 			return plan, err
 		}
-		damage, t.Avoid = err, append(t.Avoid, plan.Base.Snapshot.Name)
+		damage = err
+		t.Avoid = append(t.Avoid, plan.Base.Snapshot.Name)
 	}
 }
 

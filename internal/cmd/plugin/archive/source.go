@@ -103,7 +103,8 @@ func (s *source) chooseSchedule(all []v1alpha2.EtcdSnapshotSchedule) (at *v1alph
 	var names []string
 	for i := range all {
 		if all[i].Name == s.schedule || s.schedule == "" && all[i].Spec.Continuous != nil {
-			at, names = &all[i].Spec.Destination, append(names, all[i].Name)
+			at = &all[i].Spec.Destination
+			names = append(names, all[i].Name)
 		}
 	}
 	switch name := s.cluster.Name; {

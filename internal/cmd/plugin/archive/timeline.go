@@ -81,7 +81,8 @@ func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 func (s *source) reader(ctx context.Context) (r task.Reader) {
 	keys, err := opener{Session: s.Session, namespace: s.namespace, at: s.at, kube: s.Kubernetes}.keys(ctx)
 	isNamed := s.cluster != nil || s.at.EncryptionSecretRef != nil
-	r.Keys, r.KnowsKeys = keys.Names(), isNamed && (err == nil || apierrors.IsNotFound(err))
+	r.Keys = keys.Names()
+	r.KnowsKeys = isNamed && (err == nil || apierrors.IsNotFound(err))
 	r.RefusesPlain = s.at.RequireEncryption
 	if s.cluster != nil {
 		r.Version = resource.WantedVersion(resource.WithoutFailedSettings(s.cluster))

@@ -30,10 +30,13 @@ func ArchiveOf(s *v1alpha2.EtcdSnapshotSchedule) *Archive {
 	}
 	a := &Archive{Schedule: s.Name, Message: "archiving has not begun yet"}
 	if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionArchiving); c != nil {
-		a.Archiving, a.Reason, a.Message = c.Status == metav1.ConditionTrue, c.Reason, c.Message
+		a.Archiving = c.Status == metav1.ConditionTrue
+		a.Reason = c.Reason
+		a.Message = c.Message
 	}
 	if status := s.Status.Continuous; status != nil {
-		a.RestorableSince, a.Gaps = status.RestorableSince, len(status.Gaps)
+		a.RestorableSince = status.RestorableSince
+		a.Gaps = len(status.Gaps)
 		if status.End != nil {
 			a.RestorableUntil = status.End.Time
 		}

@@ -174,7 +174,8 @@ func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 	case len(found) == 1:
 		from := &found[0].Spec
 		spec.Destination, _ = task.DestinationOf(&found[0])
-		spec.Compression, spec.ActiveDeadlineSeconds = from.Compression, from.ActiveDeadlineSeconds
+		spec.Compression = from.Compression
+		spec.ActiveDeadlineSeconds = from.ActiveDeadlineSeconds
 		return spec, nil
 	case c.like != "":
 		return spec, fmt.Errorf("no EtcdSnapshotSchedule %q in namespace %q", c.like, c.cluster.Namespace)
@@ -208,7 +209,9 @@ func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 			"schedule and no complete snapshot of its own. Or create a schedule, which gets its own volume: "+ScheduleHint, c.cluster.Name)
 	}
 	from := &last.Spec
-	spec.Destination, spec.Compression, spec.ActiveDeadlineSeconds = from.Destination, from.Compression, from.ActiveDeadlineSeconds
+	spec.Destination = from.Destination
+	spec.Compression = from.Compression
+	spec.ActiveDeadlineSeconds = from.ActiveDeadlineSeconds
 	return nil
 }
 

@@ -87,13 +87,16 @@ func (p *LocationFlags) Parse(uri string, before *v1alpha2.SnapshotLocation) (v1
 		at.PVC = &v1alpha2.PVCLocation{ClaimName: first, SubPath: below}
 	case first != "" && scheme == "s3":
 		at.S3 = cmp.Or(before.S3, &v1alpha2.S3Location{})
-		at.S3.Bucket, at.S3.Key = first, below
+		at.S3.Bucket = first
+		at.S3.Key = below
 	case first != "" && scheme == "az":
 		at.Azure = cmp.Or(before.Azure, &v1alpha2.AzureLocation{})
-		at.Azure.Container, at.Azure.Key = first, below
+		at.Azure.Container = first
+		at.Azure.Key = below
 	case first != "" && scheme == "gs":
 		at.GCS = cmp.Or(before.GCS, &v1alpha2.GCSLocation{})
-		at.GCS.Bucket, at.GCS.Key = first, below
+		at.GCS.Bucket = first
+		at.GCS.Key = below
 	default:
 		return at, fmt.Errorf("%q is not a location: use s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or "+
 			"pvc://claim/directory", uri)
@@ -161,7 +164,8 @@ func (p *LocationFlags) applyTo(at *v1alpha2.SnapshotLocation) error {
 func (p *LocationFlags) applyToCloud(at v1alpha2.SnapshotLocation) error {
 	secret, account, identity := secretNamed(p.credentials), p.serviceAccount, p.identity
 	if secret == nil {
-		account, identity = cmp.Or(account, task.ServiceAccountOf(at)), cmp.Or(identity, identityOf(at))
+		account = cmp.Or(account, task.ServiceAccountOf(at))
+		identity = cmp.Or(identity, identityOf(at))
 	}
 	if identity == "" {
 		secret = cmp.Or(secret, task.CredentialsOf(at))

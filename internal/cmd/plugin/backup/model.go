@@ -100,7 +100,8 @@ func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 		out.Phase = "Deleting"
 	}
 	ready := conditionOf(s, v1alpha2.ConditionReady)
-	out.Reason, out.Message = ready.Reason, ready.Message
+	out.Reason = ready.Reason
+	out.Message = ready.Message
 	out.Verified = string(conditionOf(s, v1alpha2.ConditionVerified).Status)
 	out.VerificationActivity = conditionOf(s, v1alpha2.ConditionDrilling).Message
 	request := s.Annotations[v1alpha2.AnnotationVerify]
@@ -125,7 +126,9 @@ func scheduleOf(s *v1alpha2.EtcdSnapshotSchedule) Schedule {
 		Archive: ArchiveOf(s),
 	}
 	if ready := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
-		out.Ready, out.Reason, out.Message = ready.Status == metav1.ConditionTrue, ready.Reason, ready.Message
+		out.Ready = ready.Status == metav1.ConditionTrue
+		out.Reason = ready.Reason
+		out.Message = ready.Message
 	}
 	return out
 }

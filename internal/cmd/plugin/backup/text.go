@@ -24,7 +24,8 @@ func (list SnapshotList) Text(p ui.Page, now time.Time, all bool) string {
 		phase, painted := phaseOf(s)
 		size, revision := "-", "-"
 		if s.Artifact != nil {
-			size, revision = bytesize.Format(s.Artifact.SizeBytes), ui.Number(s.Artifact.Revision)
+			size = bytesize.Format(s.Artifact.SizeBytes)
+			revision = ui.Number(s.Artifact.Revision)
 		}
 		verified, verifiedPaint := verificationCell(s, now)
 		stored := s.URI
@@ -60,17 +61,22 @@ func schedulesText(schedules []Schedule, p ui.Page, now time.Time, all bool) str
 		status, painted := "ok", ui.Green
 		switch {
 		case s.Reason == "":
-			status, painted = "not seen yet", ui.Yellow
+			status = "not seen yet"
+			painted = ui.Yellow
 		case !s.Ready && s.ConsecutiveFailures > 0:
-			status, painted = fmt.Sprintf("%d failed in a row", s.ConsecutiveFailures), ui.Red
+			status = fmt.Sprintf("%d failed in a row", s.ConsecutiveFailures)
+			painted = ui.Red
 		case !s.Ready:
-			status, painted = s.Reason+": "+s.Message, ui.Red
+			status = s.Reason + ": " + s.Message
+			painted = ui.Red
 		case s.Suspended:
-			status, painted = "suspended", ui.Yellow
+			status = "suspended"
+			painted = ui.Yellow
 		case s.Archive != nil:
 			status, painted = s.Archive.Sentence()
 		case s.Reason != "SnapshotComplete":
-			status, painted = s.Message, ui.Plain
+			status = s.Message
+			painted = ui.Plain
 		}
 		next := "-"
 		if s.NextAt != nil {

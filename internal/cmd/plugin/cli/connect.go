@@ -48,13 +48,16 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	config.QPS, config.Burst = 50, 100 // above the defaults of client-go, because a person waits for the output
+	config.QPS = 50
+	config.Burst = 100 // above the defaults of client-go, because a person waits for the output
 	reader, forwarder, err := remote.Connect(config, s.ErrOut)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	metrics := etcd.NewMetrics(forwarder.Adapter())
-	s.Measure, s.ReadCounters, s.ReadMetrics = metrics.Measure, metrics.ReadCounters, metrics.ReadText
+	s.Measure = metrics.Measure
+	s.ReadCounters = metrics.ReadCounters
+	s.ReadMetrics = metrics.ReadText
 	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleConnection), forwarder.Failure, nil
 }
 

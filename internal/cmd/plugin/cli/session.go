@@ -51,9 +51,12 @@ type Session struct {
 
 // NewSession returns a Session that connects to the Kubernetes cluster of the kubeconfig. Its streams escape control characters.
 func NewSession(env Environment) *Session {
-	env.Out, env.ErrOut = printable.Writer{To: env.Out}, printable.Writer{To: env.ErrOut}
+	env.Out = printable.Writer{To: env.Out}
+	env.ErrOut = printable.Writer{To: env.ErrOut}
 	s := &Session{Environment: env, flags: genericclioptions.NewConfigFlags(true), Stream: streamSnapshot, OpenFolder: store.OpenFolder}
-	s.Connect, s.ReadLog, s.Attach = s.connectLive, s.readPodLog, s.attachLive
+	s.Connect = s.connectLive
+	s.ReadLog = s.readPodLog
+	s.Attach = s.attachLive
 	return s
 }
 

@@ -91,7 +91,8 @@ func (l *ReportList) addLive(ctx context.Context, s *cli.Session, obs *remote.Ob
 // fail turns an error into a note, because one cluster must not hide the others.
 func (d *Report) fail(err error) {
 	d.noteError("check this cluster", err)
-	d.Findings, d.unreachable = []doctor.Finding{}, true
+	d.Findings = []doctor.Finding{}
+	d.unreachable = true
 }
 
 // addRecorded asks no member, and needs no request for any single cluster.

@@ -76,7 +76,8 @@ func parseSlowRequest(line []byte, slow time.Duration) (SlowRequest, bool) {
 		r.from = remote.Addr().Unmap()
 	}
 	if keys := leadingKeys.FindStringSubmatch(stats.Content); keys != nil {
-		r.Key, r.RangeEnd = loggedKey(keys[1]), loggedKey(keys[2])
+		r.Key = loggedKey(keys[1])
+		r.RangeEnd = loggedKey(keys[2])
 	}
 	return r, true
 }

@@ -225,7 +225,8 @@ func groupBySender(requests []SlowRequest, book *addressBook) []SlowClient {
 		sender := book.senderOf(r)
 		c := all[sender]
 		if c.Requests == 0 || r.Bytes > c.Largest.Bytes {
-			c.Sender, c.Largest = sender, r
+			c.Sender = sender
+			c.Largest = r
 		}
 		c.Requests++
 		c.Seconds += r.took.Seconds()

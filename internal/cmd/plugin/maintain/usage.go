@@ -143,7 +143,8 @@ func directoryOf(key string, depth int) string {
 	end := 0
 	for i := 1; i < len(key) && depth > 0; i++ { // a slash at the beginning does not count
 		if key[i] == '/' {
-			end, depth = i+1, depth-1
+			end = i + 1
+			depth = depth - 1
 		}
 	}
 	return key[:end]
@@ -170,9 +171,11 @@ func usageText(groups []*keyGroup, most int, p ui.Page) string {
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "KEYS", Right: true}, {Head: "KEYS BELOW"}}}
 	var rest, all keyGroup
 	for i, group := range groups {
-		all.keys, all.bytes = all.keys+group.keys, all.bytes+group.bytes
+		all.keys = all.keys + group.keys
+		all.bytes = all.bytes + group.bytes
 		if i >= most {
-			rest.keys, rest.bytes = rest.keys+group.keys, rest.bytes+group.bytes
+			rest.keys = rest.keys + group.keys
+			rest.bytes = rest.bytes + group.bytes
 			continue
 		}
 		t.Add(ui.Cell{Text: bytesize.Format(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)},

@@ -100,7 +100,8 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 			until.Timeline = r.archived.Timeline
 		}
 		if target.Time.Nanosecond() != 0 { // the API has whole seconds
-			until.Time, until.Revision = nil, r.archived.Revision
+			until.Time = nil
+			until.Revision = r.archived.Revision
 		}
 	}
 	return &v1alpha2.RestoreSpec{Source: &at, Until: until}, nil
@@ -128,7 +129,8 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	}
 	defer release()
 	if named := (&v1alpha2.EtcdCluster{}); r.kube.Get(ctx, r.namedCluster(), named) == nil {
-		target.Own, from.Reader.Version = named.Status.ClusterID, resource.WantedVersion(named)
+		target.Own = named.Status.ClusterID
+		from.Reader.Version = resource.WantedVersion(named)
 	}
 	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
 	found, err := from.Resolve(ctx, target)
@@ -281,11 +283,14 @@ func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) err
 	if err != nil {
 		return err
 	}
-	plan.ask.Source, plan.ask.Until, plan.notes = from.Source, from.Until, r.notes
+	plan.ask.Source = from.Source
+	plan.ask.Until = from.Until
+	plan.notes = r.notes
 	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
 	if p := r.archived; p != nil {
 		if plan.data.ClusterID, plan.data.Revision = p.Timeline, p.Revision; p.Timeline == plan.cluster.Status.ClusterID {
-			plan.data.WrittenAt, plan.loss = &metav1.Time{Time: p.WholeAt()}, "all writes after "+ui.Time(p.WholeAt())
+			plan.data.WrittenAt = &metav1.Time{Time: p.WholeAt()}
+			plan.loss = "all writes after " + ui.Time(p.WholeAt())
 		}
 	}
 	return nil

@@ -57,7 +57,8 @@ func (r *restoreRequest) isGone(ctx context.Context, ref *corev1.LocalObjectRefe
 func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
 	if tls.Peer != nil && r.isGone(ctx, tls.Peer.SecretRef) {
 		r.note("Secret %s does not exist, so the operator issues the certificates of peers", tls.Peer.SecretRef.Name)
-		tls.Peer.SecretRef, tls.Peer.Auto = nil, &v1alpha2.PeerAutoTLS{}
+		tls.Peer.SecretRef = nil
+		tls.Peer.Auto = &v1alpha2.PeerAutoTLS{}
 	}
 	c := cmp.Or(tls.Client, &v1alpha2.ClientTLS{})
 	if r.isGone(ctx, c.ServerSecretRef) || r.isGone(ctx, c.OperatorClientSecretRef) {
@@ -65,7 +66,8 @@ func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.
 		if c.Auto = (&v1alpha2.ClientAutoTLS{}); c.OperatorClientSecretRef == nil {
 			c.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 		}
-		c.ServerSecretRef, c.OperatorClientSecretRef = nil, nil
+		c.ServerSecretRef = nil
+		c.OperatorClientSecretRef = nil
 	}
 	if ca := c.AdditionalCASecretRef; ca != nil && r.isGone(ctx, &corev1.LocalObjectReference{Name: ca.Name}) {
 		r.note("Secret %s does not exist, so tls.client.additionalCASecretRef is left out", ca.Name)
@@ -83,7 +85,8 @@ func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *
 	}
 	i := slices.IndexFunc(r.passwords, func(s *corev1.Secret) bool { return s.Name == ref.Name })
 	if i < 0 {
-		i, r.passwords = len(r.passwords), append(r.passwords, &corev1.Secret{
+		i = len(r.passwords)
+		r.passwords = append(r.passwords, &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: ref.Name}, Data: map[string][]byte{},
 		})
 	}

@@ -100,7 +100,9 @@ func (r *recoverRequest) restoreOfCopy(original string) *restoreRequest {
 		Session: r.Session, kube: r.kube, likeCluster: original, apply: true,
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
-			spec.ClientService, spec.Storage.PersistentVolumeClaimRetentionPolicy, spec.DeletionProtection = nil, nil, false
+			spec.ClientService = nil
+			spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
+			spec.DeletionProtection = false
 		},
 	}
 }

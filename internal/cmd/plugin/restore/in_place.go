@@ -183,7 +183,8 @@ func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) er
 		return nil
 	}
 	if err == nil {
-		plan.ask.SnapshotRef, plan.ask.Source = from.SnapshotRef, from.Source
+		plan.ask.SnapshotRef = from.SnapshotRef
+		plan.ask.Source = from.Source
 	}
 	return err
 }
@@ -274,7 +275,8 @@ func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan)
 }
 
 func (plan *recoveryPlan) useVolumes(what string, names []string) {
-	plan.ask.Volumes, plan.data = names, &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
+	plan.ask.Volumes = names
+	plan.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
 }
 
 // planSnapshot returns the snapshot to take before the data is replaced, because the old volumes keep that data only for a while. It

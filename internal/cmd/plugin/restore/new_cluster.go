@@ -196,7 +196,8 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 func (r *restoreRequest) snapshotSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	namespace, name, elsewhere := strings.Cut(r.from, "/")
 	if !elsewhere {
-		namespace, name = r.cluster.Namespace, r.from
+		namespace = r.cluster.Namespace
+		name = r.from
 	}
 	var err error
 	if r.snapshot, err = backup.GetSnapshot(ctx, r.kube, types.NamespacedName{Namespace: namespace, Name: name}); err != nil {
@@ -315,7 +316,9 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
 	r.cluster.Spec.Storage = resource.StorageLike(model)
-	r.cluster.Spec.Version, r.cluster.Spec.Recovery, r.cluster.Spec.Join = resource.WantedVersion(model), nil, nil
+	r.cluster.Spec.Version = resource.WantedVersion(model)
+	r.cluster.Spec.Recovery = nil
+	r.cluster.Spec.Join = nil
 	if n := r.cluster.Spec.Replicas; n != nil && *n == 0 {
 		r.cluster.Spec.Replicas = nil
 		r.note("%s is paused; the new cluster has the default number of members", key.Name)

@@ -209,7 +209,8 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
 			"If their nodes will not come back, delete these nodes, or name them with --node-off. To give the members up, add --force", ui.Bold)
 	case plan.data == nil && !plan.joins:
-		advice, command = "name the location of any snapshot:", restoreCommandLine(c.Name, "LOCATION")
+		advice = "name the location of any snapshot:"
+		command = restoreCommandLine(c.Name, "LOCATION")
 		if len(plan.survivors()) > 0 {
 			advice = "members still have data: see what the operator waits for, with kubectl etcd status " + c.Name +
 				". To do without their data, " + advice

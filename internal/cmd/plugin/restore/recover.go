@@ -118,7 +118,8 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 	switch listed := cmp.Or(plan.findCopy(r.from), &v1alpha2.RecoveryData{}); {
 	case r.from == "":
 	case listed.Kind == v1alpha2.DataOnVolume:
-		plan.data, plan.ask.Volumes = listed, []string{r.from}
+		plan.data = listed
+		plan.ask.Volumes = []string{r.from}
 	case listed.Kind != v1alpha2.DataInMember:
 		restore := &restoreRequest{Session: r.Session, kube: r.kube, from: r.from, cluster: plan.cluster}
 		if listed.Kind == v1alpha2.DataInArchive {
@@ -156,7 +157,8 @@ func (r *recoverRequest) show(plan *recoveryPlan) error {
 		return plan.text(p) + plan.nextText(p) + "\nThis is a preview: nothing was changed.\n"
 	}}
 	if loss := plan.cluster.Status.QuorumLoss.DeepCopy(); loss != nil {
-		loss.Data, loss.Others = plan.data, plan.others()
+		loss.Data = plan.data
+		loss.Others = plan.others()
 		preview.Object = loss
 	}
 	return cmp.Or(r.Print(preview, r.output), refusal)

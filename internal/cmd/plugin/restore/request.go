@@ -200,7 +200,8 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 		if err := r.takeBack(ctx, asked.Token); err != nil {
 			return err
 		}
-		text, last = text+"spec.recovery had no effect any more, and is removed.\n", recorded(c, asked.Token)
+		text = text + "spec.recovery had no effect any more, and is removed.\n"
+		last = recorded(c, asked.Token)
 	}
 	switch {
 	case last == nil:

@@ -103,7 +103,8 @@ func (all *risks) addNetwork(spec *v1alpha2.EtcdClusterSpec) {
 func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
 	if hasTLS && c.Spec.TLS.Client.AcceptPlaintext {
-		hasTLS, needsCertificates = false, false
+		hasTLS = false
+		needsCertificates = false
 	}
 	all.add(!hasTLS, "clients connect without TLS")
 	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)

@@ -58,7 +58,8 @@ func (s *Cluster) findFirstSnapshot(schedules []v1alpha2.EtcdSnapshotSchedule, n
 		if due.IsZero() || !first.IsZero() && !due.Before(first) {
 			continue
 		}
-		first, s.BackupMissing = due, false
+		first = due
+		s.BackupMissing = false
 		switch {
 		case len(schedule.Status.Active) > 0:
 			s.firstSnapshot = "schedule " + schedule.Name + " is taking the first one"

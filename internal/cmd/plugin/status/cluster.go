@@ -45,7 +45,8 @@ func Of(o *remote.Observation) Cluster {
 		return s
 	}
 	s.Source = Live
-	s.Alarms, s.Spare = listAlarms(o), liveSpare(o.Planned)
+	s.Alarms = listAlarms(o)
+	s.Spare = liveSpare(o.Planned)
 	s.Health = clusterHealth(healthInputs{
 		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
 		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
@@ -123,7 +124,8 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	s.Quorum = quorumOf(voters, healthy)
 	s.Rollout = recordedRollout(c, s.Operator)
 	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Answer), c)
-	s.Health, s.Slow = degradedIfUnfit(s.Health, c), recordedSlowness(c)
+	s.Health = degradedIfUnfit(s.Health, c)
+	s.Slow = recordedSlowness(c)
 	s.setJoin(c)
 	return s
 }
@@ -194,7 +196,9 @@ func answerOf(d plan.Decision) Answer {
 // setFigures sets the figures of the cluster from the members that have answered: the lowest versions, the largest database and the
 // newest revision.
 func (s *Cluster) setFigures(o *remote.Observation) {
-	s.Version, s.StorageVersion, s.Database = "", "", nil
+	s.Version = ""
+	s.StorageVersion = ""
+	s.Database = nil
 	for _, m := range s.Members {
 		if m.Source != Live {
 			continue

@@ -34,7 +34,8 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(s.archivesText(p))
 	alarms, with := "none", ui.Plain
 	if len(s.Alarms) > 0 {
-		alarms, with = strings.Join(s.Alarms, ", "), ui.Red
+		alarms = strings.Join(s.Alarms, ", ")
+		with = ui.Red
 	}
 	out.WriteString(p.Field("Alarms", alarms, with))
 	if s.Slow != "" {
@@ -86,7 +87,8 @@ func headlineText(s Cluster, p ui.Page) string {
 	for _, part := range parts {
 		between := "   "
 		if used += len(between) + ui.Width(part.Text); p.Width > 0 && used > p.Width {
-			between, used = "\n"+strings.Repeat(" ", ui.Margin), ui.Margin+ui.Width(part.Text)
+			between = "\n" + strings.Repeat(" ", ui.Margin)
+			used = ui.Margin + ui.Width(part.Text)
 		}
 		out += between + p.Paint(part.Text, part.Paint)
 	}
@@ -217,10 +219,12 @@ func memberRow(m Member, live, wide bool) []ui.Cell {
 	}
 	size, inUse, index, term, lag, restarts := "-", "-", "-", "-", "-", "-"
 	if d := m.Database; d != nil {
-		size, inUse = bytesize.Format(d.SizeBytes), bytesize.Format(d.InUseBytes)
+		size = bytesize.Format(d.SizeBytes)
+		inUse = bytesize.Format(d.InUseBytes)
 	}
 	if m.Source == Live {
-		index, term = ui.Number(m.RaftIndex), ui.Number(m.Term)
+		index = ui.Number(m.RaftIndex)
+		term = ui.Number(m.Term)
 	}
 	if m.Lag != nil {
 		lag = ui.Number(*m.Lag)
@@ -234,7 +238,8 @@ func memberRow(m Member, live, wide bool) []ui.Cell {
 	}
 	id, node := m.ID, m.Node
 	if !wide {
-		id, node = shortID(m.ID), ui.Truncate(m.Node, 20)
+		id = shortID(m.ID)
+		node = ui.Truncate(m.Node, 20)
 	}
 	state := cmp.Or(stateTexts[m.State], m.State)
 	return []ui.Cell{
@@ -306,7 +311,8 @@ func (l ClusterList) Text(p ui.Page, namespaces bool) string {
 	for _, s := range l.Items {
 		size, quota, quotaPaint := "-", "-", ui.Plain
 		if d := s.Database; d != nil {
-			size, quota = bytesize.Format(d.SizeBytes), ui.Percent(d.SizeBytes, d.QuotaBytes)
+			size = bytesize.Format(d.SizeBytes)
+			quota = ui.Percent(d.SizeBytes, d.QuotaBytes)
 			if d.SizeBytes*100 >= d.QuotaBytes*80 {
 				quotaPaint = ui.Red
 			}

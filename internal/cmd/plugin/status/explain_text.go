@@ -89,7 +89,9 @@ func verdictText(out *strings.Builder, verdicts []Verdict, p ui.Page) {
 			member = "(new member)"
 		}
 		if v.Allowed {
-			allowed, reason, with = "yes", "no rule forbids it", ui.Green
+			allowed = "yes"
+			reason = "no rule forbids it"
+			with = ui.Green
 		}
 		t.Add(ui.Cell{Text: member}, ui.Cell{Text: v.Change}, ui.Cell{Text: allowed, Paint: with}, ui.Cell{Text: reason})
 	}

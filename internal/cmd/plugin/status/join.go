@@ -94,7 +94,8 @@ func (j *Join) text(p ui.Page) string {
 		state, paint := "healthy", ui.Plain
 		switch {
 		case !m.Healthy:
-			state, paint = "not healthy", ui.Red
+			state = "not healthy"
+			paint = ui.Red
 		case m.MayStop:
 			state = "may be the next to stop"
 		}

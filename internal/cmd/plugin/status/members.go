@@ -32,8 +32,10 @@ func buildMembers(o *remote.Observation) []Member {
 			setLiveFigures(&out[i], o, m, p)
 			out[i].showVerdict()
 		}
-		out[i].Name, out[i].Endpoint = p.Name, observe.ClientURL(m.Object)
-		out[i].Ready, out[i].WithoutClients = p.Ready, p.OutOfService
+		out[i].Name = p.Name
+		out[i].Endpoint = observe.ClientURL(m.Object)
+		out[i].Ready = p.Ready
+		out[i].WithoutClients = p.OutOfService
 		setPodFigures(&out[i], m)
 	}
 	return out
@@ -83,8 +85,10 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 
 // setLiveFigures replaces recorded figures by those that were just observed.
 func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
-	m.Healthy, m.Trouble = p.Healthy(), p.Problem
-	m.State, m.Role = memberState(p, from, o.Planned.HealthyVoters() > 0), MemberRole(p, o)
+	m.Healthy = p.Healthy()
+	m.Trouble = p.Problem
+	m.State = memberState(p, from, o.Planned.HealthyVoters() > 0)
+	m.Role = MemberRole(p, o)
 	if p.ID != 0 {
 		m.ID = observe.FormatID(p.ID)
 	}
@@ -95,8 +99,12 @@ func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p pl
 	if m.State == notServing && st.Leader == 0 {
 		m.Trouble = "it has no leader"
 	}
-	m.Source, m.Version, m.StorageVersion = Live, st.Version, st.StorageVersion
-	m.RaftIndex, m.RaftAppliedIndex, m.Term = st.RaftIndex, st.RaftAppliedIndex, st.RaftTerm
+	m.Source = Live
+	m.Version = st.Version
+	m.StorageVersion = st.StorageVersion
+	m.RaftIndex = st.RaftIndex
+	m.RaftAppliedIndex = st.RaftAppliedIndex
+	m.Term = st.RaftTerm
 	m.Database = &Database{SizeBytes: st.DBSize, InUseBytes: st.DBSizeInUse, QuotaBytes: st.DBSizeQuota}
 	if m.Database.QuotaBytes == 0 { // etcd 3.5 does not report it
 		m.Database.QuotaBytes = configuredQuota(o.Cluster)

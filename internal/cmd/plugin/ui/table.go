@@ -74,7 +74,8 @@ func (t *Table) line(to *strings.Builder, p Page, widths []int, row []Cell) {
 		text := Truncate(c.Text, widths[i])
 		if t.Fold && i == len(row)-1 {
 			lines := Wrap(c.Text, widths[i])
-			text, below = lines[0], lines[1:]
+			text = lines[0]
+			below = lines[1:]
 		}
 		padding := strings.Repeat(" ", max(widths[i]-Width(text), 0))
 		switch {

@@ -31,7 +31,8 @@ func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
 	switch applied := appliedVersion(c); {
 	case isFromGit && len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion),
 		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // an earlier call has hidden the version in Git
-		p.Refused, p.First = danger+": change the version in Git, or set spec.deletionProtection first", nil
+		p.Refused = danger + ": change the version in Git, or set spec.deletionProtection first"
+		p.First = nil
 	case !hasWayBack(c, p.ToVersion, applied), len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion):
 		p.Notes = append(p.Notes, danger+": change it there too")
 	}

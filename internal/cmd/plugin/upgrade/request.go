@@ -101,7 +101,9 @@ func (r *rolloutRequest) dryRun(ctx context.Context, o *remote.Observation, p *P
 	err := r.patch(ctx, o.Cluster, client.DryRunAll)
 	switch {
 	case apierrors.IsInvalid(err):
-		p.Refused, p.First, p.Notes = strings.Join(ruleMessages(err), "; "), nil, nil
+		p.Refused = strings.Join(ruleMessages(err), "; ")
+		p.First = nil
+		p.Notes = nil
 	case apierrors.IsForbidden(err):
 		p.Notes = append(p.Notes, "you may not change this EtcdCluster: "+remote.ShortError(err))
 	case err != nil:

@@ -84,7 +84,8 @@ func (s *Source) check(err error) {
 
 // StartAt sets the first revision, as a restore does. It must come before the first change.
 func (s *Source) StartAt(revision int64) {
-	s.Revision, s.stored.Revision = revision, revision
+	s.Revision = revision
+	s.stored.Revision = revision
 	s.Writer = archive.NewWriter(s.stored, "a")
 	if revision > 1 {
 		s.Compact()
@@ -107,7 +108,8 @@ func (s *Source) Txn(ops ...Op) archive.Change {
 		kv, err := row.Decode()
 		s.check(err)
 		key := storedKey{kv, database.Row{Revision: s.Revision, Index: int64(i), Deleted: row.Deleted, Data: row.Data}}
-		c.Rows, s.history = append(c.Rows, row), append(s.history, key.row)
+		c.Rows = append(c.Rows, row)
+		s.history = append(s.history, key.row)
 		if s.keys[op.Key] = key; op.Delete {
 			delete(s.keys, op.Key)
 		}
@@ -157,7 +159,8 @@ func (s *Source) Keys() (all []archive.KeyValue) {
 
 // Compact drops the history from later snapshots.
 func (s *Source) Compact() {
-	s.compacted, s.history = s.Revision, nil
+	s.compacted = s.Revision
+	s.history = nil
 	for _, key := range s.keys {
 		s.history = append(s.history, key.row)
 	}
@@ -167,7 +170,10 @@ func (s *Source) Compact() {
 }
 
 // Forget frees the memory of the present keys. They stay in the archive, but later snapshots would lack them.
-func (s *Source) Forget() { s.keys, s.history = map[string]storedKey{}, nil }
+func (s *Source) Forget() {
+	s.keys = map[string]storedKey{}
+	s.history = nil
+}
 
 // Grant creates a lease.
 func (s *Source) Grant(l archive.Lease) {
