@@ -192,7 +192,8 @@ func TestOperatorKeepsAccessAfterAnyInterruptedCall(t *testing.T) {
 	t.Logf("%d calls", complete.calls)
 }
 
-// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a reconcile takes the same number of requests however many unmanaged users etcd has.
+// TestUsersAndRolesOfOthersAreNotReadOneByOne checks that a reconcile takes the same number of requests however many unmanaged users etcd
+// has.
 func TestUsersAndRolesOfOthersAreNotReadOneByOne(t *testing.T) {
 	o := newOperator(t, "3.6.16")
 	o.auth.Want = auth.Want{

@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Condition is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and Progressing.
+// Condition is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and
+// Progressing.
 type Condition struct {
 	Holds   bool
 	Reason  string

@@ -158,8 +158,8 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 
 func lacksLabels(m Member) bool { return !m.Labelled }
 
-// finishLegacyAdoption waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor certificates,
-// because people may pause the cluster or change its settings meanwhile.
+// finishLegacyAdoption waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor
+// certificates, because people may pause the cluster or change its settings meanwhile.
 func finishLegacyAdoption(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
 	switch t := c.LegacyAdoption; {

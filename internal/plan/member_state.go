@@ -10,8 +10,8 @@ const (
 	Voter
 )
 
-// Health says how a member answered in this reconcile. Here and in the other states of this file, each value includes those before it, apart
-// from the first. So rules ask the methods: a leader is healthy, too.
+// Health says how a member answered in this reconcile. Here and in the other states of this file, each value includes those before it,
+// apart from the first. So rules ask the methods: a leader is healthy, too.
 type Health uint8
 
 // The degrees of health.

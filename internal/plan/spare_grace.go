@@ -51,8 +51,8 @@ func (f *Failure) explainWait(more string) {
 	}
 }
 
-// IsSpareDueSoon reports whether the grace period of a silent voter is running. No event marks its end, so the next reconcile has to come on
-// time, however many clusters have members that hang.
+// IsSpareDueSoon reports whether the grace period of a silent voter is running. No event marks its end, so the next reconcile has to come
+// on time, however many clusters have members that hang.
 func IsSpareDueSoon(c Cluster) bool {
 	spare, _ := c.Spare.Current()
 	return spare.Healthy() && c.count(func(m Member) bool {

@@ -26,7 +26,8 @@ func IsCurrent(desired, actual Object) bool {
 	return isUnchanged(ApplyDesired(desired, actual), actual)
 }
 
-// isUnchanged compares a value with an edited copy of it. Every reconcile does so, and mostly finds them identical, which is quicker to see.
+// isUnchanged compares a value with an edited copy of it. Every reconcile does so, and mostly finds them identical, which is quicker to
+// see.
 func isUnchanged(edited, original any) bool {
 	return reflect.DeepEqual(edited, original) || equality.Semantic.DeepEqual(edited, original)
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// idleCache remembers the inputs of each cluster's last reconcile, and when the next reconcile is due. Until then, etcd is queried only if the
-// inputs change. If an entry is lost, the next reconcile queries etcd again.
+// idleCache remembers the inputs of each cluster's last reconcile, and when the next reconcile is due. Until then, etcd is queried only if
+// the inputs change. If an entry is lost, the next reconcile queries etcd again.
 type idleCache struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]idleEntry
@@ -33,7 +33,8 @@ type idleEntry struct {
 	check  *quickCheck // nil if the next reconcile has to observe everything
 }
 
-// quickCheck repeats the requests to etcd of a reconcile that has found nothing to do. It needs no observation and no request to Kubernetes.
+// quickCheck repeats the requests to etcd of a reconcile that has found nothing to do. It needs no observation and no request to
+// Kubernetes.
 type quickCheck struct {
 	isUnchanged func(context.Context) bool
 	expires     time.Time

@@ -171,7 +171,8 @@ func TestTheOperatorsSecretIsCreatedAgain(t *testing.T) {
 }
 
 // Authentication is enabled by hand, with the root password "theirs". The Secret of the spec is first missing, then wrong, then right.
-// After each reconcile, settle checks that no member counts as lost. In the end, the spec enables authentication too and sets a new password.
+// After each reconcile, settle checks that no member counts as lost. In the end, the spec enables authentication too and sets a new
+// password.
 func TestWrongPasswordIsReportedAndNoMemberCountsAsLost(t *testing.T) {
 	w := newWorld(t, &v1alpha2.AuthSpec{RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "root"}})
 	w.mayBeDenied = true

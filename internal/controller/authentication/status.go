@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// finishReconcile writes the status and returns the time until the next reconcile. It adds what is wrong or unusual about the Secrets of the spec to
-// the message of the decision.
+// finishReconcile writes the status and returns the time until the next reconcile. It adds what is wrong or unusual about the Secrets of
+// the spec to the message of the decision.
 func (r *Reconciler) finishReconcile(ctx context.Context, s *authState, d auth.Decision, acted bool) (time.Duration, error) {
 	if d.Reason == v1alpha2.ReasonCredentialsMissing || d.Reason == v1alpha2.ReasonAuthRequired || d.Reason == v1alpha2.ReasonRootRefused {
 		d.Message = strings.Join(append([]string{d.Message}, s.problems...), "; ")

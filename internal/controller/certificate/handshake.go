@@ -15,8 +15,8 @@ import (
 )
 
 // handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not answer, so
-// handshakes time out. New certificates may restore the quorum, and each of them takes a reconcile that begins with handshakes. A long timeout
-// would delay that repair.
+// handshakes time out. New certificates may restore the quorum, and each of them takes a reconcile that begins with handshakes. A long
+// timeout would delay that repair.
 const handshakeTimeout = time.Second
 
 // isSettled reports whether no change of certificates or CAs is in progress on this plane (client or peer connections). Then no

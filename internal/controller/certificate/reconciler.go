@@ -44,7 +44,8 @@ type Metrics interface {
 	SetExpiry(key types.NamespacedName, plane, kind string, at time.Time)
 }
 
-// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each reconcile writes at most one object besides the status.
+// Reconciler brings the certificates and CAs of a cluster in line with its spec. Each reconcile writes at most one object besides the
+// status.
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.

@@ -20,7 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// step is one write. A reconcile decides twice, from the cache and from a live read, and writes only if both steps have the same description.
+// step is one write. A reconcile decides twice, from the cache and from a live read, and writes only if both steps have the same
+// description.
 type step struct {
 	description   string
 	run           func(ctx context.Context, r *Reconciler) error

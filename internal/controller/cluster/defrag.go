@@ -18,9 +18,9 @@ import (
 // errOldDefinition means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
 var errOldDefinition = errors.New("the CustomResourceDefinition of EtcdMembers is older than the operator: upgrade it")
 
-// defragmentOnRequest defragments a member for an EtcdDefrag, in two reconciles. The first reconcile records the request in the EtcdMember; without
-// that record, the member would be defragmented again and again. The second pass sends the request to etcd and records the start. If the
-// operator crashes before that write, the member is defragmented once more, which only takes time.
+// defragmentOnRequest defragments a member for an EtcdDefrag, in two reconciles. The first reconcile records the request in the EtcdMember;
+// without that record, the member would be defragmented again and again. The second pass sends the request to etcd and records the start.
+// If the operator crashes before that write, the member is defragmented once more, which only takes time.
 //
 // The API server may have begun to refuse writes since the first reconcile, so the second pass also writes before it calls etcd. That write
 // contains the current time, because Kubernetes does not store a patch that changes nothing.

@@ -28,7 +28,8 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 }
 
 // identify annotates a cluster that has formed with its UID, which reveals later copies. Another UID stays: it reveals them too, and may
-// come from Git. This is no step, because a policy that rejects the annotation must not hold up the cluster. The next reconcile tries again.
+// come from Git. This is no step, because a policy that rejects the annotation must not hold up the cluster. The next reconcile tries
+// again.
 func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.Open || c.Annotations[v1alpha2.AnnotationUID] != "" {
 		return

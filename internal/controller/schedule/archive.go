@@ -24,7 +24,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// ArchiveReconciler runs the continuous backup of schedules, one write per reconcile. It writes status.continuous and the condition Archiving.
+// ArchiveReconciler runs the continuous backup of schedules, one write per reconcile. It writes status.continuous and the condition
+// Archiving.
 type ArchiveReconciler struct {
 	*Reconciler
 	// Hear is Monitor.Hear.

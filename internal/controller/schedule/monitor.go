@@ -35,7 +35,8 @@ type Heard struct {
 // Target is an archiver that can be asked.
 type Target struct{ Pod, Address string }
 
-// Monitor asks archivers for their state in the background, so that no reconcile waits for one. It causes a reconcile only if an answer has news.
+// Monitor asks archivers for their state in the background, so that no reconcile waits for one. It causes a reconcile only if an answer has
+// news.
 type Monitor struct {
 	Clock clock.Clock
 	Ask   func(ctx context.Context, address string) (*task.ArchiverState, error)

@@ -23,7 +23,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
-// scheduleState is what one reconcile has read: a schedule, its snapshots by name, and its cluster. plan is the same as input of the planner.
+// scheduleState is what one reconcile has read: a schedule, its snapshots by name, and its cluster. plan is the same as input of the
+// planner.
 type scheduleState struct {
 	schedule  *v1alpha2.EtcdSnapshotSchedule
 	snapshots map[string]*v1alpha2.EtcdSnapshot

@@ -1,5 +1,5 @@
-// Package splitbrain reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it runs.
-// The operator itself reaches no store, so a small Pod lists that archive.
+// Package splitbrain reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it
+// runs. The operator itself reaches no store, so a small Pod lists that archive.
 package splitbrain
 
 import (

@@ -13,8 +13,8 @@ import (
 // ownWriteTimeout limits how long a write waits for the cache.
 const ownWriteTimeout = 50 * time.Millisecond
 
-// waitingClient waits until its cache shows a write to an EtcdCluster or EtcdMember. Otherwise the next reconcile would choose the same step
-// again, and find out only from the API server. This saves requests; no safety rule relies on it.
+// waitingClient waits until its cache shows a write to an EtcdCluster or EtcdMember. Otherwise the next reconcile would choose the same
+// step again, and find out only from the API server. This saves requests; no safety rule relies on it.
 type waitingClient struct {
 	client.Client
 	timeout time.Duration

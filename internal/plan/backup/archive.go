@@ -22,8 +22,8 @@ const (
 	maxArchivers = 4
 )
 
-// Archive is the state of the continuous backup of a schedule in one reconcile. A timeline is the history of one cluster ID, and a base is a
-// snapshot with which a restore from the archive can begin.
+// Archive is the state of the continuous backup of a schedule in one reconcile. A timeline is the history of one cluster ID, and a base is
+// a snapshot with which a restore from the archive can begin.
 type Archive struct {
 	Schedule
 	Period  time.Duration

@@ -107,8 +107,8 @@ func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 }
 
 // countFailures sets the number of failures since the last success, and describes the last failure. Retention deletes failed snapshots, so
-// counting the existing ones is not enough. The recorded number therefore grows by the snapshots that were active in the last reconcile and have
-// failed or disappeared since, and it never falls until the next success.
+// counting the existing ones is not enough. The recorded number therefore grows by the snapshots that were active in the last reconcile and
+// have failed or disappeared since, and it never falls until the next success.
 //
 // since is the creation time of the newest complete snapshot.
 func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, since time.Time) {

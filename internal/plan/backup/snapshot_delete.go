@@ -95,8 +95,8 @@ func (s Snapshot) release(last *Attempt) SnapshotDecision {
 }
 
 // deleteAfter returns the decision that follows the attempt t to delete the data. Retries become less and less frequent, but never end,
-// because users can correct any cause, such as wrong CAs for the store. The next reconcile still comes within a minute, because the namespace
-// may be deleted in the meantime.
+// because users can correct any cause, such as wrong CAs for the store. The next reconcile still comes within a minute, because the
+// namespace may be deleted in the meantime.
 func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 	switch {
 	case t.State == AttemptRunning:

@@ -39,8 +39,8 @@ var errPanic = errors.New("panic")
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// Complete builds a controller that calls members. Beyond what Wrap does, a reconcile whose member hangs continues in the background, and its
-// worker takes the next object. An object still has one reconcile at a time, and the manager keeps its Lease until all have ended.
+// Complete builds a controller that calls members. Beyond what Wrap does, a reconcile whose member hangs continues in the background, and
+// its worker takes the next object. An object still has one reconcile at a time, and the manager keeps its Lease until all have ended.
 func Complete(mgr manager.Manager, b *builder.Builder, r reconcile.Reconciler) error {
 	passes := newBackground(Wrap(r))
 	return errors.Join(mgr.Add(passes), b.WatchesRawSource(source.Func(passes.useQueue)).Complete(passes))
@@ -147,8 +147,8 @@ func (b *background) begin(ctx context.Context, req reconcile.Request) *runningR
 	return p
 }
 
-// slowDown delays the next reconcile of a stuck object: a member has made its pass slow, and it expects no progress within a second. Otherwise
-// a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
+// slowDown delays the next reconcile of a stuck object: a member has made its pass slow, and it expects no progress within a second.
+// Otherwise a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
 func (b *background) slowDown(req reconcile.Request, p *runningReconcile) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

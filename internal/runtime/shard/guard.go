@@ -19,7 +19,8 @@ import (
 )
 
 // Complete builds a controller for objects of this kind. With the manager from Keeper.SetupWithManager, r works only on those whose
-// cluster this shard owns. When an object is deleted or leaves the shard, r gets a last reconcile in which it finds nothing and cannot write.
+// cluster this shard owns. When an object is deleted or leaves the shard, r gets a last reconcile in which it finds nothing and cannot
+// write.
 func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconcile.Reconciler) error {
 	if _, known := ClusterOf(kind); !known {
 		return fmt.Errorf("find the cluster of a %T: the kind is unknown", kind)

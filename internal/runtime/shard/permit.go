@@ -44,8 +44,8 @@ func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool 
 	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
 }
 
-// checkWrite returns an error if the reconcile may not write. The deletion of a cluster gives its name and its snapshots to the default shard
-// without a release. So every other shard reads the cluster before each write: its cache may be behind for any length of time.
+// checkWrite returns an error if the reconcile may not write. The deletion of a cluster gives its name and its snapshots to the default
+// shard without a release. So every other shard reads the cluster before each write: its cache may be behind for any length of time.
 func (p permit) checkWrite(ctx context.Context) error {
 	switch {
 	case p.ended:

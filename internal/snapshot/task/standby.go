@@ -6,7 +6,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// SplitBrainDetector lists the archive that a promoted cluster has followed, until the Pod stops. Archive.ClusterUID is that of the cluster.
+// SplitBrainDetector lists the archive that a promoted cluster has followed, until the Pod stops. Archive.ClusterUID is that of the
+// cluster.
 const SplitBrainDetector Kind = "look-out"
 
 // The files in the Pod of a standby. They share a volume, so the declared access is never older than the promotion.
