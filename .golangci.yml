@@ -155,7 +155,8 @@ linters:
           allow: [cmp, encoding/binary, errors, fmt, hash/crc32, iter, maps, math, slices, sort, strconv, strings, time,
             github.com/cozystack/etcd-operator/internal/quorum, github.com/cozystack/etcd-operator/internal/plan/progress,
             github.com/cozystack/etcd-operator/internal/plan$, github.com/cozystack/etcd-operator/internal/plan/compaction,
-            github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion]
+            github.com/cozystack/etcd-operator/internal/plan/fitness, github.com/cozystack/etcd-operator/internal/etcdversion,
+            github.com/cozystack/etcd-operator/internal/reasons]
         pki:
           list-mode: strict
           files: ["**/internal/pki/*.go", "!$test"]

@@ -31,8 +31,8 @@ func TestDependencyRule(t *testing.T) {
 		also    []string // allowed in any case
 	}{
 		{pvc: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
-		{pvc: "plan uses only quorum, etcdversion and the standard library", from: "internal/plan", onlyStd: true,
-			also: []string{"internal/quorum", "internal/etcdversion"}, never: []string{"context", "net"}},
+		{pvc: "plan uses only quorum, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
+			also: []string{"internal/quorum", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
 		{pvc: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
 		{pvc: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},
 		{pvc: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,

@@ -7,12 +7,14 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -97,7 +99,7 @@ func parseDir(t *testing.T, dir string) (files []*ast.File) {
 }
 
 // constants adds the API's exported string constants with their names, the string constants of packages that write labels, keys and files,
-// and the reasons in package plan. Each string there that is one capitalized word counts as a reason.
+// and the reasons that package plan uses. Each string there that is one capitalized word counts as a reason too.
 func (f formats) constants(t *testing.T) {
 	word := regexp.MustCompile(`^"[A-Z][A-Za-z]+"$`)
 	for _, dir := range []string{"../api/v1alpha2", "resource", "pki", "launcher", "snapshot/task", "controller/certificate"} {
@@ -122,6 +124,9 @@ func (f formats) constants(t *testing.T) {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if value, is := n.(*ast.BasicLit); is && word.MatchString(value.Value) {
 				f.add("reason", value.Value)
+			}
+			if use, is := n.(*ast.SelectorExpr); is && types.ExprString(use.X) == "reasons" {
+				f.add("reason", strconv.Quote(use.Sel.Name)) // a test of package reasons checks that each name equals its value
 			}
 			return true
 		})

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -37,7 +37,7 @@ func archiveFailing(s *Subject) string {
 		if archiving.Status == metav1.ConditionFalse && s.Now.Sub(archiving.LastTransitionTime.Time) > archiveGrace {
 			return "cannot be relied on: " + archiving.Message
 		}
-		if archiving.Reason == backup.PrefixShared || archiving.Reason == backup.ClockAhead {
+		if archiving.Reason == reasons.PrefixShared || archiving.Reason == reasons.ClockAhead {
 			return "needs attention: " + archiving.Message
 		}
 		return ""
@@ -58,7 +58,7 @@ func archiveGrows(s *Subject) string {
 		switch {
 		case schedule.Spec.Retention == nil:
 			return "keeps every change forever"
-		case archiving.Reason == "PruningFailed":
+		case archiving.Reason == reasons.PruningFailed:
 			return "only grows: " + archiving.Message
 		}
 		return ""

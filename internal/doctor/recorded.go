@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // RisksMessage returns the message of the condition AtRisk. Earlier plugins read the names from it.
@@ -31,7 +32,7 @@ func ExamineRecorded(s *Subject) []Finding {
 	case available == nil:
 		recorded["AvailabilityUnknown"] = "the operator has not seen this cluster yet"
 	case available.Status == metav1.ConditionUnknown, available.Reason == v1alpha2.ReasonAuthRequired,
-		available.Reason == "CertificateRefused":
+		available.Reason == reasons.CertificateRefused:
 		recorded["AvailabilityUnknown"] = available.Message
 	case available.Status == metav1.ConditionFalse:
 		recorded["Unavailable"] = available.Message

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -125,12 +126,12 @@ var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 // problemAt says why a client URL gave no healthy answer. The verdict holds if a person has to act.
 func (s *State) problemAt(c *contact) plan.Condition {
 	rejected := func(message string) plan.Condition {
-		return plan.Condition{Holds: true, Reason: "JoinRejected", Message: c.url + ": " + message}
+		return plan.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
 	}
 	hasTLS, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane)
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
-		return plan.Condition{Holds: true, Reason: "JoinNotAllowed", Message: c.Err.Error()}
+		return plan.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
 	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadAnswer):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:

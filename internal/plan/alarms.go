@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // disarmAlarms disarms a CORRUPT alarm once its member is gone and the remaining voters hold the same data. It disarms a NOSPACE alarm once
@@ -13,9 +14,9 @@ func disarmAlarms(c Cluster) (Decision, bool) {
 	for _, a := range c.Alarms {
 		switch {
 		case a.Corrupt && c.DataAgrees && c.isCured(a):
-			return askEtcd(DisarmAlarm{a}, "DisarmingAlarm", "disarming CORRUPT: all voters hold the same data again")
+			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming CORRUPT: all voters hold the same data again")
 		case !a.Corrupt && !isCorrupt(c) && hasRoom(c):
-			return askEtcd(DisarmAlarm{a}, "DisarmingAlarm", "disarming NOSPACE: the database of every member is below its quota again")
+			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming NOSPACE: the database of every member is below its quota again")
 		}
 	}
 	return noDecision()
@@ -30,7 +31,7 @@ func isCorrupt(c Cluster) bool {
 func (c Cluster) isCured(a Alarm) bool {
 	if a.ID == 0 {
 		return slices.ContainsFunc(c.RecentReplacements, func(b RecentReplacement) bool {
-			return b.Reason == "DataDiverged" || b.Reason == "DataInconsistent"
+			return b.Reason == reasons.DataDiverged || b.Reason == reasons.DataInconsistent
 		})
 	}
 	return !slices.ContainsFunc(c.Members, func(m Member) bool { return m.ID == a.ID })
@@ -44,13 +45,13 @@ func reportCorrupt(c Cluster) (Decision, bool) {
 	case i < 0, c.HealthyVoters() < c.Voters(), c.Recovery.Phase == RecoveryChecking: // later rules say more
 		return noDecision()
 	case !c.DataAgrees:
-		return waitFor("ComparingData", "etcd has raised CORRUPT and refuses writes; waiting for a comparison of the members' data",
+		return waitFor(reasons.ComparingData, "etcd has raised CORRUPT and refuses writes; waiting for a comparison of the members' data",
 			progress.RetryDelay)
 	}
 	about := ""
 	if id := c.Alarms[i].ID; id != 0 {
 		about = fmt.Sprintf(" for member %x", id)
 	}
-	return stall("CorruptionUnclear", "etcd has raised CORRUPT"+about+" and refuses writes, but all voters hold the same data: if this data "+
+	return stall(reasons.CorruptionUnclear, "etcd has raised CORRUPT"+about+" and refuses writes, but all voters hold the same data: if this data "+
 		"is right, disarm the alarm (etcdctl alarm disarm), otherwise restore the cluster from a snapshot")
 }

@@ -3,6 +3,8 @@ package plan
 import (
 	"fmt"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // archiverPatience limits each wait for the archiver of a continuous backup, because a backup must not hold the cluster up.
@@ -22,7 +24,7 @@ func awaitSync(c Cluster) (Decision, bool) {
 	if a := c.Archiving; !a.Unsynced || !c.Listed || hasBegun || a.Waited >= archiverPatience {
 		return noDecision()
 	}
-	return waitFor("Pausing", fmt.Sprintf("waiting up to %s until the archiver has stored the newest changes", archiverPatience), etcdDelay)
+	return waitFor(reasons.Pausing, fmt.Sprintf("waiting up to %s until the archiver has stored the newest changes", archiverPatience), etcdDelay)
 }
 
 // awaitUnsealing holds the first member back from resuming, because a standby trusts an end record.
@@ -30,7 +32,7 @@ func awaitUnsealing(c Cluster) (Decision, bool) {
 	if a := c.Archiving; !a.Sealed || c.count(isNotPaused) > 0 || a.Waited >= archiverPatience {
 		return noDecision()
 	}
-	return waitFor("Resuming", fmt.Sprintf("waiting up to %s until the archiver has withdrawn its end record", archiverPatience), etcdDelay)
+	return waitFor(reasons.Resuming, fmt.Sprintf("waiting up to %s until the archiver has withdrawn its end record", archiverPatience), etcdDelay)
 }
 
 // compactionDelay returns the time between planning a compaction and carrying it out.

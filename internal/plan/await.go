@@ -5,17 +5,18 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // awaitHealth waits until all members are healthy and ready. Like all rules in this file, it takes no step and only reports what the
 // cluster waits for.
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
-		return waitFor("MemberFailing", fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
+		return waitFor(reasons.MemberFailing, fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
 			memberProblems(failing), outlook(c, failing[0])), progress.RetryDelay)
 	}
 	if broken := c.membersThat(func(m Member) bool { return m.DataUnusable() && !m.Lost }); len(broken) > 0 {
-		return stall("MemberBroken", fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members),
+		return stall(reasons.MemberBroken, fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members),
 			memberProblems(broken)))
 	}
 	unready := c.membersThat(func(m Member) bool { return !m.RemovalConfirmed() && (!m.Healthy() || !m.Ready) })
@@ -26,7 +27,7 @@ func awaitHealth(c Cluster) (Decision, bool) {
 	if _, starting := c.firstMember(func(m Member) bool { return m.Starting || (m.Healthy() && !m.Ready) }); starting {
 		every = etcdDelay
 	}
-	return waitFor("MemberNotReady", fmt.Sprintf("%d of %d members are not ready: %s%s%s", len(unready), len(c.Members),
+	return waitFor(reasons.MemberNotReady, fmt.Sprintf("%d of %d members are not ready: %s%s%s", len(unready), len(c.Members),
 		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage())+spaceWaitsFor(c), every)
 }
 
@@ -45,27 +46,27 @@ func outlook(c Cluster, m Member) string {
 // OnDelete).
 func awaitDeletion(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
-		return waitFor("AwaitingPodDeletion", fmt.Sprintf("%d of %d members get their new settings when you delete their Pods: %s",
+		return waitFor(reasons.AwaitingPodDeletion, fmt.Sprintf("%d of %d members get their new settings when you delete their Pods: %s",
 			len(held), len(c.Members), memberNames(held)), progress.IdleDelay)
 	}
 	old := c.membersThat(needsReplacement)
 	if len(old) == 0 {
 		return noDecision()
 	}
-	return waitFor("AwaitingReplacement", fmt.Sprintf("%d of %d members have to be replaced to get the new %s: %s; annotate their "+
+	return waitFor(reasons.AwaitingReplacement, fmt.Sprintf("%d of %d members have to be replaced to get the new %s: %s; annotate their "+
 		"EtcdMembers with etcd-operator.cozystack.io/replace=true, one after the other, or set spec.updateStrategy.type to RollingUpdate",
 		len(old), len(c.Members), old[0].NeedsReplacement, memberNames(old)), progress.IdleDelay)
 }
 
 func awaitCertificates(c Cluster) (Decision, bool) {
 	if c.TLSProblem != "" {
-		return waitFor("AwaitingCertificates", "members keep their current certificates: "+c.TLSProblem, progress.RepairDelay)
+		return waitFor(reasons.AwaitingCertificates, "members keep their current certificates: "+c.TLSProblem, progress.RepairDelay)
 	}
 	waiting := c.membersThat(func(m Member) bool { return m.LacksCertificate && (m.PodOutdated || c.needsRoll(m)) })
 	if len(waiting) == 0 {
 		return noDecision()
 	}
-	return waitFor("AwaitingCertificates", "these members restart with new settings once their deleted certificates are replaced: "+
+	return waitFor(reasons.AwaitingCertificates, "these members restart with new settings once their deleted certificates are replaced: "+
 		memberNames(waiting), progress.RetryDelay)
 }
 
@@ -73,7 +74,7 @@ func awaitAuthentication(c Cluster) (Decision, bool) {
 	if c.AuthPending == "" {
 		return noDecision()
 	}
-	return waitFor("AuthPending", c.AuthPending, progress.RepairDelay)
+	return waitFor(reasons.AuthPending, c.AuthPending, progress.RepairDelay)
 }
 
 // desiredMessage returns the message for a cluster that matches its spec.

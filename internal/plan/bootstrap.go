@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // reportDisabled keeps all other rules from running while an annotation disables the operator. This file has the first rules of rules.go:
@@ -15,7 +16,7 @@ func reportDisabled(c Cluster) (Decision, bool) {
 	if !c.Disabled {
 		return noDecision()
 	}
-	return waitFor("ReconcilingDisabled",
+	return waitFor(reasons.ReconcilingDisabled,
 		"the annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster; remove it to continue", progress.IdleDelay)
 }
 
@@ -29,7 +30,7 @@ func reportNameConflicts(c Cluster) (Decision, bool) {
 }
 
 func stallForNames(c Cluster) (Decision, bool) {
-	return stall("NameTaken", fmt.Sprintf("%s already exists and is not part of this cluster: check what uses it, then "+
+	return stall(reasons.NameTaken, fmt.Sprintf("%s already exists and is not part of this cluster: check what uses it, then "+
 		"delete it, or give the cluster another name", strings.Join(c.NameConflicts, ", ")))
 }
 
@@ -48,7 +49,7 @@ func applyObjects(c Cluster) (Decision, bool) {
 		if o.Exists {
 			verb = "correcting"
 		}
-		return takeStep(Apply{o.Kind}, "ApplyingObjects", fmt.Sprintf("%s the %s", verb, o.Kind))
+		return takeStep(Apply{o.Kind}, reasons.ApplyingObjects, fmt.Sprintf("%s the %s", verb, o.Kind))
 	}
 	return noDecision()
 }
@@ -59,9 +60,9 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	case len(c.NameConflicts) > 0:
 		return stallForNames(c)
 	case c.firstRefusal(false) != "":
-		return waitFor("ObjectRefused", "Kubernetes refuses a step: "+c.firstRefusal(false), progress.RepairDelay)
+		return waitFor(reasons.ObjectRefused, "Kubernetes refuses a step: "+c.firstRefusal(false), progress.RepairDelay)
 	case c.Lacks(ClientService):
-		return waitFor("RecordingMember",
+		return waitFor(reasons.RecordingMember,
 			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)
 	}
 	return noDecision()
@@ -74,27 +75,27 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 	case c.isFormed() || len(c.InitialMembers) > 0:
 		return noDecision()
 	case len(c.Members) > 0 && c.ObservedID != 0:
-		return takeStep(RecordCluster{c.ObservedID}, "Recording",
+		return takeStep(RecordCluster{c.ObservedID}, reasons.Recording,
 			fmt.Sprintf("recording the cluster ID %x again: the status has lost it", c.ObservedID))
 	case c.Standby.Wanted && c.Standby.Unstarted:
-		return takeStep(RecordStandbyMember{c.Members[0].Name}, "Recording", "recording the member of the standby again: the status has lost it")
+		return takeStep(RecordStandbyMember{c.Members[0].Name}, reasons.Recording, "recording the member of the standby again: the status has lost it")
 	case c.count(isPaused) > 0: // the cluster has formed before, and its members have their data
 		return resumeUnrecorded(c)
 	case len(c.Members) > 0:
-		return stall("StatusLost", fmt.Sprintf("status.initialMembers is empty, but there are %d members, and none answers: "+
+		return stall(reasons.StatusLost, fmt.Sprintf("status.initialMembers is empty, but there are %d members, and none answers: "+
 			"not forming a second cluster; repair one of them, and the operator records the status again", len(c.Members)))
 	case len(c.Orphans)+len(c.SetAside) > 0: // volumes that were set aside may be the only data that is left after a recovery
-		return stall("VolumesWithoutMembers", fmt.Sprintf("the cluster has volumes, but no members: %s: "+
+		return stall(reasons.VolumesWithoutMembers, fmt.Sprintf("the cluster has volumes, but no members: %s: "+
 			"not forming a second cluster; restore the status of this EtcdCluster, or save the data of a volume first and start a new cluster from "+
 			"it, as docs/operations/storage.md describes: the volumes may be deleted together with this EtcdCluster", c.volumesWithoutMembers()))
 	case c.Want == 0:
-		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", RequeueAfter: progress.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, RequeueAfter: progress.IdleDelay,
 			Message: "paused before the first start; set replicas above 0 to start the cluster"}, true
 	}
 	if c.Restore.Wanted {
-		return takeStep(NameInitialMembers{1}, reasonRestoring, "choosing the name of the member that starts from the snapshot; the others join")
+		return takeStep(NameInitialMembers{1}, reasons.Restoring, "choosing the name of the member that starts from the snapshot; the others join")
 	}
-	return takeStep(NameInitialMembers{c.Want}, "Bootstrapping", fmt.Sprintf("choosing the names of %d initial members", c.Want))
+	return takeStep(NameInitialMembers{c.Want}, reasons.Bootstrapping, fmt.Sprintf("choosing the names of %d initial members", c.Want))
 }
 
 func isPaused(m Member) bool { return m.ShouldPause && m.Recorded && !m.Leaving() }
@@ -102,7 +103,7 @@ func isPaused(m Member) bool { return m.ShouldPause && m.Recorded && !m.Leaving(
 // resumeUnrecorded resumes a paused cluster whose status was lost. When its members answer, the status is recorded again.
 func resumeUnrecorded(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
-		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", RequeueAfter: progress.IdleDelay,
+		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, RequeueAfter: progress.IdleDelay,
 			Message: fmt.Sprintf("%d members are paused; set replicas above 0 to resume them", c.count(isPaused))}, true
 	}
 	return resumeMembers(c)
@@ -112,7 +113,7 @@ func awaitRoot(c Cluster) (Decision, bool) {
 	if !c.RootUnprepared {
 		return noDecision()
 	}
-	return waitFor("AuthPending", "no member starts until it can start with authentication: "+c.AuthPending, progress.RepairDelay)
+	return waitFor(reasons.AuthPending, "no member starts until it can start with authentication: "+c.AuthPending, progress.RepairDelay)
 }
 
 // awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
@@ -124,18 +125,18 @@ func awaitFormation(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	if c.ObservedID != 0 {
-		return takeStep(RecordCluster{c.ObservedID}, "Bootstrapping",
+		return takeStep(RecordCluster{c.ObservedID}, reasons.Bootstrapping,
 			fmt.Sprintf("the cluster has formed; recording its ID %x", c.ObservedID))
 	}
 	if m, ok := c.firstMember(func(m Member) bool { return m.Down && needsExpansion(m) }); ok {
-		return takeStep(ExpandVolumeOf{m.Name}, "Bootstrapping", "giving "+m.Name+" the volume size of the spec")
+		return takeStep(ExpandVolumeOf{m.Name}, reasons.Bootstrapping, "giving "+m.Name+" the volume size of the spec")
 	}
 	if m, ok := c.firstMember(c.cannotStart); ok {
-		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
+		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
 			fmt.Sprintf("%s cannot start: giving it the current %s of the spec", m.Name, m.NeedsRestart))
 	}
 	if m, ok := c.firstMember(c.restartsForOperator); ok {
-		return takeStep(UpdateMember{Name: m.Name}, "Bootstrapping",
+		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
 			fmt.Sprintf("restarting %s, which rejects the operator, to update its %s", m.Name, m.NeedsRestart))
 	}
 	if c.Restore.Wanted {
@@ -145,9 +146,9 @@ func awaitFormation(c Cluster) (Decision, bool) {
 	message := fmt.Sprintf("waiting until %d of %d initial members have formed the cluster%s%s", need, len(c.InitialMembers),
 		memberProblems(c.Members), c.frozenSettings())
 	if c.isOverdue() {
-		return waitFor("BootstrapFailed", message, progress.RetryDelay)
+		return waitFor(reasons.BootstrapFailed, message, progress.RetryDelay)
 	}
-	return waitFor("Bootstrapping", message, etcdDelay)
+	return waitFor(reasons.Bootstrapping, message, etcdDelay)
 }
 
 func provideInitialMembers(c Cluster) (Decision, bool) {
@@ -156,13 +157,13 @@ func provideInitialMembers(c Cluster) (Decision, bool) {
 	}
 	for _, name := range c.InitialMembers {
 		if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == name }) {
-			return takeStep(CreateInitialMember{name}, "Bootstrapping",
+			return takeStep(CreateInitialMember{name}, reasons.Bootstrapping,
 				fmt.Sprintf("creating %s, one of %d initial members", name, len(c.InitialMembers)))
 		}
 	}
 	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
 	if m, ok := c.firstMember(func(m Member) bool { return !m.StartGranted && !m.Recorded }); ok {
-		return takeStep(GrantEmptyStart{m.Ref()}, "Bootstrapping", fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
+		return takeStep(GrantEmptyStart{m.Ref()}, reasons.Bootstrapping, fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
 	}
 	return noDecision()
 }
@@ -211,7 +212,7 @@ func recordMembers(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(RecordMember{m.Ref(), m.Role == Voter}, "RecordingMember",
+	return takeStep(RecordMember{m.Ref(), m.Role == Voter}, reasons.RecordingMember,
 		fmt.Sprintf("recording the volume of %s and its member ID %x", m.Name, m.ID))
 }
 

@@ -6,13 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-)
-
-// Reasons of a new cluster that waits for a decision about its data. The validation of spec.bootstrap names them too.
-const (
-	reasonClusterFromBackup = "ClusterFromBackup"
-	reasonVolumesFromBackup = "VolumesFromBackup"
-	reasonVolumesRetained   = "VolumesRetained"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const startWithAnnotation = "etcd-operator.cozystack.io/start-with"
@@ -46,7 +40,7 @@ const (
 
 // AwaitsStartDecision reports whether a cluster with this reason in its condition Ready waits for a decision about its first data.
 func AwaitsStartDecision(reason string) bool {
-	return slices.Contains([]string{reasonClusterFromBackup, reasonVolumesFromBackup, reasonVolumesRetained}, reason)
+	return slices.Contains([]string{reasons.ClusterFromBackup, reasons.VolumesFromBackup, reasons.VolumesRetained}, reason)
 }
 
 // StartDecision returns the value of the annotation that lets the cluster with this UID start. It names the kind of start, so that a tool
@@ -112,13 +106,13 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
-		return reasonVolumesFromBackup, "volumes of a previous cluster with this name were restored from a backup, and no member starts on " +
+		return reasons.VolumesFromBackup, "volumes of a previous cluster with this name were restored from a backup, and no member starts on " +
 			"them, because their data may be old: " + progress.JoinNames(c.CopiedVolumes)
 	case isDataWanted && len(c.Origin.RetainedVolumes) > 0:
-		return reasonVolumesRetained, "a previous cluster with this name was deleted, and no member starts on the volumes with its data: " +
+		return reasons.VolumesRetained, "a previous cluster with this name was deleted, and no member starts on the volumes with its data: " +
 			progress.JoinNames(c.Origin.RetainedVolumes)
 	case c.Origin.Copied:
-		return reasonClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the data of etcd" +
+		return reasons.ClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the data of etcd" +
 			retainedVolumesNote(c)
 	}
 	return "", ""

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Clients says whether a member takes clients. This file has the one way to take them away, in two steps:
@@ -76,7 +77,7 @@ func returnClients(c Cluster) (Decision, bool) {
 		default:
 			continue
 		}
-		return takeStep(ReturnClients{m.Name}, "ReturningClients", m.Name+" gets clients again: "+why)
+		return takeStep(ReturnClients{m.Name}, reasons.ReturningClients, m.Name+" gets clients again: "+why)
 	}
 	return noDecision()
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Cluster is the observed state that a decision depends on. It is read once in each reconcile.
@@ -178,10 +179,10 @@ func (c Cluster) LacksAccess() bool {
 // accessProblem returns why members reject the operator's credentials.
 func (c Cluster) accessProblem() (reason, message string) {
 	if c.count(func(m Member) bool { return m.DistrustsOperator() }) > 0 {
-		return "CertificateRefused", "members reject the operator's certificate, because they still run with another client CA; " +
+		return reasons.CertificateRefused, "members reject the operator's certificate, because they still run with another client CA; " +
 			"clients with a certificate of that CA are served"
 	}
-	return "AuthRequiredNotConfigured", "etcd requires authentication and rejects the operator: set spec.auth.rootCredentialsSecretRef " +
+	return reasons.AuthRequiredNotConfigured, "etcd requires authentication and rejects the operator: set spec.auth.rootCredentialsSecretRef " +
 		"to a Secret with root's credentials; if it is set, see the condition AuthReady"
 }
 

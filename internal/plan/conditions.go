@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Condition is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and
@@ -15,12 +16,6 @@ type Condition struct {
 	Message string
 }
 
-// Reasons why a cluster that has not formed is not available.
-const (
-	reasonBootstrapping   = "Bootstrapping"
-	reasonBootstrapFailed = "BootstrapFailed"
-)
-
 // Available reports whether the cluster serves linearizable reads and writes.
 func Available(c Cluster) Condition {
 	n := c.Voters()
@@ -28,19 +23,19 @@ func Available(c Cluster) Condition {
 	counts := fmt.Sprintf("%d of %d voters are healthy; a quorum needs %d", healthy, n, quorum.Size(n))
 	switch {
 	case c.Want == 0 && c.count(func(m Member) bool { return !m.Stopped() }) == 0:
-		return Condition{false, "Paused", "the cluster is paused"}
+		return Condition{false, reasons.Paused, "the cluster is paused"}
 	case c.Recovery.HasStopped():
-		return Condition{false, reasonRecovering, "the cluster is being recovered"}
+		return Condition{false, reasons.Recovering, "the cluster is being recovered"}
 	case !c.isFormed():
 		return formingVerdict(c)
 	case c.Lacks(ClientService):
-		return Condition{false, "ClientServiceMissing", "the client Service does not exist yet: " + counts}
+		return Condition{false, reasons.ClientServiceMissing, "the client Service does not exist yet: " + counts}
 	case healthy >= quorum.Size(n) && len(c.Alarms) > 0:
 		return alarmVerdict(c)
 	case n > 0 && healthy == n:
-		return Condition{true, "QuorumHealthy", counts}
+		return Condition{true, reasons.QuorumHealthy, counts}
 	case healthy >= quorum.Size(n):
-		return Condition{true, "QuorumAvailable", counts + memberProblems(c.Members)}
+		return Condition{true, reasons.QuorumAvailable, counts + memberProblems(c.Members)}
 	}
 	return noQuorumVerdict(c, counts)
 }
@@ -48,7 +43,7 @@ func Available(c Cluster) Condition {
 // ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
 // so that is the better explanation. cause is the verdict of the condition TLSReady.
 func (v Condition) ExplainedBy(cause Condition) Condition {
-	if cause.Reason != "CertManagerNotInstalled" || (v.Reason != reasonBootstrapping && v.Reason != reasonBootstrapFailed) {
+	if cause.Reason != reasons.CertManagerNotInstalled || (v.Reason != reasons.Bootstrapping && v.Reason != reasons.BootstrapFailed) {
 		return v
 	}
 	return Condition{false, cause.Reason, cause.Message}
@@ -57,9 +52,9 @@ func (v Condition) ExplainedBy(cause Condition) Condition {
 // alarmVerdict reports which alarm stops writes.
 func alarmVerdict(c Cluster) Condition {
 	if isCorrupt(c) {
-		return Condition{false, "CorruptAlarm", "etcd has raised CORRUPT and refuses writes"}
+		return Condition{false, reasons.CorruptAlarm, "etcd has raised CORRUPT and refuses writes"}
 	}
-	return Condition{false, "NoSpaceAlarm", "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
+	return Condition{false, reasons.NoSpaceAlarm, "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
 }
 
 // noQuorumVerdict reports why no quorum answered a read.
@@ -69,21 +64,21 @@ func noQuorumVerdict(c Cluster, counts string) Condition {
 		reason, message := c.accessProblem()
 		return Condition{false, reason, message}
 	case c.IsQuorumUnknown():
-		return Condition{false, "ClusterUnreachable", unknownQuorumMessage(c)}
+		return Condition{false, reasons.ClusterUnreachable, unknownQuorumMessage(c)}
 	case c.count(isAnswering) == 0:
-		return Condition{false, "ClusterUnreachable", "no member answers" + memberProblems(c.Members)}
+		return Condition{false, reasons.ClusterUnreachable, "no member answers" + memberProblems(c.Members)}
 	}
-	return Condition{false, "QuorumLost", counts + memberProblems(c.Members)}
+	return Condition{false, reasons.QuorumLost, counts + memberProblems(c.Members)}
 }
 
 func formingVerdict(c Cluster) Condition {
 	if c.Standby.Wanted {
-		return Condition{false, reasonStandby, "a standby serves no clients until it is promoted"}
+		return Condition{false, reasons.Standby, "a standby serves no clients until it is promoted"}
 	}
 	if c.isOverdue() {
-		return Condition{false, reasonBootstrapFailed, "the cluster has not formed in time" + memberProblems(c.Members)}
+		return Condition{false, reasons.BootstrapFailed, "the cluster has not formed in time" + memberProblems(c.Members)}
 	}
-	return Condition{false, reasonBootstrapping, "the cluster has not formed yet"}
+	return Condition{false, reasons.Bootstrapping, "the cluster has not formed yet"}
 }
 
 // Degraded reports whether a member is broken, or whether the cluster has fewer healthy voters than it should have.
@@ -93,27 +88,27 @@ func Degraded(c Cluster) Condition {
 	broken := c.membersThat(IsDataUnusable)
 	switch {
 	case len(broken) > 0:
-		return Condition{true, "MembersBroken",
+		return Condition{true, reasons.MembersBroken,
 			fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members), memberProblems(broken))}
 	case c.Want > 0 && !c.isFormed():
 		return degradedWhileForming(c)
 	case c.Recovery.Phase == RecoveryGrowing && n == 1 && c.Want > 1:
-		return Condition{true, "SingleCopy", "after the recovery, only one member has the data, until another one has joined"}
+		return Condition{true, reasons.SingleCopy, "after the recovery, only one member has the data, until another one has joined"}
 	case c.Want == 0 || (healthy == n && (n >= c.Want || isGrowing(c))):
-		return Condition{false, "AllMembersHealthy", "no member is known to be broken"}
+		return Condition{false, reasons.AllMembersHealthy, "no member is known to be broken"}
 	}
 	size := max(n, c.Want)
 	message := fmt.Sprintf("%d of %d voters are healthy", healthy, size)
 	if tolerance := max(healthy-quorum.Size(n), 0); tolerance < quorum.Tolerance(size) {
 		message += fmt.Sprintf(": the cluster tolerates %d more failures instead of %d", tolerance, quorum.Tolerance(size))
 	}
-	return Condition{true, "ToleranceReduced", message}
+	return Condition{true, reasons.ToleranceReduced, message}
 }
 
 // degradedWhileForming reports a cluster that does not form in time, or cannot form because Kubernetes refuses a member.
 func degradedWhileForming(c Cluster) Condition {
 	v := formingVerdict(c)
-	refused := c.membersThat(func(m Member) bool { return m.LossReason == podRefused })
+	refused := c.membersThat(func(m Member) bool { return m.LossReason == reasons.PodRefused })
 	v.Holds = c.isOverdue() || len(refused) > 0
 	if !c.isOverdue() {
 		v.Message += memberProblems(refused)
@@ -134,13 +129,13 @@ func IsDataUnusable(m Member) bool { return m.DataUnusable() || m.Lost }
 func Progressing(c Cluster, d Decision) Condition {
 	switch {
 	case d.Status == progress.Ready && c.Want == 0:
-		return Condition{false, "Paused", d.Message}
+		return Condition{false, reasons.Paused, d.Message}
 	case d.Status == progress.Ready:
-		return Condition{false, "Reconciled", d.Message}
+		return Condition{false, reasons.Reconciled, d.Message}
 	case d.Status == progress.Stalled:
 		return Condition{false, d.Reason, d.Message}
-	case d.Status == progress.Waiting && c.isOverdue() && d.Reason != progress.AwaitingTurn:
-		return Condition{false, "DeadlineExceeded", fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
+	case d.Status == progress.Waiting && c.isOverdue() && d.Reason != reasons.AwaitingTurn:
+		return Condition{false, reasons.DeadlineExceeded, fmt.Sprintf("no progress for %s: %s", c.ProgressDeadline, d.Message)}
 	}
 	return Condition{true, d.Reason, d.Message}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Consistency is what comparisons of the voters' data mean for the membership.
@@ -18,7 +19,7 @@ type Consistency struct {
 	GivenUp []string
 }
 
-const dataCompared, reasonDataDiverged = "DataCompared", "DataDiverged"
+const dataCompared = "DataCompared"
 
 // MayHashAtOnce decides whether the voters may be compared with HashKV, which blocks a member's commits. Otherwise they are read in pages.
 func MayHashAtOnce(bytesInUse int64) Refusal {
@@ -35,7 +36,7 @@ func IsCorruptionUnexplained(c Cluster) bool {
 
 func (c Cluster) isDisputed() bool { return len(c.Consistency.Groups) > 1 && c.Join == nil }
 
-func hasDiverged(m Member) bool { return isVoter(m) && m.LossReason == reasonDataDiverged }
+func hasDiverged(m Member) bool { return isVoter(m) && m.LossReason == reasons.DataDiverged }
 
 // isReplacedByChoice reports whether a person wants a voter replaced that works well.
 func isReplacedByChoice(m Member) bool {
@@ -76,7 +77,7 @@ func awaitComparison(c Cluster, doing string) (Decision, bool) {
 	if why == "" {
 		return noDecision()
 	}
-	return waitForInvariant(AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, progress.RetryDelay)
+	return waitForInvariant(reasons.AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, progress.RetryDelay)
 }
 
 // dataUndisputed ignores a plain request for a healthy voter: it may be older than the comparison.
@@ -121,10 +122,10 @@ func leadWithKeptData(c Cluster) (Decision, bool) {
 	}
 	to, ok := healthyVoterExcept(c, leader, isStaying)
 	if !ok {
-		return stall("DataDisputed", "no member is replaced, because all healthy voters have data that was given up: bring back a member "+
+		return stall(reasons.DataDisputed, "no member is replaced, because all healthy voters have data that was given up: bring back a member "+
 			"with the right data, or remove the annotation replace=diverged from it")
 	}
-	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, "MovingLeader",
+	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, reasons.MovingLeader,
 		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because new members must not copy the data of %[1]s", leader.Name, to.Name))
 }
 
@@ -133,7 +134,7 @@ func reportDispute(c Cluster) (Decision, bool) {
 	if !c.isDisputed() {
 		return noDecision()
 	}
-	return stall("DataDisputed", disputeMessage(c))
+	return stall(reasons.DataDisputed, disputeMessage(c))
 }
 
 func disputeMessage(c Cluster) string {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // DefragRule selects the members whose databases are worth a defragmentation: all of them, or those with more free space than FreeSpace. A
@@ -77,19 +78,19 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 		target := DefragTarget{Member: m}
 		switch {
 		case len(rule.Only) > 0 && !slices.Contains(rule.Only, m.Name):
-			target.Skip = "NotNamed"
+			target.Skip = reasons.NotNamed
 			target.Message = "spec.members does not name it"
 		case !rule.Selects(m, dataSize(c)):
-			target.Skip = "BelowThreshold"
+			target.Skip = reasons.BelowThreshold
 			target.Message = fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
 		case !hasRoomForCopy(c, m):
-			target.Fail = noRoomForCopy
+			target.Fail = reasons.NoRoomForCopy
 			target.Message = fmt.Sprintf("the volume has no room for a copy of %d MiB, which a "+
 				"defragmentation needs beside the database and the write-ahead log; raise spec.storage.size to at least %s",
 				max(dataSize(c)>>20, 1), sizeText(m.DBSize+dataSize(c)+logSize))
 		case defragmentationRisk(c, m) != "":
-			target.Fail = "FaultyVersion"
+			target.Fail = reasons.FaultyVersion
 			target.Message = defragmentationRisk(c, m)
 		}
 		targets = append(targets, target)
@@ -101,15 +102,15 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 func defragObstacle(c Cluster, members []Member, named []string) progress.Condition {
 	switch {
 	case c.Want == 0:
-		return progress.Waiting.Because("Paused", "the cluster is paused")
+		return progress.Waiting.Because(reasons.Paused, "the cluster is paused")
 	case isCorrupt(c):
-		return progress.Stalled.Because("CorruptAlarm", "etcd has raised CORRUPT, so no member is defragmented")
+		return progress.Stalled.Because(reasons.CorruptAlarm, "etcd has raised CORRUPT, so no member is defragmented")
 	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
-		return progress.Waiting.Because("ClusterNotReady", "waiting until all members are healthy")
+		return progress.Waiting.Because(reasons.ClusterNotReady, "waiting until all members are healthy")
 	}
 	for _, name := range named {
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name }) {
-			return progress.Stalled.Because("DefragFailed",
+			return progress.Stalled.Because(reasons.DefragFailed,
 				fmt.Sprintf("nothing was defragmented: spec.members names %q, but the members are %s", name, memberNames(members)))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Defragmentation is the progress of a member's defragmentation that an EtcdDefrag has requested.
@@ -38,20 +39,20 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if !hasRoomForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
-		return takeStep(RecordDefragmentation{m.Ref(), noRoomForCopy}, "Defragmenting",
+		return takeStep(RecordDefragmentation{m.Ref(), reasons.NoRoomForCopy}, reasons.Defragmenting,
 			fmt.Sprintf("not defragmenting %s: its volume has no room for a copy of the database", m.Name))
 	}
 	if d, wait := awaitSettled(c, "defragmenting "+m.Name+" next"); wait {
 		return d, wait
 	}
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
-		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
 	}
 	if awaitsClearing(c, m) {
 		return clearOfClients(c, m)
 	}
-	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, "Defragmenting", "defragmenting the database of "+m.Name)
+	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, reasons.Defragmenting, "defragmenting the database of "+m.Name)
 	d.CausesOutage = c.Voters() == 1
 	if d.CausesOutage {
 		d.Message += "; the cluster does not serve until that is done"
@@ -89,19 +90,13 @@ func clearOfClients(c Cluster, m Member) (Decision, bool) {
 	case !mayRestartOptionally(c, m):
 		return noDecision()
 	case !isWithheld(m):
-		return takeStep(WithholdClients{m.Name, forDefragmentation}, "Defragmenting",
+		return takeStep(WithholdClients{m.Name, forDefragmentation}, reasons.Defragmenting,
 			fmt.Sprintf("taking %s out of the client Service, because it is defragmented next", m.Name))
 	case !m.OutOfService:
-		return waitFor("Defragmenting", "waiting until the client Service leaves out "+m.Name, progress.RetryDelay)
+		return waitFor(reasons.Defragmenting, "waiting until the client Service leaves out "+m.Name, progress.RetryDelay)
 	}
 	return beginRestart(c, m, "it is defragmented next")
 }
-
-// Reasons why a requested defragmentation has left the database unchanged.
-const (
-	noRoomForCopy = "NoRoomForCopy"
-	interrupted   = "Interrupted"
-)
 
 // awaitDefragmentation waits until a member that is being defragmented answers again, and then records the result. If its container has
 // restarted meanwhile, the defragmentation was interrupted and the database is unchanged.
@@ -111,10 +106,10 @@ func awaitDefragmentation(c Cluster) (Decision, bool) {
 	case !ok:
 		return noDecision()
 	case !isDefragmenting(m):
-		return takeStep(RecordDefragmentation{m.Ref(), interrupted}, "Defragmenting", m.Name+" has restarted before it was defragmented")
+		return takeStep(RecordDefragmentation{m.Ref(), reasons.Interrupted}, reasons.Defragmenting, m.Name+" has restarted before it was defragmented")
 	case m.Healthy():
-		return takeStep(RecordDefragmentation{m.Ref(), ""}, "Defragmenting", "recording the result of the defragmentation of "+m.Name)
+		return takeStep(RecordDefragmentation{m.Ref(), ""}, reasons.Defragmenting, "recording the result of the defragmentation of "+m.Name)
 	}
-	return waitFor("Defragmenting", fmt.Sprintf("the database of %s is being defragmented; the member does not answer until that is done",
+	return waitFor(reasons.Defragmenting, fmt.Sprintf("the database of %s is being defragmented; the member does not answer until that is done",
 		m.Name), progress.RetryDelay)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Remedy is what repairs a failed member.
@@ -49,106 +51,104 @@ type Evidence struct {
 	MaybeEnvironment bool
 }
 
-const podRefused, sidecarFailing = "PodRefused", "SidecarFailing"
-
 // repeatedCrashes is how many times in a row etcd has to crash for the same reason with the same data before that counts as proof.
 const repeatedCrashes = 2
 
 // EvidenceClasses are all known failures of a member. A failure that is not listed never leads to a replacement.
 var EvidenceClasses = []Evidence{
-	{Reason: "VolumeMissing", Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
+	{Reason: reasons.VolumeMissing, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
 	{
-		Reason: "VolumeTerminating", Remedy: Replace, External: true, WhileServing: true,
+		Reason: reasons.VolumeTerminating, Remedy: Replace, External: true, WhileServing: true,
 		Doc: "The PersistentVolumeClaim was deleted. Kubernetes removes it as soon as the Pod stops.",
 	},
-	{Reason: "VolumeLost", Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the claim is gone (phase Lost)."},
-	{Reason: "MemoryLost", Remedy: Replace, Damage: DataLost, Doc: "The member kept its data in memory, and its Pod is gone."},
+	{Reason: reasons.VolumeLost, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the claim is gone (phase Lost)."},
+	{Reason: reasons.MemoryLost, Remedy: Replace, Damage: DataLost, Doc: "The member kept its data in memory, and its Pod is gone."},
 	{
-		Reason: "DataLost", Remedy: Replace, Damage: DataLost,
+		Reason: reasons.DataLost, Remedy: Replace, Damage: DataLost,
 		Doc: "The launcher found the volume empty, or without etcd's write-ahead log (exit code 42).",
 	},
 	{
-		Reason: "ForeignData", Remedy: Replace, Damage: DataLost,
+		Reason: reasons.ForeignData, Remedy: Replace, Damage: DataLost,
 		Doc: "The launcher found the data of another member or volume, or data of unknown origin (exit code 41).",
 	},
 	{
-		Reason: "CorruptLog", Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.CorruptLog, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum, the other " +
 			"members or the launcher (exit code 47) prove the damage.",
 	},
 	{
-		Reason: "CorruptDatabase", Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.CorruptDatabase, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd cannot read its database. One crash is enough if both copies of the file's header are invalid.",
 	},
 	{
-		Reason: "DataInconsistent", Remedy: Replace, Damage: DataLost, Times: repeatedCrashes, Compared: true,
+		Reason: reasons.DataInconsistent, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes, Compared: true,
 		Doc: "When the member started, etcd found that its data differs from that of its peers, and a majority of the voters has identical data.",
 	},
 	{
-		Reason: "DataDiverged", Remedy: Replace, Damage: DataLost, WhileServing: true,
+		Reason: reasons.DataDiverged, Remedy: Replace, Damage: DataLost, WhileServing: true,
 		Doc: "A comparison found that a majority of the voters has identical data, and that this member's data differs.",
 	},
 	{
-		Reason: "MembershipMoved", Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.MembershipMoved, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "Members have joined or left before this one started for the first time. Its member list is out of date, so etcd does not start.",
 	},
 	{
-		Reason: "PeerURLMismatch", Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.PeerURLMismatch, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd lists the joining member under another peer URL.",
 	},
-	{Reason: "Requested", Remedy: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
+	{Reason: reasons.Requested, Remedy: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
 	{
-		Reason: "NodeLost", Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.NodeLost, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "The node is gone or down, the leader does not hear the member either, and no other node can reach its data.",
 	},
 	{
-		Reason: "Unreachable", Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.Unreachable, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "etcd runs, but neither the operator nor the leader can reach it. A start first gets 150 s for each GB of its database.",
 	},
 	{
-		Reason: reasonNotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
+		Reason: reasons.NotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
 		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is cut off, loses packets, or its disk hangs.",
 	},
 	{
-		Reason: "Crashing", Remedy: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
+		Reason: reasons.Crashing, Remedy: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
 		Doc: "etcd exits repeatedly, and no other reason in this table applies.",
 	},
 
-	{Reason: "DataUnreadable", Damage: DataUnusable, Definite: true, Doc: "The launcher could not read or write the volume (exit code 43)."},
-	{Reason: "DiskFull", Definite: true, Doc: "The volume is full."},
-	{Reason: "OutOfMemory", Definite: true, Doc: "The container was killed at its memory limit."},
-	{Reason: "AddressInUse", External: true, Doc: "Another process uses one of etcd's ports."},
-	{Reason: "VersionRefused", Definite: true, Doc: "This version of etcd cannot read the data, because another version wrote it."},
-	{Reason: "ConfigurationRefused", Definite: true, Doc: "etcd does not accept its flags."},
+	{Reason: reasons.DataUnreadable, Damage: DataUnusable, Definite: true, Doc: "The launcher could not read or write the volume (exit code 43)."},
+	{Reason: reasons.DiskFull, Definite: true, Doc: "The volume is full."},
+	{Reason: reasons.OutOfMemory, Definite: true, Doc: "The container was killed at its memory limit."},
+	{Reason: reasons.AddressInUse, External: true, Doc: "Another process uses one of etcd's ports."},
+	{Reason: reasons.VersionRefused, Definite: true, Doc: "This version of etcd cannot read the data, because another version wrote it."},
+	{Reason: reasons.ConfigurationRefused, Definite: true, Doc: "etcd does not accept its flags."},
 	{
-		Reason: "RemovedFromEtcd", External: true,
+		Reason: reasons.RemovedFromEtcd, External: true,
 		Doc: "etcd reports that the member was removed. The operator acts only if the member list does not contain it any more.",
 	},
 	{
-		Reason: "NodeDown", External: true,
+		Reason: reasons.NodeDown, External: true,
 		Doc: "The node is down. The member starts on another node once this one is deleted or has the taint out-of-service.",
 	},
-	{Reason: "Unschedulable", ByPlacement: true, Doc: "No node can take the Pod."},
+	{Reason: reasons.Unschedulable, ByPlacement: true, Doc: "No node can take the Pod."},
 	{
-		Reason: podRefused, Definite: true, WhileServing: true,
+		Reason: reasons.PodRefused, Definite: true, WhileServing: true,
 		Doc: "Kubernetes refuses the next Pod or its volume because of a quota, a policy or an invalid value. A Pod that works stays.",
 	},
-	{Reason: "ContainerNotCreated", Definite: true, Doc: "The node cannot create or start a container of the Pod."},
+	{Reason: reasons.ContainerNotCreated, Definite: true, Doc: "The node cannot create or start a container of the Pod."},
 	{
-		Reason: sidecarFailing, External: true, WhileServing: true,
+		Reason: reasons.SidecarFailing, External: true, WhileServing: true,
 		Doc: "A container that the operator did not create, such as a sidecar, fails. So the Pod is not ready.",
 	},
 	{
-		Reason: "WebhookUnavailable", External: true, WhileServing: true,
+		Reason: reasons.WebhookUnavailable, External: true, WhileServing: true,
 		Doc: "Kubernetes cannot create the Pod or its volume, because an admission webhook does not answer.",
 	},
-	{Reason: "ImageUnavailable", Definite: true, Doc: "The image cannot be pulled."},
+	{Reason: reasons.ImageUnavailable, Definite: true, Doc: "The image cannot be pulled."},
 	{
-		Reason: reasonRestoreFailed, External: true,
+		Reason: reasons.RestoreFailed, External: true,
 		Doc: "The snapshot could not be fetched or restored. This is retried, and the data directory is unchanged.",
 	},
-	{Reason: reasonSnapshotTooNew, External: true, Doc: "The snapshot was taken from a newer minor version of etcd than the cluster has."},
-	{Reason: "NameTaken", External: true, Doc: "An object that is not part of the cluster has a name that the member needs."},
+	{Reason: reasons.SnapshotTooNew, External: true, Doc: "The snapshot was taken from a newer minor version of etcd than the cluster has."},
+	{Reason: reasons.NameTaken, External: true, Doc: "An object that is not part of the cluster has a name that the member needs."},
 }
 
 func evidenceFor(reason string) Evidence {
@@ -247,7 +247,7 @@ func (m Member) WithFindings(all Findings) Member {
 	m.Damage = j.Class.Damage
 	m.MaybeEnvironment = j.Class.MaybeEnvironment
 	m.RecoversItself = j.Class.Remedy == Heals
-	if f.Reason == podRefused {
+	if f.Reason == reasons.PodRefused {
 		m.PodRefusedFor = f.SeenFor
 	}
 	return m

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.
@@ -33,7 +34,7 @@ func relieveLeader(c Cluster) (Decision, bool) {
 	if !ok || !hasFastDiskAndNetwork(to) || !isStaying(to) || isSettling(to) || stopsSoon {
 		return noDecision()
 	}
-	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, "RelievingLeader",
+	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, reasons.RelievingLeader,
 		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
 }
 
@@ -45,7 +46,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 		case m.Withheld == forDefragmentation:
 		case c.ManualReplacement || !c.mayTry(clientsRemedy) || !areOthersWell(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
-			return takeStep(WithholdClients{m.Name, string(m.Slow)}, "WithholdingClients",
+			return takeStep(WithholdClients{m.Name, string(m.Slow)}, reasons.WithholdingClients,
 				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
 		case hasLingeringClients(m) && mayRestartOptionally(c, m):
 			return beginRestart(c, m, "it has "+m.Slow.Explain())

@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
-)
 
-// reasonNotServing is the failure of a voter that runs, but is stuck: see package fitness. It is restarted once, and then replaced.
-const reasonNotServing = "NotServing"
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 const (
 	// restartTrial is how long the new process of a stuck member gets to serve, and the old one to end after it was killed.
@@ -19,7 +18,7 @@ const (
 // isStuck reports whether the status records that m does not serve, and no other failure explains that. A process that hangs or is cut
 // off from its start is also Unreachable.
 func isStuck(m Member) bool {
-	isUnexplained := slices.Contains([]string{"", reasonNotServing, "Unreachable"}, m.LossReason)
+	isUnexplained := slices.Contains([]string{"", reasons.NotServing, reasons.Unreachable}, m.LossReason)
 	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && (isUnexplained || hasLostItsNode(m))
 }
 
@@ -28,7 +27,7 @@ func hasHadItsRestart(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.Stu
 
 // hasLostItsNode reports whether no node takes m after that restart. Its volume may be on a node that was cordoned for the same fault.
 func hasLostItsNode(m Member) bool {
-	return hasHadItsRestart(m) && m.LossReason == "Unschedulable" && !m.Pending && m.UnreadyFor >= roomTimeout
+	return hasHadItsRestart(m) && m.LossReason == reasons.Unschedulable && !m.Pending && m.UnreadyFor >= roomTimeout
 }
 
 // hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
@@ -51,7 +50,7 @@ func hasRecoveredInItsPod(m Member) bool {
 // restartStuck gives a stuck member a new Pod. That may repair its network or its mount. In any case, its clients connect to the others.
 func restartStuck(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(hasRecoveredInItsPod); ok {
-		return takeStep(KeepPod{m.Name}, "FreeingClients", "withdrawing the restart of "+m.Name+": it serves again")
+		return takeStep(KeepPod{m.Name}, reasons.FreeingClients, "withdrawing the restart of "+m.Name+": it serves again")
 	}
 	m, ok := c.firstMember(func(m Member) bool {
 		isRunning := m.Presence == PodPresent && !m.Down && !isRestarting(m)
@@ -61,7 +60,7 @@ func restartStuck(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(FreeClients{m.Name, m.timesInARow() + 1}, "FreeingClients",
+	return takeStep(FreeClients{m.Name, m.timesInARow() + 1}, reasons.FreeingClients,
 		"restarting "+m.Name+", so that its clients connect to other members: "+m.Stuck.Explain())
 }
 
@@ -79,10 +78,10 @@ func withStuckJudged(c Cluster) []Member {
 		m.StuckNow = m.StuckNow || m.Lost // it has been Unreachable for long, perhaps without any metrics
 		grace := stuckGrace(c, *m)
 		isLost := false
-		m.Problem = reasonNotServing + ": " + m.Stuck.Explain()
+		m.Problem = reasons.NotServing + ": " + m.Stuck.Explain()
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
-			m.Problem = reasonNotServing + ": it serves again"
+			m.Problem = reasons.NotServing + ": it serves again"
 			m.AwaitsFirst = "counts as healthy if this lasts half a minute"
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "is restarted, and replaced if that does not help"
@@ -93,7 +92,7 @@ func withStuckJudged(c Cluster) []Member {
 			isLost = true
 		}
 		m.Lost = isLost
-		m.LossReason = reasonNotServing
+		m.LossReason = reasons.NotServing
 		m.MaybeEnvironment = true
 	}
 	return members
@@ -127,11 +126,11 @@ func trialTime(c Cluster) time.Duration { return max(restartTrial, min(c.readTim
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
 func oneStuckAnHour(c Cluster, m Member) string {
-	if m.LossReason != reasonNotServing || m.ReplacementRequested {
+	if m.LossReason != reasons.NotServing || m.ReplacementRequested {
 		return ""
 	}
 	for _, r := range c.RecentReplacements {
-		if r.Reason == reasonNotServing && r.Member != m.Name {
+		if r.Reason == reasons.NotServing && r.Member != m.Name {
 			return r.Member + " was replaced for the same failure within the last hour, so the cause may be in the network or the storage"
 		}
 	}
@@ -144,10 +143,10 @@ func suspectNodes(c Cluster) (suspects []string) {
 	var failedOn []string
 	isNextDue := false
 	for _, r := range c.RecentReplacements {
-		if r.Node == "" || (r.Reason != reasonNotServing && r.Reason != reasonLearnerStuck) {
+		if r.Node == "" || (r.Reason != reasons.NotServing && r.Reason != reasons.LearnerStuck) {
 			continue
 		}
-		if r.Reason == reasonNotServing || slices.Contains(failedOn, r.Node) {
+		if r.Reason == reasons.NotServing || slices.Contains(failedOn, r.Node) {
 			suspects = append(suspects, r.Node)
 		}
 		failedOn = append(failedOn, r.Node)

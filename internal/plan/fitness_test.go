@@ -17,10 +17,10 @@ func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 		c.Limits = "new"
 	case "replaced-stuck": // on which node, and "followed" if a member was created since
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{
-			Member: "x", Reason: reasonNotServing, Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
+			Member: "x", Reason: "NotServing", Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
 		})
 	case "learner-failed-on":
-		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: reasonLearnerStuck, Ago: time.Minute, Node: a.Vals[0]})
+		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: "LearnerStuck", Ago: time.Minute, Node: a.Vals[0]})
 	default:
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 type (
@@ -32,32 +33,32 @@ func ifSpecFits(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, 
 func enterCluster(c Cluster) (Decision, bool) {
 	switch {
 	case c.isInStage(JoinLeave) && HasReachedStage(c):
-		return waitFor("Left", "etcd lists none of the operator's members: delete this EtcdCluster", progress.IdleDelay)
+		return waitFor(reasons.Left, "etcd lists none of the operator's members: delete this EtcdCluster", progress.IdleDelay)
 	case c.isFormed():
 		return noDecision()
 	case !c.Listed:
 		return reportNoContact(c)
 	case len(c.Members)+len(c.Orphans) > 0:
-		return takeStep(BeginJoin{}, "Recording", "recording the joined cluster again: the status has lost it")
+		return takeStep(BeginJoin{}, reasons.Recording, "recording the joined cluster again: the status has lost it")
 	}
 	switch refusal := checkFit(c); {
 	case !refusal.Allowed():
 		return stallForFit(refusal)
 	case c.Join.Mismatch != "":
-		return stall("JoinUnsafe", "no member joins: "+c.Join.Mismatch)
+		return stall(reasons.JoinUnsafe, "no member joins: "+c.Join.Mismatch)
 	case c.countOutside(isLearner) > 0:
-		return stall("JoinUnsafe", "no member joins: "+c.outside().blame("is a learner, and etcd accepts only one: remove it", isLearner))
+		return stall(reasons.JoinUnsafe, "no member joins: "+c.outside().blame("is a learner, and etcd accepts only one: remove it", isLearner))
 	case c.countOutside(isNotHealthy) > 0:
 		return awaitOutside(c)
 	}
-	return takeStep(BeginJoin{}, "Joining", "recording the running cluster and its members: "+memberNames(c.Join.Outside))
+	return takeStep(BeginJoin{}, reasons.Joining, "recording the running cluster and its members: "+memberNames(c.Join.Outside))
 }
 
 func stallForFit(refusal Refusal) (Decision, bool) {
-	d, ok := stall("JoinUnsafe", "no member joins: "+refusal.String())
+	d, ok := stall(reasons.JoinUnsafe, "no member joins: "+refusal.String())
 	d.Refusal = refusal
 	if refusal.Invariant == invariantAddresses {
-		d.Reason = "JoinNotAllowed"
+		d.Reason = reasons.JoinNotAllowed
 	}
 	return d, ok
 }
@@ -68,12 +69,12 @@ func reportNoContact(c Cluster) (Decision, bool) {
 	if contact.Holds {
 		return stall(contact.Reason, message)
 	}
-	return waitFor("OutsideUnreachable", message, progress.RetryDelay)
+	return waitFor(reasons.OutsideUnreachable, message, progress.RetryDelay)
 }
 
 func awaitOutside(c Cluster) (Decision, bool) {
 	down := c.outside().membersThat(isNotHealthy)
-	return waitFor("OutsideMemberDown", fmt.Sprintf("waiting until these outside members are healthy, or removed from etcd: %s%s",
+	return waitFor(reasons.OutsideMemberDown, fmt.Sprintf("waiting until these outside members are healthy, or removed from etcd: %s%s",
 		memberNames(down), memberProblems(down)), progress.RetryDelay)
 }
 
@@ -81,13 +82,13 @@ func awaitOutside(c Cluster) (Decision, bool) {
 func reachOutside(c Cluster) (Decision, bool) {
 	switch {
 	case c.Listed && len(c.Join.Outside) == 0 && c.isInStage(JoinOwn):
-		return takeStep(FinishJoin{}, "Joined", "no outside member is left: the join is complete, and spec.join can be removed")
+		return takeStep(FinishJoin{}, reasons.Joined, "no outside member is left: the join is complete, and spec.join can be removed")
 	case c.Listed:
 		return noDecision()
 	case mayServeUnseen(c):
 		return reportNoContact(c)
 	}
-	return waitFor("QuorumLost", fmt.Sprintf("%d of %d voters are healthy: start the others again, with their data. If that is "+
+	return waitFor(reasons.QuorumLost, fmt.Sprintf("%d of %d voters are healthy: start the others again, with their data. If that is "+
 		"gone, remove spec.join, and run kubectl etcd recover with --force%s",
 		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.Outside, c.Members))), progress.RetryDelay)
 }
@@ -107,7 +108,7 @@ func reportLostPlace(c Cluster) (Decision, bool) {
 	if len(removed) == 0 || c.isInStage(JoinLeave) {
 		return noDecision()
 	}
-	return stall("JoinExpelled", fmt.Sprintf("others have removed %s from etcd, as the pre-upgrade Job of the Bitnami chart does at each "+
+	return stall(reasons.JoinExpelled, fmt.Sprintf("others have removed %s from etcd, as the pre-upgrade Job of the Bitnami chart does at each "+
 		"helm upgrade: stop such upgrades and that Job, then annotate these EtcdMembers with "+
 		"etcd-operator.cozystack.io/replace=true, or set spec.join.stage to Leave", memberNames(removed)))
 }
@@ -123,7 +124,7 @@ func giveLeadBack(c Cluster) (Decision, bool) {
 	if !leads || !ok || leadStaysInside {
 		return noDecision()
 	}
-	return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+	return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 		fmt.Sprintf("moving leadership from %s back to the outside member %s", m.Name, to.Name))
 }
 
@@ -137,31 +138,31 @@ func withdrawMembers(c Cluster) (Decision, bool) {
 	}
 	left := c.membersThat(func(m Member) bool { return isStaying(m) || isListedAsLeaving(m) })
 	if len(left) == 0 {
-		return waitFor("CleaningUp", "waiting until the Pods and volumes of the removed members are gone", progress.RetryDelay)
+		return waitFor(reasons.CleaningUp, "waiting until the Pods and volumes of the removed members are gone", progress.RetryDelay)
 	}
 	m := leastNeeded(left)
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
-		return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.Outside)),
+		return waitForInvariant(reasons.RemovalRefused, fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.Outside)),
 			refusal, progress.RetryDelay)
 	}
-	return takeStep(MarkLeaving{m.Name, "Left", isVoter(m)}, "Leaving", "the stage is Leave: removing "+m.Name)
+	return takeStep(MarkLeaving{m.Name, reasons.Left, isVoter(m)}, reasons.Leaving, "the stage is Leave: removing "+m.Name)
 }
 
 func stallWithoutOutside() (Decision, bool) {
-	return stall("NoOutsideMember", "no outside voter is left, so only the operator's members have the data: set spec.join.stage to Own")
+	return stall(reasons.NoOutsideMember, "no outside voter is left, so only the operator's members have the data: set spec.join.stage to Own")
 }
 
 // retireOutside takes the lead, and removes the outside members that have stopped.
 func retireOutside(c Cluster) (Decision, bool) {
 	if m, ok := c.outside().firstMember(func(m Member) bool { return mayRetire(c, m).Allowed() }); ok {
-		return askEtcd(Remove{m.Ref()}, "RetiringMember", fmt.Sprintf("removing the outside member %s from etcd: it has stopped", m.Name))
+		return askEtcd(Remove{m.Ref()}, reasons.RetiringMember, fmt.Sprintf("removing the outside member %s from etcd: it has stopped", m.Name))
 	}
 	from, leads := c.outside().firstMember(isLeader)
 	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isProvenVoter(m) && !isSettling(m) })
 	if !leads || !ok || !checkInvariants(ownInvariants, c, from).Allowed() {
 		return noDecision()
 	}
-	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, "MovingLeader",
+	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, reasons.MovingLeader,
 		fmt.Sprintf("moving leadership from the outside member %s to %s", from.Name, to.Name))
 }
 
@@ -173,11 +174,11 @@ func keepLearner(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case c.isInStage(JoinLearn) && HasReachedStage(c):
-		return waitFor("Learning", "a learner follows the running cluster: "+adviceAfterLearning(c), progress.RepairDelay)
+		return waitFor(reasons.Learning, "a learner follows the running cluster: "+adviceAfterLearning(c), progress.RepairDelay)
 	case refusal.Allowed() || (c.count(isJoiner) == 0 && c.count(isStaying) >= c.Want):
 		return noDecision()
 	case refusal.Invariant == invariantAddresses: // DNS may still have the address of a Pod that has just restarted
-		return waitForInvariant("JoinNotAllowed", "no member joins: "+refusal.String(), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.JoinNotAllowed, "no member joins: "+refusal.String(), refusal, progress.RetryDelay)
 	}
 	return stallForFit(refusal)
 }
@@ -195,13 +196,13 @@ func correctLearner(c Cluster, fits bool) (Decision, bool) {
 	switch {
 	case !ok:
 	case m.Quota > 0 && !FitsQuota(c.DBSize, m.Quota):
-		return takeStep(MarkLeaving{Name: m.Name, Reason: "QuotaBelowDatabase"}, "Leaving",
+		return takeStep(MarkLeaving{Name: m.Name, Reason: reasons.QuotaBelowDatabase}, reasons.Leaving,
 			fmt.Sprintf("removing the learner %s: the database nears its quota, at which all writes would stop", m.Name))
 	case fits && needsReplacement(m):
-		return takeStep(MarkLeaving{Name: m.Name, Reason: "Renewed"}, "Leaving",
+		return takeStep(MarkLeaving{Name: m.Name, Reason: reasons.Renewed}, reasons.Leaving,
 			fmt.Sprintf("removing the learner %s: only a new one can have the new %s", m.Name, m.NeedsReplacement))
 	case fits && needsRestart(m):
-		return takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+		return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 			fmt.Sprintf("restarting the learner %s to update its %s", m.Name, m.NeedsRestart))
 	}
 	return noDecision()
@@ -213,28 +214,28 @@ func awaitStage(c Cluster) (Decision, bool) {
 	case len(c.Join.Outside) == 0:
 		return stallWithoutOutside()
 	case len(c.Alarms) > 0:
-		return stall("JoinUnsafe", "no outside member may stop: "+noAlarm(c, Member{}))
+		return stall(reasons.JoinUnsafe, "no outside member may stop: "+noAlarm(c, Member{}))
 	case c.Join.Compared && c.isInStage(JoinOwn):
 		return awaitStops(c)
 	case othersAreHealthy(c, Member{}) != "":
 		return awaitOutside(c)
 	case c.Join.Compared:
-		return waitFor("Voting", fmt.Sprintf("%d members vote beside %d outside members: move the clients, and set spec.join.stage to Own",
+		return waitFor(reasons.Voting, fmt.Sprintf("%d members vote beside %d outside members: move the clients, and set spec.join.stage to Own",
 			c.Want, len(c.Join.Outside)), progress.RepairDelay)
 	case c.Join.Diverged != "":
-		return stall("JoinUnsafe", "an outside member has other data than the majority: "+c.Join.Diverged+
+		return stall(reasons.JoinUnsafe, "an outside member has other data than the majority: "+c.Join.Diverged+
 			"; remove it from etcd, or set spec.join.stage to Leave")
 	}
-	return waitFor(AwaitingComparison, "waiting until a comparison finds the same data on both sides; see status.consistency", progress.RetryDelay)
+	return waitFor(reasons.AwaitingComparison, "waiting until a comparison finds the same data on both sides; see status.consistency", progress.RetryDelay)
 }
 
 func awaitStops(c Cluster) (Decision, bool) {
 	if silent := c.outside().membersThat(isNotHealthy); len(silent) > 0 {
-		return waitFor("RetiringMember", "these outside members are removed once the leader no longer hears from them: "+memberNames(silent)+
+		return waitFor(reasons.RetiringMember, "these outside members are removed once the leader no longer hears from them: "+memberNames(silent)+
 			memberProblems(silent), progress.RetryDelay)
 	}
 	if refusal := MayStop(c, c.Join.Outside[0]); !refusal.Allowed() {
-		return waitForInvariant("Joining", "no outside member may stop yet: "+refusal.String(), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.Joining, "no outside member may stop yet: "+refusal.String(), refusal, progress.RetryDelay)
 	}
-	return waitFor("AwaitingStop", "stop one of these outside members, and keep its data: "+memberNames(c.Join.Outside), progress.RetryDelay)
+	return waitFor(reasons.AwaitingStop, "stop one of these outside members, and keep its data: "+memberNames(c.Join.Outside), progress.RetryDelay)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // LegacyAdoption is the state of a cluster that version 0.5 of the operator created, until this operator manages it like any other. Such a
@@ -35,8 +36,6 @@ const (
 // separate watches, and a Service that learns its new selector first would select no Pod.
 const settlingTime = 10 * time.Second
 
-const reasonTakingOver = "TakingOver"
-
 const allLabelled = "the Pods and volumes of all members have the labels of this version of the operator"
 
 // isInherited reports whether version 0.5 of the operator created m, and m still lacks the records of this one.
@@ -57,7 +56,7 @@ func takeOver(c Cluster) (Decision, bool) {
 	case t.Unstarted:
 		return startAgain(c)
 	case t.Conflict != "":
-		return stall("MadeByEarlierOperator", "an earlier operator created this cluster, and this one cannot take it over: "+
+		return stall(reasons.MadeByEarlierOperator, "an earlier operator created this cluster, and this one cannot take it over: "+
 			t.Conflict+"; until that is repaired, the operator changes nothing")
 	case t.Phase == "" || t.Phase == LegacyAdoptionComplete: // an earlier operator may have created members after an earlier take-over
 		return beginLegacyAdoption(c)
@@ -72,11 +71,11 @@ func takeOver(c Cluster) (Decision, bool) {
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
 	case !c.LegacyAdoption.Secured:
-		return waitFor(reasonTakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), progress.RetryDelay)
+		return waitFor(reasons.TakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), progress.RetryDelay)
 	case !c.isFormed() && c.ObservedID != 0:
-		return takeStep(RecordCluster{c.ObservedID}, reasonTakingOver, fmt.Sprintf("recording the cluster ID %x", c.ObservedID))
+		return takeStep(RecordCluster{c.ObservedID}, reasons.TakingOver, fmt.Sprintf("recording the cluster ID %x", c.ObservedID))
 	case !c.isFormed():
-		return waitFor(reasonTakingOver, "the cluster ID is not recorded: waiting until a member answers"+memberProblems(c.Members),
+		return waitFor(reasons.TakingOver, "the cluster ID is not recorded: waiting until a member answers"+memberProblems(c.Members),
 			progress.RetryDelay)
 	}
 	if d, ok := convertMembers(c); ok {
@@ -88,9 +87,9 @@ func replaceRecords(c Cluster) (Decision, bool) {
 // beginLegacyAdoption records the first phase. If all members are converted, only the record of an earlier take-over was lost.
 func beginLegacyAdoption(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
-		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasonTakingOver, allLabelled)
+		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasons.TakingOver, allLabelled)
 	}
-	return takeStep(RecordTakeOver{LegacyAdoptionPreparing}, reasonTakingOver, "taking over a cluster of an earlier operator: its Pods, "+
+	return takeStep(RecordTakeOver{LegacyAdoptionPreparing}, reasons.TakingOver, "taking over a cluster of an earlier operator: its Pods, "+
 		"volumes and settings stay as they are")
 }
 
@@ -100,13 +99,13 @@ func startAgain(c Cluster) (Decision, bool) {
 	m := c.Members[0]
 	switch {
 	case c.LegacyAdoption.Phase != LegacyAdoptionComplete:
-		return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasonTakingOver, why)
+		return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasons.TakingOver, why)
 	case !m.VolumeShared:
-		return takeStep(ShareVolume{m.Name}, reasonTakingOver, "making the cluster an owner of the volume of "+m.Name)
+		return takeStep(ShareVolume{m.Name}, reasons.TakingOver, "making the cluster an owner of the volume of "+m.Name)
 	case m.BeingDeleted:
-		return takeStep(ReleaseMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": "+why)
+		return takeStep(ReleaseMember{m.Name}, reasons.TakingOver, "deleting the EtcdMember of "+m.Name+": "+why)
 	}
-	return takeStep(DeleteMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": "+why)
+	return takeStep(DeleteMember{m.Name}, reasons.TakingOver, "deleting the EtcdMember of "+m.Name+": "+why)
 }
 
 func prefixed(prefix, text string) string {
@@ -122,17 +121,17 @@ func convertMembers(c Cluster) (Decision, bool) {
 	voters := c.membersThat(func(m Member) bool { return isInherited(m) && isVoterOnRecord(m) })
 	for _, m := range voters {
 		if !m.VolumeShared {
-			return takeStep(ShareVolume{m.Name}, reasonTakingOver, "making the cluster an owner of the volume of "+m.Name)
+			return takeStep(ShareVolume{m.Name}, reasons.TakingOver, "making the cluster an owner of the volume of "+m.Name)
 		}
 	}
 	for _, m := range voters {
 		if !m.Recorded {
 			message := fmt.Sprintf("recording the volume of %s and its member ID %x", m.Name, m.ID)
-			return takeStep(RecordMember{m.Ref(), true}, reasonTakingOver, message)
+			return takeStep(RecordMember{m.Ref(), true}, reasons.TakingOver, message)
 		}
 	}
 	for _, m := range voters {
-		return takeStep(ConvertMember{m.Name}, reasonTakingOver, "recording the address, the data directory and the settings of "+m.Name)
+		return takeStep(ConvertMember{m.Name}, reasons.TakingOver, "recording the address, the data directory and the settings of "+m.Name)
 	}
 	return noDecision()
 }
@@ -143,15 +142,15 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 	m, _ := c.firstMember(isInherited)
 	switch {
 	case !c.Listed:
-		return waitFor(reasonTakingOver, fmt.Sprintf("waiting for etcd's member list, to find out whether %s is a member%s", m.Name,
+		return waitFor(reasons.TakingOver, fmt.Sprintf("waiting for etcd's member list, to find out whether %s is a member%s", m.Name,
 			memberProblems(c.Members)), progress.RetryDelay)
 	case m.Role == Unlisted && m.BeingDeleted:
-		return takeStep(ReleaseMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": etcd does not list it")
+		return takeStep(ReleaseMember{m.Name}, reasons.TakingOver, "deleting the EtcdMember of "+m.Name+": etcd does not list it")
 	case m.Role == Unlisted:
-		return takeStep(DeleteMember{m.Name}, reasonTakingOver, "deleting the EtcdMember of "+m.Name+": it has not joined the cluster")
+		return takeStep(DeleteMember{m.Name}, reasons.TakingOver, "deleting the EtcdMember of "+m.Name+": it has not joined the cluster")
 	}
 	if refusal := MayRemove(c, m); !refusal.Allowed() {
-		return waitForInvariant(reasonTakingOver, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.TakingOver, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	return removeMember(c, m)
 }
@@ -164,12 +163,12 @@ func finishLegacyAdoption(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
 	switch t := c.LegacyAdoption; {
 	case t.Phase == LegacyAdoptionPreparing && unlabelled:
-		return waitFor(reasonTakingOver,
+		return waitFor(reasons.TakingOver,
 			"waiting until the Pod and the volume of "+m.Name+" have the labels of this version of the operator", etcdDelay)
 	case t.Phase == LegacyAdoptionPreparing:
-		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasonTakingOver, allLabelled)
+		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasons.TakingOver, allLabelled)
 	case t.PhaseFor < settlingTime:
-		return waitFor(reasonTakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
+		return waitFor(reasons.TakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}
-	return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasonTakingOver, "the cluster of an earlier operator is taken over")
+	return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasons.TakingOver, "the cluster of an earlier operator is taken over")
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Member is one member, combined from its EtcdMember, its Pod, its volume, its answers and its entry in etcd's member list.
@@ -158,7 +159,7 @@ type Failure struct {
 // ProblemReason names the problem in one word. It is empty if there is no such name.
 func (f Failure) ProblemReason() string {
 	if f.LossReason == "" && f.ReplacementRequested {
-		return reasonRequested
+		return reasons.Requested
 	}
 	return f.LossReason
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
@@ -17,19 +18,19 @@ func bringUpJoining(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if refusal := MayAdd(c, m); !refusal.Allowed() {
-		return waitForInvariant("JoinRefused", fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.JoinRefused, fmt.Sprintf("cannot add %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
-	return askEtcd(AddLearner{m.Name}, "AddingLearner", fmt.Sprintf("adding %s to etcd as a learner", m.Name))
+	return askEtcd(AddLearner{m.Name}, reasons.AddingLearner, fmt.Sprintf("adding %s to etcd as a learner", m.Name))
 }
 
 // bringUpMember takes the next step for the learner m, from the permission to start up to its promotion.
 func bringUpMember(c Cluster, m Member) (Decision, bool) {
 	if !m.StartGranted && !m.Recorded {
-		return takeStep(GrantEmptyStart{m.Ref()}, "AdmittingMember",
+		return takeStep(GrantEmptyStart{m.Ref()}, reasons.AdmittingMember,
 			fmt.Sprintf("etcd lists %s as a learner with ID %x: permitting it to start on an empty volume, once", m.Name, m.ID))
 	}
 	if !m.Admitted {
-		return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
+		return takeStep(AdmitMember{m.Ref()}, reasons.AdmittingMember,
 			fmt.Sprintf("etcd lists %s as a learner with ID %x: letting it start", m.Name, m.ID))
 	}
 	if d, ok := updateMemberList(c); ok {
@@ -39,9 +40,9 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 		return awaitStart(c, m)
 	}
 	if refusal := MayPromote(c, m); !refusal.Allowed() {
-		reason := "LearnerCatchingUp"
+		reason := reasons.LearnerCatchingUp
 		if m.CaughtUp {
-			reason = "PromotionRefused"
+			reason = reasons.PromotionRefused
 		}
 		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
 		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
@@ -51,7 +52,7 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 		}
 		return waitForInvariant(reason, message, refusal, etcdDelay)
 	}
-	return askEtcd(Promote{m.Ref()}, "PromotingLearner", fmt.Sprintf("promoting %s, which has caught up", m.Name))
+	return askEtcd(Promote{m.Ref()}, reasons.PromotingLearner, fmt.Sprintf("promoting %s, which has caught up", m.Name))
 }
 
 // updateMemberList gives a learner that has not started the current member list. With the old one, etcd would not let it join.
@@ -60,7 +61,7 @@ func updateMemberList(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(AdmitMember{m.Ref()}, "AdmittingMember",
+	return takeStep(AdmitMember{m.Ref()}, reasons.AdmittingMember,
 		fmt.Sprintf("%s has not started yet: giving it the current member list", m.Name))
 }
 
@@ -70,9 +71,9 @@ func updateMemberList(c Cluster) (Decision, bool) {
 func awaitStart(c Cluster, m Member) (Decision, bool) {
 	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
 	if m.SilentFor < progress.RepairDelay {
-		return waitFor("LearnerStarting", message, etcdDelay)
+		return waitFor(reasons.LearnerStarting, message, etcdDelay)
 	}
-	d, ok := askEtcd(Nudge{m.Ref()}, "LearnerStarting", message)
+	d, ok := askEtcd(Nudge{m.Ref()}, reasons.LearnerStarting, message)
 	d.RequeueAfter = progress.RetryDelay
 	return d, ok
 }
@@ -88,13 +89,13 @@ func addMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if !refusal.Allowed() {
-		return waitForInvariant("GrowRefused",
+		return waitForInvariant(reasons.GrowRefused,
 			fmt.Sprintf("the cluster has %d of %d members, but cannot add one yet: %s", have, c.Want, refusal), refusal, progress.RetryDelay)
 	}
 	if m, ok := c.firstMember(isReplacementPending); ok {
-		return takeStep(c.newMember(), "ReplacingMember", fmt.Sprintf("creating a member to replace %s", m.Name))
+		return takeStep(c.newMember(), reasons.ReplacingMember, fmt.Sprintf("creating a member to replace %s", m.Name))
 	}
-	return takeStep(c.newMember(), "Growing", fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
+	return takeStep(c.newMember(), reasons.Growing, fmt.Sprintf("the cluster has %d of %d members: creating one", have, c.Want))
 }
 
 // isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the

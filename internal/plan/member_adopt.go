@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // adoptVolumes handles volumes whose EtcdMember is gone. If the volume belongs to a voter, the EtcdMember is created again. Otherwise the
@@ -21,10 +22,10 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 		listed := slices.ContainsFunc(c.UnknownMembers, func(s UnknownMember) bool { return !s.Learner && s.Member == o.Member })
 		switch {
 		case listed, c.isOfVoter(o) && !c.Listed:
-			return takeStep(AdoptVolume{o.Member}, "AdoptingVolume",
+			return takeStep(AdoptVolume{o.Member}, reasons.AdoptingVolume,
 				fmt.Sprintf("creating the EtcdMember of the voter %s again, because the volume %s has its data", o.Member, o.Volume))
 		case c.Listed:
-			return takeStep(SetAside{o.Volume}, "SettingVolumeAside",
+			return takeStep(SetAside{o.Volume}, reasons.SettingVolumeAside,
 				fmt.Sprintf("setting the volume %s aside: it has no EtcdMember, and etcd does not list %s as a voter", o.Volume, o.Member))
 		}
 	}
@@ -45,7 +46,7 @@ func restoreRecords(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(RestoreRecord{m.Name}, "RecordingMember",
+	return takeStep(RestoreRecord{m.Name}, reasons.RecordingMember,
 		fmt.Sprintf("restoring the member ID and the voter role in the status of %s, from the annotation of its volume", m.Name))
 }
 
@@ -59,7 +60,7 @@ func grantLateMember(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(GrantEmptyStart{m.Ref()}, "AdmittingMember",
+	return takeStep(GrantEmptyStart{m.Ref()}, reasons.AdmittingMember,
 		fmt.Sprintf("%s has never served: permitting it to start on an empty volume, once", m.Name))
 }
 
@@ -73,16 +74,16 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	id := fmt.Sprintf("%x (%s)", s.ID, s.PeerURL)
 	switch {
 	case s.Outside:
-		return stall("UnknownMember", fmt.Sprintf("etcd still lists the outside member %s, but spec.join was removed: set it again, or "+
+		return stall(reasons.UnknownMember, fmt.Sprintf("etcd still lists the outside member %s, but spec.join was removed: set it again, or "+
 			"run etcd-migrate join with --finish or --undo", id))
 	case s.Member == "":
-		return stall("UnknownMember", fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
+		return stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
 			"the membership is not changed until you remove it from etcd (etcdctl member remove)", id))
 	case c.awaitsRemains(s):
-		return waitFor("UnknownMember",
+		return waitFor(reasons.UnknownMember,
 			fmt.Sprintf("etcd lists member %s, which has no EtcdMember: waiting until its Pod and volume are gone", id), progress.RetryDelay)
 	case s.Name != "" && !s.Learner && c.ManualReplacement:
-		return stall("UnknownMember", fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
+		return stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, whose EtcdMember and volume are gone: "+
 			"remove it from etcd, or set spec.memberReplacement.mode to Automatic", id))
 	}
 	role := Voter
@@ -90,10 +91,10 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 		role = Learner
 	}
 	if refusal := MayRemove(c, Member{ID: s.ID, Role: role}); !refusal.Allowed() {
-		return waitForInvariant("RemovalRefused",
+		return waitForInvariant(reasons.RemovalRefused,
 			fmt.Sprintf("cannot remove member %s, whose EtcdMember and volume are gone: %s", id, refusal), refusal, progress.RetryDelay)
 	}
-	return askEtcd(RemoveUnknownMember{s.ID}, "RemovingStranger",
+	return askEtcd(RemoveUnknownMember{s.ID}, reasons.RemovingStranger,
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
 }
 
@@ -109,7 +110,7 @@ func deleteExpiredVolumes(c Cluster) (Decision, bool) {
 	}
 	for _, a := range c.SetAside {
 		if a.Since >= c.KeepSetAsideFor {
-			return takeStep(DropVolume{a.Volume}, "DeletingVolume",
+			return takeStep(DropVolume{a.Volume}, reasons.DeletingVolume,
 				fmt.Sprintf("deleting the volume %s: it was set aside (taken out of use) more than %s ago", a.Volume, c.KeepSetAsideFor))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // deleteCopies deletes Pods and EtcdMembers that were created from a backup or an export. Otherwise their names and labels could pass for
@@ -13,7 +14,7 @@ import (
 func deleteCopies(c Cluster) (Decision, bool) {
 	for _, o := range c.Copies {
 		if !c.wasRefused(DeleteCopy(o)) {
-			return takeStep(DeleteCopy(o), "DeletingCopies",
+			return takeStep(DeleteCopy(o), reasons.DeletingCopies,
 				fmt.Sprintf("deleting %s %s: it was created from a backup or an export, and the operator has never used it", o.Kind, o.Name))
 		}
 	}
@@ -27,7 +28,7 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	case len(c.LeftBehind) > 0:
 		return askAboutLeftBehind(c)
 	case len(c.PreviousObjects) > 0:
-		return waitFor("AwaitingNamesake", "waiting until Kubernetes has deleted the objects of a previous cluster with this name: "+
+		return waitFor(reasons.AwaitingNamesake, "waiting until Kubernetes has deleted the objects of a previous cluster with this name: "+
 			progress.JoinNames(c.PreviousObjects), progress.RetryDelay)
 	}
 	return noDecision()
@@ -38,10 +39,10 @@ func askAboutLeftBehind(c Cluster) (Decision, bool) {
 	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + progress.JoinNames(c.LeftBehind)
 	ownsVolume := slices.ContainsFunc(c.PreviousObjects, func(o string) bool { return strings.HasPrefix(o, "PersistentVolumeClaim ") })
 	if c.InMemory || ownsVolume || len(c.Origin.RetainedVolumes) == 0 {
-		return stall("AwaitingNamesake", found+"; their data may be deleted with them, so save a snapshot with etcdctl before you delete "+
+		return stall(reasons.AwaitingNamesake, found+"; their data may be deleted with them, so save a snapshot with etcdctl before you delete "+
 			"them by name, or create this cluster under another name")
 	}
-	return stall(reasonVolumesRetained, found+"; to stop them and start with their data, run: "+c.Origin.restoreCommand("volumes")+
+	return stall(reasons.VolumesRetained, found+"; to stop them and start with their data, run: "+c.Origin.restoreCommand("volumes")+
 		"; for any other start, delete them by name first: their volumes stay")
 }
 

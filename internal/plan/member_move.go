@@ -4,12 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
-)
 
-// Reasons for which the operator moves a healthy member to another node: a new member takes its place.
-const (
-	reasonNodeCordoned = "NodeCordoned" // its node cannot be drained while the cluster needs every member
-	reasonNodeCrowded  = "NodeCrowded"  // too many members would be lost with its node or zone
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const (
@@ -26,15 +22,19 @@ const (
 )
 
 // IsMove reports whether a replacement with this reason moves a healthy member to another node, instead of replacing a failed one.
-func IsMove(reason string) bool { return reason == reasonNodeCordoned || reason == reasonNodeCrowded }
+func IsMove(reason string) bool {
+	return reason == reasons.NodeCordoned || reason == reasons.NodeCrowded
+}
 
 // IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is a given-up move off a crowded node.
 func (r RecentReplacement) IsRecent() bool {
-	return r.Ago <= time.Hour || (r.Reason == reasonNodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry)
+	return r.Ago <= time.Hour || (r.Reason == reasons.NodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry)
 }
 
 // isFailure reports whether r replaces a failed member.
-func (r RecentReplacement) isFailure() bool { return r.Reason != reasonRequested && !IsMove(r.Reason) }
+func (r RecentReplacement) isFailure() bool {
+	return r.Reason != reasons.Requested && !IsMove(r.Reason)
+}
 
 // isMoving reports whether m only has to be replaced because of its node.
 func isMoving(m Member) bool { return m.Moving != "" && !m.Lost && !m.ReplacementRequested }
@@ -49,7 +49,7 @@ func moveMembers(c Cluster) (Decision, bool) {
 	if d, ok := awaitComparison(c, message); ok {
 		return d, ok
 	}
-	return takeStep(RecordReplacement{m.Name, reason}, "MovingMember", message)
+	return takeStep(RecordReplacement{m.Name, reason}, reasons.MovingMember, message)
 }
 
 // forbidsMoves reports whether the spec lets only a person replace or restart members: replacement mode Manual, or strategy OnDelete.
@@ -60,12 +60,12 @@ func nextMove(c Cluster) (Member, string, bool) {
 	if len(c.FreePlaces) == 0 {
 		return Member{}, "", false
 	}
-	if m, ok := cordonedMember(c); ok && !triedWithin(c, 0, cordonRetry, reasonNodeCordoned) {
-		return m, reasonNodeCordoned, true
+	if m, ok := cordonedMember(c); ok && !triedWithin(c, 0, cordonRetry, reasons.NodeCordoned) {
+		return m, reasons.NodeCordoned, true
 	}
 	m, ok := crowdedMember(c)
 	calm := c.count(func(m Member) bool { return m.UpFor < calmTime }) == 0
-	return m, reasonNodeCrowded, ok && calm && !triedWithin(c, crowdedPace, crowdedRetry, reasonNodeCrowded)
+	return m, reasons.NodeCrowded, ok && calm && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
 
 // triedWithin reports whether a move for this reason began less than pace ago, or began less than retry ago and has failed. A move that
@@ -116,7 +116,7 @@ func leastNeededAt(c Cluster, is func(Place) bool) (Member, bool) {
 
 // moveReason returns why m moves, for messages.
 func moveReason(c Cluster, m Member, reason string) string {
-	if reason == reasonNodeCordoned {
+	if reason == reasons.NodeCordoned {
 		return "its node " + m.Place.Node + " is cordoned"
 	}
 	onNode := countPlaces(c, nodeOf)[m.Place.Node]
@@ -128,13 +128,13 @@ func moveReason(c Cluster, m Member, reason string) string {
 func endMove(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return isMoving(m) && isReplacementPending(m) }) {
 		if why := moveObstacle(c, m); why != "" {
-			return takeStep(GiveUpMove{m.Name, why}, "MoveGivenUp", fmt.Sprintf("%s stays on %s: %s", m.Name, m.Place.Node, why))
+			return takeStep(GiveUpMove{m.Name, why}, reasons.MoveGivenUp, fmt.Sprintf("%s stays on %s: %s", m.Name, m.Place.Node, why))
 		}
 	}
 	// If the cluster grows meanwhile, the new member is not surplus. Another one may run anywhere.
 	isStranded := func(m Member) bool { return isJoiner(m) && m.Confined && m.LacksRoom }
 	if m, ok := c.firstMember(isStranded); ok && c.count(isMoving) == 0 {
-		return takeStep(MarkLeaving{m.Name, "ScaledDown", false}, "MoveGivenUp", "removing "+m.Name+", which found no free node for the move")
+		return takeStep(MarkLeaving{m.Name, reasons.ScaledDown, false}, reasons.MoveGivenUp, "removing "+m.Name+", which found no free node for the move")
 	}
 	return noDecision()
 }
@@ -148,7 +148,7 @@ func moveObstacle(c Cluster, m Member) string {
 	switch {
 	case lost:
 		return other.Name + " has to be replaced first"
-	case m.Moving == reasonNodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
+	case m.Moving == reasons.NodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
 		return uncordoned
 	case !isUseful(m) && c.SinceLastStep >= moveTimeout:
 		return "it does not answer"

@@ -26,9 +26,9 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 	case "busy-elsewhere":
 		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
 	case "given-up", "spread", "spread-given-up":
-		r := RecentReplacement{Member: "a", Reason: reasonNodeCordoned}
+		r := RecentReplacement{Member: "a", Reason: "NodeCordoned"}
 		if a.Key != "given-up" {
-			r.Reason = reasonNodeCrowded
+			r.Reason = "NodeCrowded"
 		}
 		if a.Key != "spread" {
 			r.GivenUp = "b found no node"
@@ -75,15 +75,15 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 		},
 		"a member must not move to a node that would be as crowded": {
 			members: votersAt("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
-			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
+			change: func(m *Member) { m.Moving, m.ReplacementRecorded = "NodeCrowded", true },
 		},
 		"a member that leaves a node with three may move to a node with one": {
 			members: votersAt("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
-			change: func(m *Member) { m.Moving, m.ReplacementRecorded = reasonNodeCrowded, true },
+			change: func(m *Member) { m.Moving, m.ReplacementRecorded = "NodeCrowded", true },
 		},
 		"once the moved member is leaving, fuller nodes are avoided but no longer forbidden": {
 			members: votersAt("n1", "n2", "n2", "n3", "n1"), nodes: []string{"n2"},
-			change: func(m *Member) { m.Moving, m.Removal = reasonNodeCrowded, RemovalWanted },
+			change: func(m *Member) { m.Moving, m.Removal = "NodeCrowded", RemovalWanted },
 		},
 	} {
 		if tc.change != nil {

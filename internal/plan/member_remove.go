@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // finishDeparture records that etcd no longer lists a leaving member. A member leaves in four steps: it is marked as leaving, it is removed
@@ -17,7 +18,7 @@ func finishDeparture(c Cluster) (Decision, bool) {
 	if d, ok := updateMemberList(c); ok { // the next member may start as soon as the Pod of m is gone
 		return d, ok
 	}
-	return takeStep(ConfirmRemoval{m.Name}, "MemberRemoved", fmt.Sprintf("etcd no longer lists %s: deleting its Pod", m.Name))
+	return takeStep(ConfirmRemoval{m.Name}, reasons.MemberRemoved, fmt.Sprintf("etcd no longer lists %s: deleting its Pod", m.Name))
 }
 
 func forgetRemoved(c Cluster) (Decision, bool) {
@@ -27,12 +28,9 @@ func forgetRemoved(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(DeleteMember{m.Name}, "MemberGone",
+	return takeStep(DeleteMember{m.Name}, reasons.MemberGone,
 		fmt.Sprintf("deleting the EtcdMember of %s: its Pod is gone, and its volume was deleted or set aside", m.Name))
 }
-
-// RemovedFromEtcd is the reason for the removal of a member that was removed from etcd without the operator.
-const RemovedFromEtcd = "RemovedFromEtcd"
 
 func isExpelled(m Member) bool { return m.Admitted && m.Role == Unlisted && !m.Leaving() }
 
@@ -42,7 +40,7 @@ func replaceExpelled(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(MarkLeaving{m.Name, RemovedFromEtcd, m.RecordedVoter}, "MemberExpelled",
+	return takeStep(MarkLeaving{m.Name, reasons.RemovedFromEtcd, m.RecordedVoter}, reasons.MemberExpelled,
 		fmt.Sprintf("%s was removed from etcd, but not by the operator: deleting its Pod and its EtcdMember", m.Name))
 }
 
@@ -61,12 +59,12 @@ func removeLeaving(c Cluster) (Decision, bool) {
 func removeMember(c Cluster, m Member) (Decision, bool) {
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
 		if isSettling(to) && c.SinceLastStep < settleTimeout {
-			return waitFor("RemovingMember", fmt.Sprintf("removing %s as soon as %s can lead", m.Name, to.Name), etcdDelay)
+			return waitFor(reasons.RemovingMember, fmt.Sprintf("removing %s as soon as %s can lead", m.Name, to.Name), etcdDelay)
 		}
-		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is removed next", m.Name, to.Name))
 	}
-	return askEtcd(Remove{m.Ref()}, "RemovingMember", fmt.Sprintf("removing %s from etcd", m.Name))
+	return askEtcd(Remove{m.Ref()}, reasons.RemovingMember, fmt.Sprintf("removing %s from etcd", m.Name))
 }
 
 // settleTimeout is how long a removal waits until the next leader has run for some seconds and caught up (see isSettling).
@@ -99,7 +97,7 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	refusal := MayRemove(c, m)
-	return waitForInvariant("RemovalRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
+	return waitForInvariant(reasons.RemovalRefused, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 }
 
 // removeSurplus marks the least needed member as leaving if there are more members than wanted. One extra member is allowed while it joins
@@ -117,13 +115,13 @@ func removeSurplus(c Cluster) (Decision, bool) {
 	}
 	m := leastNeeded(staying)
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
-		return waitForInvariant("ShrinkRefused", fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.ShrinkRefused, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
-	reason := "ScaledDown"
+	reason := reasons.ScaledDown
 	if needsReplacement(m) {
-		reason = "Renewed"
+		reason = reasons.Renewed
 	}
-	return takeStep(MarkLeaving{m.Name, reason, c.KeepRemovedVolumes && m.Role == Voter}, "Shrinking",
+	return takeStep(MarkLeaving{m.Name, reason, c.KeepRemovedVolumes && m.Role == Voter}, reasons.Shrinking,
 		fmt.Sprintf("the cluster has %d members, the spec asks for %d: removing %s", len(staying), c.Want, m.Name))
 }
 
@@ -141,7 +139,7 @@ func awaitDeparture(c Cluster) (Decision, bool) {
 	if len(going) == 0 {
 		return noDecision()
 	}
-	return waitFor("CleaningUp",
+	return waitFor(reasons.CleaningUp,
 		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), progress.RetryDelay)
 }
 
@@ -152,10 +150,10 @@ func awaitEnd(c Cluster) (Decision, bool) {
 	volumes := c.membersThat(func(m Member) bool { return isEndOverdue(m) && m.Stopped() })
 	switch {
 	case len(pods) > 0:
-		return waitFor("CleaningUp", fmt.Sprintf("the Pods of removed members do not stop: %s; look at their nodes for the cause, or delete "+
+		return waitFor(reasons.CleaningUp, fmt.Sprintf("the Pods of removed members do not stop: %s; look at their nodes for the cause, or delete "+
 			"the Pods with kubectl delete pod --force", memberNames(pods)), progress.RepairDelay)
 	case len(volumes) > 0:
-		return waitFor("CleaningUp", fmt.Sprintf("the volumes of removed members are still Terminating: %s; kubectl describe pvc shows "+
+		return waitFor(reasons.CleaningUp, fmt.Sprintf("the volumes of removed members are still Terminating: %s; kubectl describe pvc shows "+
 			"which Pods still use them", memberNames(volumes)), progress.RepairDelay)
 	}
 	return noDecision()

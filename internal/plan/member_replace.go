@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const (
@@ -25,12 +26,6 @@ const (
 	roomTimeout = 3 * time.Minute
 )
 
-// Reasons for a replacement that no recorded failure causes: an annotation asks for it, or a learner does not catch up.
-const (
-	reasonRequested    = "Requested"
-	reasonLearnerStuck = "LearnerStuck"
-)
-
 // replaceLost continues the replacements that the status records, and then records the next one. A member that must not be removed yet
 // does not block others. For example, one of three members is healthy but has to be replaced on request, and another one has lost its
 // data. Then the member without data is replaced first.
@@ -44,7 +39,7 @@ func replaceLost(c Cluster) (Decision, bool) {
 	if !ok || !mayStartReplacement(c, m).Allowed() {
 		return noDecision()
 	}
-	return takeStep(RecordReplacement{m.Name, reason}, "ReplacingMember",
+	return takeStep(RecordReplacement{m.Name, reason}, reasons.ReplacingMember,
 		fmt.Sprintf("%s has to be replaced: %s", m.Name, replacementReason(c, m)))
 }
 
@@ -53,8 +48,8 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 	if (m.Role != Unlisted && !MayRemove(c, m).Allowed()) || replacementFirst(c, m) {
 		return noDecision()
 	}
-	reason := cmp.Or(lossReason(c, m), reasonLearnerStuck)
-	return takeStep(MarkLeaving{m.Name, reason, m.RecordedVoter && !isMoving(m)}, "ReplacingMember",
+	reason := cmp.Or(lossReason(c, m), reasons.LearnerStuck)
+	return takeStep(MarkLeaving{m.Name, reason, m.RecordedVoter && !isMoving(m)}, reasons.ReplacingMember,
 		fmt.Sprintf("removing %s to replace it: %s", m.Name, replacementReason(c, m)))
 }
 
@@ -169,9 +164,9 @@ func nextLost(c Cluster) (Member, string, bool) {
 func lossReason(c Cluster, m Member) string {
 	switch {
 	case isLearnerStuck(c, m):
-		return reasonLearnerStuck
+		return reasons.LearnerStuck
 	case m.ReplacementRequested && !m.Lost:
-		return reasonRequested
+		return reasons.Requested
 	case isMoving(m):
 		return m.Moving
 	}
@@ -230,7 +225,7 @@ func mayStartReplacement(c Cluster, m Member) Refusal {
 func awaitReplacement(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(func(m Member) bool { return isReplacementPending(m) && !isMoving(m) }); ok {
 		refusal := cmp.Or(MayRemove(c, m), MayAdd(c, Member{}))
-		return waitForInvariant("ReplacementRefused",
+		return waitForInvariant(reasons.ReplacementRefused,
 			fmt.Sprintf("%s has to be replaced (%s), but cannot be removed yet: %s", m.Name, replacementReason(c, m), refusal), refusal,
 			progress.RetryDelay)
 	}
@@ -242,21 +237,21 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 	message := fmt.Sprintf("%s has to be replaced (%s), but not yet: %s", m.Name, replacementReason(c, m), refusal)
 	switch refusal.Invariant {
 	case "PeopleDecide":
-		d, ok := stall("ReplacementManual", message)
+		d, ok := stall(reasons.ReplacementManual, message)
 		d.Refusal = refusal
 		return d, ok
 	case dataCompared:
-		return waitForInvariant(AwaitingComparison, message, refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.AwaitingComparison, message, refusal, progress.RetryDelay)
 	case fleetLimit:
-		return waitForInvariant(progress.AwaitingTurn, message, refusal, progress.IdleDelay)
+		return waitForInvariant(reasons.AwaitingTurn, message, refusal, progress.IdleDelay)
 	case "ReplacementBudget":
-		return waitForInvariant("ReplacementBudgetSpent", message, refusal, progress.RepairDelay)
+		return waitForInvariant(reasons.ReplacementBudgetSpent, message, refusal, progress.RepairDelay)
 	}
-	return waitForInvariant("ReplacementRefused", message, refusal, progress.RetryDelay)
+	return waitForInvariant(reasons.ReplacementRefused, message, refusal, progress.RetryDelay)
 }
 
 // ProblemRequested is the Problem of a member that has no other one than that a user wants it replaced.
-const ProblemRequested = reasonRequested + ": a user has asked for its replacement"
+const ProblemRequested = reasons.Requested + ": a user has asked for its replacement"
 
 // replacementReason returns why m is replaced, for messages.
 func replacementReason(c Cluster, m Member) string {

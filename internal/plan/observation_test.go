@@ -38,7 +38,7 @@ func (w *world) observe(c *Cluster) {
 		c.FreePlaces = freePlaces
 	}
 	if w.moveGivenUp {
-		c.RecentReplacements = []RecentReplacement{{Reason: reasonNodeCordoned, GivenUp: "no node takes it"}}
+		c.RecentReplacements = []RecentReplacement{{Reason: "NodeCordoned", GivenUp: "no node takes it"}}
 	}
 	for i := range w.initialMembers {
 		c.InitialMembers = append(c.InitialMembers, memberLetters[i:i+1])
@@ -104,7 +104,7 @@ func (w *world) observeMember(i int) Member {
 		m.Cordoned = Yes
 	}
 	if actual.moving {
-		m.Moving = reasonNodeCordoned
+		m.Moving = "NodeCordoned"
 	}
 	w.observeTemplate(&m, actual)
 	if !w.answers() {

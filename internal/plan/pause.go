@@ -5,12 +5,15 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 func isNotPaused(m Member) bool { return !m.ShouldPause && !m.RemovalConfirmed() }
 
 // holdsDeletedVolume reports whether the volume of m was deleted and only exists until its Pod stops (finalizer pvc-protection).
-func holdsDeletedVolume(m Member) bool { return isNotPaused(m) && m.LossReason == "VolumeTerminating" }
+func holdsDeletedVolume(m Member) bool {
+	return isNotPaused(m) && m.LossReason == reasons.VolumeTerminating
+}
 
 // pauseObstacle returns a message if stopping all members would lose data, and otherwise an empty string.
 func pauseObstacle(c Cluster) string {
@@ -31,7 +34,7 @@ func awaitPause(c Cluster) (Decision, bool) {
 	if !c.cannotPause {
 		return noDecision()
 	}
-	return stall("CannotPause", pauseObstacle(c))
+	return stall(reasons.CannotPause, pauseObstacle(c))
 }
 
 // pauseMembers pauses one member after the other. The leader is paused last, once the Pods of all others are being deleted, so that no new
@@ -41,7 +44,7 @@ func pauseMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if why := pauseObstacle(c); why != "" {
-		return stall("CannotPause", why)
+		return stall(reasons.CannotPause, why)
 	}
 	if d, ok := stopMembers(c); ok {
 		return d, ok
@@ -55,18 +58,18 @@ func stopMembers(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	if m, ok := c.firstMember(func(m Member) bool { return isNotPaused(m) && !m.Leader() }); ok {
-		return takeStep(PauseMember{m.Name}, "Pausing", fmt.Sprintf("pausing %s", m.Name))
+		return takeStep(PauseMember{m.Name}, reasons.Pausing, fmt.Sprintf("pausing %s", m.Name))
 	}
 	active := c.membersThat(isNotPaused)
 	running := c.membersThat(func(m Member) bool { return m.ShouldPause && !m.Stopping() })
 	stopping := c.membersThat(func(m Member) bool { return m.ShouldPause && !m.Stopped() })
 	switch {
 	case len(active) > 0 && len(running) > 0:
-		return waitFor("Pausing", fmt.Sprintf("waiting until the Pods of paused members are being deleted: %s", memberNames(running)), etcdDelay)
+		return waitFor(reasons.Pausing, fmt.Sprintf("waiting until the Pods of paused members are being deleted: %s", memberNames(running)), etcdDelay)
 	case len(active) > 0:
-		return takeStep(PauseMember{active[0].Name}, "Pausing", fmt.Sprintf("pausing %s, the leader, last", active[0].Name))
+		return takeStep(PauseMember{active[0].Name}, reasons.Pausing, fmt.Sprintf("pausing %s, the leader, last", active[0].Name))
 	case len(stopping) > 0:
-		return waitFor("Pausing", fmt.Sprintf("waiting until the Pods of paused members have stopped: %s", memberNames(stopping)),
+		return waitFor(reasons.Pausing, fmt.Sprintf("waiting until the Pods of paused members have stopped: %s", memberNames(stopping)),
 			progress.RetryDelay)
 	}
 	return noDecision()
@@ -77,7 +80,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	lost := c.membersThat(func(m Member) bool { return m.Role == Voter && m.DataLost() && !m.RemovalConfirmed() })
 	isPresent := func(m Member) bool { return !m.RemovalConfirmed() } // learners, too: one may have been promoted just before the pause
 	if n := max(c.Voters(), c.count(isPresent)); len(lost) > quorum.Tolerance(n) {
-		return stall("QuorumLost", fmt.Sprintf("%d of %d members of the paused cluster have lost their data, so it cannot resume: %s%s",
+		return stall(reasons.QuorumLost, fmt.Sprintf("%d of %d members of the paused cluster have lost their data, so it cannot resume: %s%s",
 			len(lost), n, adviseRecovery(c), memberProblems(lost)))
 	}
 	if len(c.RefusedSteps) > 0 {
@@ -87,7 +90,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	if n := c.count(isStaying) - len(lost); n != 1 {
 		paused = fmt.Sprintf("%d members are paused and keep their volumes; set replicas above 0 to resume them", n)
 	}
-	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: "Paused", Message: paused, RequeueAfter: progress.IdleDelay}
+	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, Message: paused, RequeueAfter: progress.IdleDelay}
 	if len(lost) > 0 {
 		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), memberProblems(lost))
 	}
@@ -103,5 +106,5 @@ func resumeMembers(c Cluster) (Decision, bool) {
 	if d, ok := awaitUnsealing(c); ok {
 		return d, ok
 	}
-	return takeStep(ResumeMember{m.Name}, "Resuming", fmt.Sprintf("resuming %s", m.Name))
+	return takeStep(ResumeMember{m.Name}, reasons.Resuming, fmt.Sprintf("resuming %s", m.Name))
 }

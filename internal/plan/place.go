@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Place is a node with its zone. Either is empty if it is unknown.
@@ -64,7 +65,7 @@ func crowdedPlaces(c Cluster) CrowdedPlaces {
 	}
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
-	if old.Moving == reasonNodeCrowded && !old.Leaving() { // once it is leaving, its successor has joined
+	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its successor has joined
 		return noBetterPlaces(others, old.Place)
 	}
 	return CrowdedPlaces{Nodes: fullerPlaces(others, old.Place, nodeOf), Zones: fullerPlaces(others, old.Place, zoneOf)}

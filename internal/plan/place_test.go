@@ -82,7 +82,7 @@ func TestARemovedMemberWhosePodRemainsDoesNotHideWhoLeavesNext(t *testing.T) {
 	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n2"}) {
 		t.Errorf("in a renewal: %+v", got)
 	}
-	c.Members[3].Moving, c.Members[3].ReplacementRecorded = reasonNodeCrowded, true
+	c.Members[3].Moving, c.Members[3].ReplacementRecorded = "NodeCrowded", true
 	if got := PlacesToAvoid(c); !got.Strict {
 		t.Errorf("in a move: %+v", got)
 	}
@@ -108,7 +108,7 @@ func TestAClusterThatShrinksKeepsItsZones(t *testing.T) {
 func TestTheSuccessorOfAStuckMemberPrefersItsZone(t *testing.T) {
 	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b", "n3/c")}
 	c.Members[2].Removal = RemovalConfirmed
-	c.RecentReplacements = []RecentReplacement{{Member: "c", Reason: reasonNotServing, Node: "n3"}}
+	c.RecentReplacements = []RecentReplacement{{Member: "c", Reason: "NotServing", Node: "n3"}}
 	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n3"}) || !slices.Equal(got.CrowdedZones, []string{"a", "b"}) {
 		t.Errorf("got %+v", got)
 	}

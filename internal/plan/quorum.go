@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // reportAccessDenied reports that the operator reaches no quorum because members reject its credentials. This file has the rules for a
@@ -60,10 +61,10 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 	}
 	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
 	if m, ok := c.firstMember(mayBeMissedVoter); ok && next.Ready {
-		return waitFor("RestartingMember", fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
+		return waitFor(reasons.RestartingMember, fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
 			"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
 	}
-	return takeStep(UpdateMember{Name: next.Name}, "UpdatingMember",
+	return takeStep(UpdateMember{Name: next.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.NeedsRestart))
 }
 
@@ -87,13 +88,13 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 	case c.Listed:
 		return noDecision()
 	case c.Voters() == 0 && c.JoinGivenUp: // nothing shows whether the outside members are back
-		return waitFor("QuorumLost", "only the learner of a join is left, and spec.join was removed: set it again if the outside members "+
+		return waitFor(reasons.QuorumLost, "only the learner of a join is left, and spec.join was removed: set it again if the outside members "+
 			"are back. If their data is gone: "+adviseRecovery(c), progress.RetryDelay)
 	case c.Voters() == 0 && c.count(func(m Member) bool { return m.Recorded }) > 0:
-		return waitFor("QuorumLost", "no member that is known to vote is left, and the others cannot form a majority: nothing is changed"+
+		return waitFor(reasons.QuorumLost, "no member that is known to vote is left, and the others cannot form a majority: nothing is changed"+
 			memberProblems(c.Members), progress.RetryDelay)
 	case c.Voters() == 0:
-		return stall("NoMembers", "all voters and their volumes are gone: "+adviseRecovery(c))
+		return stall(reasons.NoMembers, "all voters and their volumes are gone: "+adviseRecovery(c))
 	}
 	return reportSilentVoters(c)
 }
@@ -104,17 +105,17 @@ func reportSilentVoters(c Cluster) (Decision, bool) {
 	starting := c.count(func(m Member) bool { return m.Role == Voter && (m.Answered() || m.Starting) })
 	switch {
 	case c.IsQuorumGone():
-		return stall("QuorumLost", memberStandings(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
+		return stall(reasons.QuorumLost, memberStandings(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
 	case starting >= need && !c.isOverdue():
-		return waitFor("Starting", "the cluster is starting and does not serve yet: "+memberStandings(c), etcdDelay)
+		return waitFor(reasons.Starting, "the cluster is starting and does not serve yet: "+memberStandings(c), etcdDelay)
 	case c.IsQuorumUnknown():
-		return waitFor("ClusterUnreachable", unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
+		return waitFor(reasons.ClusterUnreachable, unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
 	case c.HealthyVoters() >= need:
-		return waitFor("ClusterUnreachable", "the cluster serves, but has not returned its member list in time", progress.RetryDelay)
+		return waitFor(reasons.ClusterUnreachable, "the cluster serves, but has not returned its member list in time", progress.RetryDelay)
 	case c.count(isAnswering) == 0:
-		return waitFor("ClusterUnreachable", memberStandings(c)+refusedRecovery(c), progress.RetryDelay)
+		return waitFor(reasons.ClusterUnreachable, memberStandings(c)+refusedRecovery(c), progress.RetryDelay)
 	}
-	return waitFor("QuorumLost", memberStandings(c)+"; nothing is changed, and the cluster recovers by itself when enough voters start"+
+	return waitFor(reasons.QuorumLost, memberStandings(c)+"; nothing is changed, and the cluster recovers by itself when enough voters start"+
 		refusedRecovery(c), progress.RetryDelay)
 }
 

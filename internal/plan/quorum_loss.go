@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Remains says how much is left of a voter after a loss of quorum: its process, only its data, or nothing.
@@ -22,7 +23,7 @@ const (
 // RemainsOf returns the state of the voter m after a loss of quorum. Data on a node that does not respond counts as gone only if the node
 // was deleted or is shut down, or if a person has declared that it is off.
 func (c Cluster) RemainsOf(m Member) Remains {
-	isOff := m.NodeOff || (m.LossReason == reasonNodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node))
+	isOff := m.NodeOff || (m.LossReason == reasons.NodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node))
 	switch {
 	case isAnswering(m):
 		return Running
@@ -31,8 +32,6 @@ func (c Cluster) RemainsOf(m Member) Remains {
 	}
 	return Startable
 }
-
-const reasonNodeLost = "NodeLost"
 
 func (c Cluster) isGone(m Member) bool { return m.Role == Voter && c.RemainsOf(m) == Gone }
 

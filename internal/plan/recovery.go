@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // RecoveryPhase is the progress of a recovery, with the same values as in package v1alpha2.
@@ -80,8 +81,6 @@ const (
 	ConsentTimeout = 30 * time.Minute
 	// StopTimeout is how long the members of a cluster that served stay paused for a recovery, unless its progress deadline is longer.
 	StopTimeout = 10 * time.Minute
-
-	reasonRecovering = "Recovering"
 )
 
 // HasStopped reports whether a recovery has begun to stop the members, and the cluster does not serve again yet.
@@ -131,13 +130,13 @@ func awaitRecovery(c Cluster) (Decision, bool) {
 func Recovering(c Cluster, d Decision) (Condition, RecoveryObstacle) {
 	switch r := c.Recovery; {
 	case r.HasStopped():
-		return Condition{true, reasonRecovering, d.Message}, d.RecoveryObstacle
+		return Condition{true, reasons.Recovering, d.Message}, d.RecoveryObstacle
 	case r.Phase != RecoveryChecking && !r.Requested:
 		return r.Inactive, ""
 	case !c.Disabled && !c.LegacyAdoption.Open:
 		d, _ = decideRecovery(c)
 	}
-	return Condition{true, "RecoveryPending", d.Message}, d.RecoveryObstacle
+	return Condition{true, reasons.RecoveryPending, d.Message}, d.RecoveryObstacle
 }
 
 func decideRecovery(c Cluster) (Decision, bool) {
@@ -170,9 +169,9 @@ func (c Cluster) endOfConsent(next Decision) string {
 func advanceRecovery(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
 	case r.Requested && !r.isActive():
-		return takeStep(BeginRecovery{RecoveryChecking}, reasonRecovering, "preparing the recovery that spec.recovery asks for")
+		return takeStep(BeginRecovery{RecoveryChecking}, reasons.Recovering, "preparing the recovery that spec.recovery asks for")
 	case r.Requested && c.isRecoveryStuck():
-		return takeStep(BeginRecovery{RecoveryReplacing}, reasonRecovering, "going on with the data that spec.recovery names now")
+		return takeStep(BeginRecovery{RecoveryReplacing}, reasons.Recovering, "going on with the data that spec.recovery names now")
 	case r.Phase == RecoveryChecking:
 		return prepareRecovery(c)
 	case r.Phase == RecoveryStopping:
@@ -211,7 +210,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	if d, ok := saveUnpausable(c); ok {
 		return d, ok
 	}
-	d, ok = takeStep(BeginStop{}, reasonRecovering, "pausing all members, to form the cluster again from "+source.describe())
+	d, ok = takeStep(BeginStop{}, reasons.Recovering, "pausing all members, to form the cluster again from "+source.describe())
 	d.CausesOutage = true
 	return d, ok
 }
@@ -259,7 +258,7 @@ func saveUnpausable(c Cluster) (Decision, bool) {
 		return c.failRecovery("the members lose their data when they stop, and it cannot be saved: " + r.Saving.Problem +
 			"; to give it up, ask again with --force")
 	case !r.Saving.Begun:
-		return takeStep(SavePresentData{}, reasonRecovering, "taking a snapshot, because the members lose their data when they stop")
+		return takeStep(SavePresentData{}, reasons.Recovering, "taking a snapshot, because the members lose their data when they stop")
 	}
 	return c.awaitInRecovery("waiting for the snapshot of the present data: kubectl get etcdsnapshots shows its progress")
 }
@@ -276,7 +275,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	case why != "" && (!stopping || !d.Advances()):
 		return c.awaitInRecovery(why)
 	case stopping:
-		d.Reason = reasonRecovering
+		d.Reason = reasons.Recovering
 		return d, true
 	}
 	source, d, ok := prepareSuccessor(c)
@@ -286,7 +285,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	case source.InUse: // its member has become unable to pause
 		return c.failRecovery(source.Name + " was deleted, and its data is lost when its member stops")
 	}
-	return takeStep(ChooseData{source.Name}, reasonRecovering,
+	return takeStep(ChooseData{source.Name}, reasons.Recovering,
 		fmt.Sprintf("%s has the data of %s: the previous members never start again", r.Successor.Name, source.Name))
 }
 
@@ -315,11 +314,11 @@ func isOnSilentNode(m Member) bool { return IsOutOfReach(m.LossReason) }
 func replaceAllMembers(c Cluster) (Decision, bool) {
 	for _, m := range c.withSpares().Members {
 		if !m.RemovalConfirmed() {
-			return takeStep(RetireMember{m.Name}, reasonRecovering, "retiring "+m.Name)
+			return takeStep(RetireMember{m.Name}, reasons.Recovering, "retiring "+m.Name)
 		}
 	}
 	if len(c.Orphans) > 0 {
-		return takeStep(SetAside{c.Orphans[0].Volume}, reasonRecovering, "setting the volume "+c.Orphans[0].Volume+" aside")
+		return takeStep(SetAside{c.Orphans[0].Volume}, reasons.Recovering, "setting the volume "+c.Orphans[0].Volume+" aside")
 	}
 	c.Members = slices.Concat(c.Members, c.onlySpares().membersThat(Member.Stopped)) // the successor may share the volume of such a spare
 	if d, ok := forgetRemoved(c); ok {
@@ -344,9 +343,9 @@ func finishSuccessor(c Cluster) (Decision, bool) {
 		if ok {
 			return d, ok
 		}
-		return takeStep(ChooseData{source.Name}, reasonRecovering, r.Successor.Name+" has the data of "+source.Name)
+		return takeStep(ChooseData{source.Name}, reasons.Recovering, r.Successor.Name+" has the data of "+source.Name)
 	}
-	return takeStep(FormAgain{}, reasonRecovering, "forming the cluster again with "+r.Successor.Name+"; the others join it later")
+	return takeStep(FormAgain{}, reasons.Recovering, "forming the cluster again with "+r.Successor.Name+"; the others join it later")
 }
 
 // startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. The same
@@ -356,10 +355,10 @@ func startOver(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(c.cannotForm)
 	switch {
 	case ok && c.ObservedID == 0:
-		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering,
+		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasons.Recovering,
 			fmt.Sprintf("copying the data again, because %s cannot start (%s)", m.Name, m.Problem))
 	case c.count(isFirst) == 0 && c.Recovery.Successor.State != SuccessorProven:
-		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasonRecovering, "copying the data again, because no new member has it")
+		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasons.Recovering, "copying the data again, because no new member has it")
 	case c.ObservedID == 0 && c.count(isOnSilentNode) > 0 && stopObstacle(c) != "":
 		return c.awaitInRecovery(stopObstacle(c))
 	}
@@ -375,15 +374,15 @@ func (c Cluster) cannotForm(m Member) bool {
 // failRecovery ends a recovery that has a way back: the rule "resume" then starts paused members. Any other one waits for a person.
 func (c Cluster) failRecovery(why string) (Decision, bool) {
 	if !c.hasWayBack() {
-		return noUsableData.mark(stall("NoUsableData", "the previous members are retired, and the recovery cannot go on: "+why+
+		return noUsableData.mark(stall(reasons.NoUsableData, "the previous members are retired, and the recovery cannot go on: "+why+
 			"; repair that, or choose other data with kubectl etcd restore --in-place"))
 	}
-	return takeStep(RecordRecovery{RecoveryFailed, why}, "RecoveryFailed", "the cluster keeps its members and its data: "+why)
+	return takeStep(RecordRecovery{RecoveryFailed, why}, reasons.RecoveryFailed, "the cluster keeps its members and its data: "+why)
 }
 
 func (c Cluster) awaitInRecovery(message string) (Decision, bool) {
 	if c.Recovery.Phase == RecoveryChecking {
-		return waitFor("RecoveryPending", message, progress.RetryDelay)
+		return waitFor(reasons.RecoveryPending, message, progress.RetryDelay)
 	}
-	return waitFor(reasonRecovering, message, progress.RetryDelay)
+	return waitFor(reasons.Recovering, message, progress.RetryDelay)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // SourceKind says where a copy of the data is, with the same values as in package v1alpha2.
@@ -119,7 +121,9 @@ func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bo
 
 // IsOutOfReach reports whether a member with this failure can be neither stopped nor read. A recovery does without such a spare, which
 // serves no client. For any other member, a person has to confirm that the node is off.
-func IsOutOfReach(failure string) bool { return failure == reasonNodeLost || failure == "NodeDown" }
+func IsOutOfReach(failure string) bool {
+	return failure == reasons.NodeLost || failure == reasons.NodeDown
+}
 
 func (r Recovery) isUnpausable(m Member) bool { return slices.Contains(r.Unpausable, m.Name) }
 
@@ -142,7 +146,7 @@ func (r Recovery) NewestData() (DataSource, bool) {
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
 		m, _ := c.withSpares().findMember(s.Member)
-		isPromising := !s.MayBeEmpty && !m.DataUnusable() && m.LossReason != reasonNodeLost
+		isPromising := !s.MayBeEmpty && !m.DataUnusable() && m.LossReason != reasons.NodeLost
 		return s.State == Read || (s.isPending() && isPromising)
 	})
 }
@@ -175,7 +179,7 @@ func readRemains(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	d, ok := readVolumes(c)
-	d.Reason = "QuorumLost"
+	d.Reason = reasons.QuorumLost
 	return d, ok
 }
 
@@ -190,7 +194,7 @@ func readVolumes(c Cluster) (Decision, bool) {
 }
 
 func readSource(s DataSource) (Decision, bool) {
-	return takeStep(ReadData{s.Name}, reasonRecovering, "reading "+s.Name+" for a recovery, without changing it")
+	return takeStep(ReadData{s.Name}, reasons.Recovering, "reading "+s.Name+" for a recovery, without changing it")
 }
 
 func (c Cluster) isOnNodeOff(s DataSource) bool {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Successor is the first new member of a recovery. Until the phase Forming it is only a Pod and a volume: it has no EtcdMember, no Service
@@ -66,14 +68,14 @@ type Setback struct {
 }
 
 // passingSetbacks may not happen again, so the kubelet may restart the container maxRestarts times.
-var passingSetbacks = []string{"Interrupted", "StoreUnreachable", "StoreFailed", "StreamBroken", "NoHealthyMember"}
+var passingSetbacks = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken, reasons.NoHealthyMember}
 
 const maxRestarts = 3
 
 // After returns what a setback makes of the successor.
 func (n Successor) After(s Setback) Successor {
 	switch {
-	case n.Beside != "" && (s.Reason == "NoRoom" || s.Reason == "DataUnreadable"):
+	case n.Beside != "" && (s.Reason == "NoRoom" || s.Reason == reasons.DataUnreadable):
 		n.Lacks = LacksSpace
 		n.Problem = n.Beside + ": " + s.Message
 	case slices.Contains(passingSetbacks, s.Reason) && s.Restarts <= maxRestarts:
@@ -103,15 +105,15 @@ func renewSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	hasOtherSource := n.State >= SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != OnVolume)
 	switch {
 	case n.State == NoSuccessor:
-		return takeStep(NameSuccessor{}, reasonRecovering, "naming the new member that gets the data")
+		return takeStep(NameSuccessor{}, reasons.Recovering, "naming the new member that gets the data")
 	case n.State == SuccessorLost:
-		return takeStep(NameSuccessor{}, reasonRecovering, "naming another new member: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "naming another new member: "+n.Problem)
 	case n.Outdated || hasOtherSource:
-		return takeStep(NameSuccessor{}, reasonRecovering, "naming another new member: the data or the settings for "+n.Name+" have changed")
+		return takeStep(NameSuccessor{}, reasons.Recovering, "naming another new member: the data or the settings for "+n.Name+" have changed")
 	case n.State != SuccessorFailed:
 		return moveSuccessor(c)
 	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
-		return takeStep(NameSuccessor{}, reasonRecovering, "trying again: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "trying again: "+n.Problem)
 	}
 	return c.failRecovery(n.Problem)
 }
@@ -128,11 +130,11 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 	case !isShort || n.Age < patience:
 		return noDecision()
 	case len(n.Hosts) > 0:
-		return takeStep(NameSuccessor{n.Hosts[0]}, reasonRecovering, "restoring beside the data on "+n.Hosts[0]+": "+n.Problem)
+		return takeStep(NameSuccessor{n.Hosts[0]}, reasons.Recovering, "restoring beside the data on "+n.Hosts[0]+": "+n.Problem)
 	case n.Beside == "":
 		return noDecision()
 	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
-		return takeStep(NameSuccessor{}, reasonRecovering, "trying again: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "trying again: "+n.Problem)
 	}
 	return c.failRecovery("no new volume is available, and no existing one can take a second copy of the data (" + n.Problem +
 		"): add a disk, raise the quota for volumes, or increase storage.size")
@@ -143,13 +145,13 @@ func createSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	case n.State < SuccessorRestoring && source.Sender == NoSender:
 		return readSource(source)
 	case n.State == SuccessorNamed:
-		return takeStep(CreateSuccessorVolume{}, reasonRecovering, "preparing a volume for "+n.Name)
+		return takeStep(CreateSuccessorVolume{}, reasons.Recovering, "preparing a volume for "+n.Name)
 	case n.State == SuccessorHasVolume && n.Problem != "":
 		return c.awaitInRecovery(n.Problem)
 	case n.State == SuccessorHasVolume:
-		return takeStep(CreateSuccessorPod{source.Name}, reasonRecovering, "creating the Pod "+n.Name+", which takes no clients yet")
+		return takeStep(CreateSuccessorPod{source.Name}, reasons.Recovering, "creating the Pod "+n.Name+", which takes no clients yet")
 	case n.State == SuccessorHasPod:
-		return takeStep(RecordSuccessor{}, reasonRecovering, "recording the Pod and the volume of "+n.Name)
+		return takeStep(RecordSuccessor{}, reasons.Recovering, "recording the Pod and the volume of "+n.Name)
 	}
 	return noDecision()
 }
@@ -161,7 +163,7 @@ func feedSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	case needsData && source.Sender == SenderStarting:
 		return c.awaitInRecovery("reading " + source.Name + source.Why)
 	case needsData && source.Sender == SenderReady:
-		return takeStep(ConnectSuccessor{source.Name}, reasonRecovering, "connecting "+n.Name+" to "+source.Name)
+		return takeStep(ConnectSuccessor{source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
 	case n.State == SuccessorProven, n.State == SuccessorFetching && source.InUse:
 		return noDecision()
 	case n.Lacks == LacksNodeRoom && c.Recovery.Phase == RecoveryChecking && !c.InMemory:

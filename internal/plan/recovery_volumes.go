@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Reuse decides whether members that join after a recovery take over the volumes of the previous ones. With one disk per node, or with a
@@ -105,7 +107,7 @@ func tidyUp(c Cluster) (Decision, bool) {
 	}
 	for _, o := range c.Recovery.Leftovers {
 		if step := DeleteLeftover(o); !c.wasRefused(step) {
-			return takeStep(step, "CleaningUp", fmt.Sprintf("deleting the %s %s, which no recovery needs any more", o.Kind, o.Name))
+			return takeStep(step, reasons.CleaningUp, fmt.Sprintf("deleting the %s %s, which no recovery needs any more", o.Kind, o.Name))
 		}
 	}
 	for _, u := range c.Recovery.Unused {
@@ -124,9 +126,9 @@ func sweepData(c Cluster, u UnusedData) (Decision, bool) {
 	isDue := u.Abandoned || (isCalm && isDispensable)
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
 	case u.Sweep == Swept:
-		return takeStep(ForgetData{u.Volume, u.Directory}, "CleaningUp", "recording that "+where+" is deleted")
+		return takeStep(ForgetData{u.Volume, u.Directory}, reasons.CleaningUp, "recording that "+where+" is deleted")
 	case u.Sweep == NotSwept && isDue:
-		return takeStep(SweepData{u.Volume, u.Directory}, "CleaningUp", "deleting "+where)
+		return takeStep(SweepData{u.Volume, u.Directory}, reasons.CleaningUp, "deleting "+where)
 	}
 	return noDecision()
 }
@@ -144,9 +146,9 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 	case !ok || len(c.reusableVolumes()) == 0 || c.Recovery.isActive():
 		return noDecision()
 	case !r.Recorded:
-		return takeStep(RecordReuse{}, "Growing", m.Name+" gets no volume: new members take over those that the recovery has set aside")
+		return takeStep(RecordReuse{}, reasons.Growing, m.Name+" gets no volume: new members take over those that the recovery has set aside")
 	}
-	return takeStep(MarkLeaving{m.Name, "Recovered", slices.Contains(r.Heirs, m.Name)}, "Growing",
+	return takeStep(MarkLeaving{m.Name, "Recovered", slices.Contains(r.Heirs, m.Name)}, reasons.Growing,
 		fmt.Sprintf("removing %s, so that another member can take over a volume that was set aside%s", m.Name, memberProblems([]Member{m})))
 }
 

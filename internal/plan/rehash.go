@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // A member that has started since the last compaction lacks its hash. Whenever the leader asks for it, the member reads its whole
@@ -46,7 +47,7 @@ func compactForHash(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	revision := h.CompactRevision + compaction.RemedyRevisions
-	return takeStep(CompactTwice{revision}, "DroppingHistory", fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the hash "+
+	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the hash "+
 		"of the last compaction, and would read its whole database at each of etcd's checks", revision, h.LacksHash))
 }
 
@@ -62,6 +63,6 @@ func moveLeaderForHash(c Cluster) (Decision, bool) {
 	if !hasLeader || !canLead || to.Leader() {
 		return noDecision()
 	}
-	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, "MovingLeader", fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
+	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, reasons.MovingLeader, fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
 		"follower %[2]s reads its whole database at each of etcd's checks", from.Name, to.Name))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 type (
@@ -109,10 +110,8 @@ func MemoryLimitTooSmall(written string, bytes int64) Condition {
 	if bytes == 0 || bytes >= 1<<20 {
 		return Condition{}
 	}
-	return Condition{true, "MemoryLimitTooSmall", "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
+	return Condition{true, reasons.MemoryLimitTooSmall, "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
 }
-
-const reasonResizing = "ResizingPod"
 
 // resizePods changes CPU and memory of one running member at a time. If a member needs a new Pod instead, the others wait for that,
 // because only its start shows whether the new values work.
@@ -129,7 +128,7 @@ func resizePods(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	m := nextToRoll(old)
-	return takeStep(BeginResize{m.Name}, reasonResizing, fmt.Sprintf("%s; updating the resources of %s without a restart", done, m.Name))
+	return takeStep(BeginResize{m.Name}, reasons.ResizingPod, fmt.Sprintf("%s; updating the resources of %s without a restart", done, m.Name))
 }
 
 func awaitsResize(m Member) bool { return m.Resize.Phase == ResizeWanted }
@@ -137,14 +136,14 @@ func awaitsResize(m Member) bool { return m.Resize.Phase == ResizeWanted }
 func continueResize(m Member) (Decision, bool) {
 	switch {
 	case m.Resize.Phase == ResizeBegun:
-		return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)
+		return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "asking Kubernetes to resize the Pod of "+m.Name)
 	case m.Resize.Phase == ResizeApplied:
-		return takeStep(FinishResize{m.Name}, reasonResizing, m.Name+" runs with its new resources")
+		return takeStep(FinishResize{m.Name}, reasons.ResizingPod, m.Name+" runs with its new resources")
 	case m.Resize.Why != "":
-		return waitFor(reasonResizing, fmt.Sprintf("waiting up to %s for the node of %s: %s", delayedResizeTimeout, m.Name, m.Resize.Why),
+		return waitFor(reasons.ResizingPod, fmt.Sprintf("waiting up to %s for the node of %s: %s", delayedResizeTimeout, m.Name, m.Resize.Why),
 			progress.RetryDelay)
 	}
-	return waitFor(reasonResizing, fmt.Sprintf("waiting until %s has run with its new resources", m.Name), progress.RetryDelay)
+	return waitFor(reasons.ResizingPod, fmt.Sprintf("waiting until %s has run with its new resources", m.Name), progress.RetryDelay)
 }
 
 // hasUntriedSettings reports whether the EtcdMember of m has settings that its Pod lacks.

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 type (
@@ -104,7 +106,7 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	if why == "" {
 		return noDecision()
 	}
-	return takeStep(WithdrawRecommendation{why}, "RecommendationWithdrawn", "members keep their previous resources: "+why)
+	return takeStep(WithdrawRecommendation{why}, reasons.RecommendationWithdrawn, "members keep their previous resources: "+why)
 }
 
 // takeRecommendation follows the autoscaler while nothing else changes. More memory for a member that lacks it waits for nothing.
@@ -124,7 +126,7 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 	if (after == a.Requests && (!a.NewPolicy || a.Taken == Amounts{})) || !c.allowsRequests(after) {
 		return noDecision()
 	}
-	return takeStep(step, "Autoscaling", fmt.Sprintf("following the VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",
+	return takeStep(step, reasons.Autoscaling, fmt.Sprintf("following the VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",
 		a.Name, after[CPU], after[Memory]>>20))
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // A member that ran out of memory gets more outside any rollout, because rollouts wait for its health. For example, an upgrade waits for
@@ -34,7 +35,9 @@ type ExtraMemory struct {
 	Unasked  bool // Kubernetes was not asked yet to resize its Pod
 }
 
-func isOutOfMemory(m Member) bool { return m.LossReason == "OutOfMemory" && !m.RemovalConfirmed() }
+func isOutOfMemory(m Member) bool {
+	return m.LossReason == reasons.OutOfMemory && !m.RemovalConfirmed()
+}
 
 // mayLackMemory also covers a voter that hangs although a majority runs. Near its limit, etcd is often not killed: the kernel drops the
 // pages of its program instead, and it stands still.
@@ -43,7 +46,7 @@ func (c Cluster) mayLackMemory(m Member) bool {
 		return isOutOfMemory(m)
 	}
 	runs := func(o Member) bool { return isVoter(o) && !o.Down }
-	isUnexplained := !isDefragmenting(m) && (m.LossReason == "" || m.LossReason == "Crashing" || m.LossReason == "Unreachable")
+	isUnexplained := !isDefragmenting(m) && (m.LossReason == "" || m.LossReason == reasons.Crashing || m.LossReason == reasons.Unreachable)
 	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters()) && !c.isOtherAwaitingMemory(m)
 }
 
@@ -66,15 +69,15 @@ func isMemoryDue(c Cluster, m Member) bool {
 func addMemory(c Cluster) (Decision, bool) {
 	awaitsCorrection := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
 	if m, ok := c.firstMember(awaitsCorrection); ok && mayRestartUnhealthy(c, m) {
-		return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
+		return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
 	}
 	for _, m := range c.membersThat(c.mayLackMemory) {
 		switch {
 		case !mayRestartUnhealthy(c, m):
 		case isMemoryDue(c, m):
-			return takeStep(AddMemory{m.Name}, "UpdatingMember", fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
+			return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
-			return takeStep(ResizePod{m.Name}, reasonResizing, "asking Kubernetes to resize the Pod of "+m.Name)
+			return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "asking Kubernetes to resize the Pod of "+m.Name)
 		}
 	}
 	return noDecision()
@@ -85,7 +88,7 @@ func unmarkMemory(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.Memory.Marked }) {
 		lacksNode := m.LacksRoom && m.UnreadyFor >= roomTimeout && !isMerelySlow(m)
 		if m.Memory.Outdated || lacksNode || m.PodRefusedFor >= lastingFailureTimeout {
-			return takeStep(UnmarkMemory{m.Name}, "RecordingMember",
+			return takeStep(UnmarkMemory{m.Name}, reasons.RecordingMember,
 				fmt.Sprintf("%s gets the same memory as the other members from now on%s", m.Name, memberProblems([]Member{m})))
 		}
 	}

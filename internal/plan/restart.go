@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // An optional restart only closes the connections of a member that serves. It restarts the container, so the member keeps its Pod, its
@@ -106,9 +108,9 @@ func beginRestart(c Cluster, m Member, why string) (Decision, bool) {
 
 func restartReason(m Member) string {
 	if m.Withheld == forDefragmentation {
-		return "Defragmenting"
+		return reasons.Defragmenting
 	}
-	return "FreeingClients"
+	return reasons.FreeingClients
 }
 
 // followRestart takes the steps after BeginRestart.

@@ -7,13 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-)
-
-// Reasons of a restore, with the same values as in package v1alpha2.
-const (
-	reasonRestoring      = "Restoring"
-	reasonRestoreFailed  = "RestoreFailed"
-	reasonSnapshotTooNew = "SnapshotTooNew"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Source is the EtcdSnapshot that a cluster starts from.
@@ -42,23 +36,23 @@ func (s Source) Usable(etcdVersion string, quota int64) Restore {
 	}
 	switch {
 	case !s.Found:
-		return obstacle(reasonRestoring, "waiting for EtcdSnapshot %s of spec.bootstrap.restore.snapshotRef, which does not exist", s.Name)
+		return obstacle(reasons.Restoring, "waiting for EtcdSnapshot %s of spec.bootstrap.restore.snapshotRef, which does not exist", s.Name)
 	case s.Failed:
-		return obstacle(reasonRestoreFailed, "EtcdSnapshot %s has failed and contains no data%s", s.Name, details)
+		return obstacle(reasons.RestoreFailed, "EtcdSnapshot %s has failed and contains no data%s", s.Name, details)
 	case s.Leaving:
-		return obstacle(reasonRestoring, "EtcdSnapshot %s is being deleted: waiting for a new one with that name", s.Name)
+		return obstacle(reasons.Restoring, "EtcdSnapshot %s is being deleted: waiting for a new one with that name", s.Name)
 	case !s.Complete:
-		return obstacle(reasonRestoring, "waiting until EtcdSnapshot %s is complete%s", s.Name, details)
+		return obstacle(reasons.Restoring, "waiting until EtcdSnapshot %s is complete%s", s.Name, details)
 	case isNewerMinor(s.EtcdVersion, etcdVersion):
-		return obstacle(reasonSnapshotTooNew,
+		return obstacle(reasons.SnapshotTooNew,
 			"EtcdSnapshot %s was taken from etcd %s, and etcd %s cannot read it: set spec.version to %s or newer",
 			s.Name, s.EtcdVersion, etcdVersion, s.EtcdVersion)
 	case !FitsQuota(s.SizeBytes, quota):
-		return obstacle("QuotaBelowDatabase", "EtcdSnapshot %s contains a database of %d MiB, but members would have a quota of %d MiB: "+
+		return obstacle(reasons.QuotaBelowDatabase, "EtcdSnapshot %s contains a database of %d MiB, but members would have a quota of %d MiB: "+
 			"set options.quotaBackendBytes to at least %d, and storage.size to more than that",
 			s.Name, s.SizeBytes>>20, quota>>20, leastQuotaFor(s.SizeBytes))
 	case s.VerificationFailed:
-		return obstacle(reasonRestoreFailed, "the verification of EtcdSnapshot %s found that its data is wrong: %s; to use it anyway, "+
+		return obstacle(reasons.RestoreFailed, "the verification of EtcdSnapshot %s found that its data is wrong: %s; to use it anyway, "+
 			"delete this EtcdCluster, and create it again with the location of the snapshot in spec.bootstrap.restore.source", s.Name, s.Finding)
 	}
 	return Restore{Wanted: true}
@@ -96,8 +90,8 @@ func checkRestoreSource(c Cluster) (Decision, bool) {
 	switch {
 	case c.isFormed(), !c.Restore.Wanted, c.Restore.Obstacle == "", len(c.Members) > 0, paused:
 		return noDecision()
-	case c.Restore.Reason == reasonRestoring:
-		return waitFor(reasonRestoring, c.Restore.Obstacle, progress.RepairDelay)
+	case c.Restore.Reason == reasons.Restoring:
+		return waitFor(reasons.Restoring, c.Restore.Obstacle, progress.RepairDelay)
 	}
 	return stall(c.Restore.Reason, c.Restore.Obstacle)
 }
@@ -116,19 +110,19 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	is := func(reason string) bool { return c.count(func(m Member) bool { return m.LossReason == reason }) > 0 }
 	switch {
 	case c.IsAccessDenied() && c.count(Member.DistrustsOperator) == 0:
-		return waitFor("AuthRequiredNotConfigured", snapshotAuthMessage(c.Origin), progress.RepairDelay)
-	case is(reasonSnapshotTooNew):
-		return stall(reasonSnapshotTooNew, message)
+		return waitFor(reasons.AuthRequiredNotConfigured, snapshotAuthMessage(c.Origin), progress.RepairDelay)
+	case is(reasons.SnapshotTooNew):
+		return stall(reasons.SnapshotTooNew, message)
 	case c.Recovery.HasStopped():
-		return waitFor(reasonRecovering, message, etcdDelay)
+		return waitFor(reasons.Recovering, message, etcdDelay)
 	case c.count(func(m Member) bool { return m.DataLost() }) > 0:
-		return stall(reasonRestoreFailed, message+"; the snapshot is unchanged: delete this EtcdCluster, and create it again")
-	case is(reasonRestoreFailed):
-		return waitFor(reasonRestoreFailed, message, progress.RepairDelay)
+		return stall(reasons.RestoreFailed, message+"; the snapshot is unchanged: delete this EtcdCluster, and create it again")
+	case is(reasons.RestoreFailed):
+		return waitFor(reasons.RestoreFailed, message, progress.RepairDelay)
 	case c.isOverdue():
-		return waitFor("BootstrapFailed", message, progress.RetryDelay)
+		return waitFor(reasons.BootstrapFailed, message, progress.RetryDelay)
 	}
-	return waitFor(reasonRestoring, message, etcdDelay)
+	return waitFor(reasons.Restoring, message, etcdDelay)
 }
 
 func snapshotAuthMessage(o Origin) string {

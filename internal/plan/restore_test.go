@@ -20,20 +20,20 @@ func TestWhichSnapshotsAreUsable(t *testing.T) {
 		{"a newer patch", func(s *Source) { s.EtcdVersion = "3.6.99" }, "", ""},
 		{"an unknown version", func(s *Source) { s.EtcdVersion = "" }, "", ""},
 		{"an invalid version", func(s *Source) { s.EtcdVersion = "new" }, "", ""},
-		{"unusable: a newer minor version", func(s *Source) { s.EtcdVersion = "3.7.0" }, reasonSnapshotTooNew, "spec.version to 3.7.0"},
-		{"unusable: a newer major version", func(s *Source) { s.EtcdVersion = "4.0.0" }, reasonSnapshotTooNew, "cannot read"},
+		{"unusable: a newer minor version", func(s *Source) { s.EtcdVersion = "3.7.0" }, "SnapshotTooNew", "spec.version to 3.7.0"},
+		{"unusable: a newer major version", func(s *Source) { s.EtcdVersion = "4.0.0" }, "SnapshotTooNew", "cannot read"},
 		{"a database just below 90 % of the quota", func(s *Source) { s.SizeBytes = 460 << 20 }, "", ""},
 		{"unusable: a database above 90 % of the quota", func(s *Source) { s.SizeBytes = 500 << 20 },
 			"QuotaBelowDatabase", "at least 582542300, and"},
-		{"unusable: a missing snapshot", func(s *Source) { *s = Source{Name: "nightly"} }, reasonRestoring, "does not exist"},
+		{"unusable: a missing snapshot", func(s *Source) { *s = Source{Name: "nightly"} }, "Restoring", "does not exist"},
 		{"unusable: an incomplete snapshot", func(s *Source) { s.Complete, s.Message = false, "12 MiB" },
-			reasonRestoring, "complete: 12 MiB"},
+			"Restoring", "complete: 12 MiB"},
 		{"unusable: a failed snapshot that is being deleted", func(s *Source) { s.Failed, s.Leaving = true, true },
-			reasonRestoreFailed, "failed"},
-		{"unusable: a snapshot that is being deleted", func(s *Source) { s.Leaving = true }, reasonRestoring, "being deleted"},
+			"RestoreFailed", "failed"},
+		{"unusable: a snapshot that is being deleted", func(s *Source) { s.Leaving = true }, "Restoring", "being deleted"},
 		{"unusable: a snapshot whose verification failed", func(s *Source) {
 			s.VerificationFailed, s.Finding = true, "other keys"
-		}, reasonRestoreFailed, "other keys; to use it anyway, delete this EtcdCluster, and create it again"},
+		}, "RestoreFailed", "other keys; to use it anyway, delete this EtcdCluster, and create it again"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := usable

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // PreviousMember is an EtcdMember that a deleted cluster with the same name has orphaned. It may still serve.
@@ -24,18 +25,18 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if why := c.retainedVolumesObstacle(); why != "" {
-		return stall(reasonVolumesRetained, fmt.Sprintf("%s; to choose other volumes, run: kubectl etcd -n %s restore %s "+
+		return stall(reasons.VolumesRetained, fmt.Sprintf("%s; to choose other volumes, run: kubectl etcd -n %s restore %s "+
 			"--from volume/PVC,PVC --apply", why, c.Origin.Namespace, c.Origin.Name))
 	}
 	sources := c.Recovery.Sources
 	for _, s := range sources {
 		if s.State == NotRead {
-			return takeStep(ReadData{s.Name}, reasonRestoring, "reading "+s.Name+", without changing it")
+			return takeStep(ReadData{s.Name}, reasons.Restoring, "reading "+s.Name+", without changing it")
 		}
 	}
 	for _, s := range sources {
 		if s.State == Reading {
-			return waitFor(reasonRestoring, "reading "+s.Name+s.Why, progress.RetryDelay)
+			return waitFor(reasons.Restoring, "reading "+s.Name+s.Why, progress.RetryDelay)
 		}
 	}
 	if d, ok := stopPreviousMembers(c); ok {
@@ -43,7 +44,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	}
 	for _, s := range sources {
 		if s.InUse {
-			return waitFor(reasonRestoring, "waiting until the Pod that uses "+s.Name+" is gone", progress.RetryDelay)
+			return waitFor(reasons.Restoring, "waiting until the Pod that uses "+s.Name+" is gone", progress.RetryDelay)
 		}
 	}
 	return noDecision()
@@ -61,10 +62,10 @@ func stopPreviousMembers(c Cluster) (Decision, bool) {
 		}
 	}
 	if len(c.Restore.OwnerlessPods) > 0 {
-		return stall(reasonVolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and go on, run: "+
+		return stall(reasons.VolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and go on, run: "+
 			"kubectl -n %s delete pod %s", c.Origin.Namespace, strings.Join(c.Restore.OwnerlessPods, " ")))
 	}
-	return takeStep(StopPreviousMember{previous[0].Name}, reasonRestoring,
+	return takeStep(StopPreviousMember{previous[0].Name}, reasons.Restoring,
 		"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Rollout is the state of applying new settings to the members. A template is a set of settings. The target is the template that members
@@ -50,7 +51,7 @@ func awaitSettled(c Cluster, prefix string) (Decision, bool) {
 	if len(settling) == 0 {
 		return noDecision()
 	}
-	return waitFor("Settling", fmt.Sprintf("%s; waiting until these members have been running for %s and are less than %d entries "+
+	return waitFor(reasons.Settling, fmt.Sprintf("%s; waiting until these members have been running for %s and are less than %d entries "+
 		"behind the leader: %s", prefix, healthInterval, maxLag, memberNames(settling)), progress.RetryDelay)
 }
 
@@ -136,7 +137,7 @@ func rollBack(c Cluster) (Decision, bool) {
 		why = "Kubernetes refuses the Pod of " + m.Name + " with the new settings"
 	}
 	failure := RecordFailure{Name: m.Name, Reason: rolloutFailureReason(m), Retry: m.PodRefusedFor > 0 && (m.Healthy() || m.Role != Voter)}
-	return takeStep(failure, "RollingBack", fmt.Sprintf("%s; rolling back to the previous settings%s", why, memberProblems([]Member{m})))
+	return takeStep(failure, reasons.RollingBack, fmt.Sprintf("%s; rolling back to the previous settings%s", why, memberProblems([]Member{m})))
 }
 
 // retryTemplate deletes the record of a failure if its cause may have passed, or if the previous settings fail as well.
@@ -145,16 +146,16 @@ func retryTemplate(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if m, ok := c.firstMember(isRefusedAfterRollback); ok {
-		return takeStep(ForgetFailure{}, "TryingAgain", fmt.Sprintf("Kubernetes refuses the Pod of %s with the previous settings, too; "+
+		return takeStep(ForgetFailure{}, reasons.TryingAgain, fmt.Sprintf("Kubernetes refuses the Pod of %s with the previous settings, too; "+
 			"retrying the settings of the spec%s", m.Name, memberProblems([]Member{m})))
 	}
 	switch {
 	case !c.Rollout.RetryDue:
 		return noDecision()
 	case c.Rollout.RetryAddsMember: // a learner costs the spare its place, even if it never gets a Pod
-		return takeStep(CheckRefusal{}, "TryingAgain", "asking Kubernetes whether it still refuses the settings of the spec")
+		return takeStep(CheckRefusal{}, reasons.TryingAgain, "asking Kubernetes whether it still refuses the settings of the spec")
 	}
-	return takeStep(ForgetFailure{}, "TryingAgain", "retrying the settings that Kubernetes refused")
+	return takeStep(ForgetFailure{}, reasons.TryingAgain, "retrying the settings that Kubernetes refused")
 }
 
 // isRefusedAfterRollback reports whether m gets no Pod although it has the previous settings again. A learner keeps those that only a new
@@ -168,7 +169,7 @@ func rolloutFailureReason(m Member) string {
 	case m.LossReason != "":
 		return m.LossReason
 	case m.Role != Voter:
-		return "LearnerStuck"
+		return reasons.LearnerStuck
 	}
 	return "NotReady"
 }
@@ -179,7 +180,7 @@ func reportStuckRollout(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return stall("RolloutFailed", fmt.Sprintf("%s failed to start with the new settings, which cannot be rolled back, because the cluster "+
+	return stall(reasons.RolloutFailed, fmt.Sprintf("%s failed to start with the new settings, which cannot be rolled back, because the cluster "+
 		"version has changed already: correct the cause, or replace the member (kubectl annotate etcdmember %s "+
 		"etcd-operator.cozystack.io/replace=true); a downgrade is possible when all members are healthy%s",
 		m.Name, m.Name, memberProblems([]Member{m})))
@@ -194,7 +195,7 @@ func recordTemplate(c Cluster) (Decision, bool) {
 	if d, wait := awaitSettled(c, "all members have the same settings"); wait && c.Rollout.HasRecord {
 		return d, wait
 	}
-	return takeStep(RecordTemplate{}, "RecordingTemplate",
+	return takeStep(RecordTemplate{}, reasons.RecordingTemplate,
 		"all members are healthy with the same settings; recording them as the ones to roll back to")
 }
 
@@ -204,7 +205,7 @@ func updateLive(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(UpdateLiveFields{m.Name}, "AdaptingMember", fmt.Sprintf("updating %s without a restart: %s", m.Name, m.NeedsLiveUpdate))
+	return takeStep(UpdateLiveFields{m.Name}, reasons.AdaptingMember, fmt.Sprintf("updating %s without a restart: %s", m.Name, m.NeedsLiveUpdate))
 }
 
 // rollbackMessage returns why members have their previous settings, to be appended to a message.
@@ -228,6 +229,6 @@ func reportRolloutFailure(c Cluster) (Decision, bool) {
 	if c.Rollout.WillRetry {
 		how = fmt.Sprintf("the operator retries the new settings every %s, and when the spec changes", RefusedRetry)
 	}
-	return stall("RolloutFailed",
+	return stall(reasons.RolloutFailed,
 		fmt.Sprintf("the settings of the spec failed (%s), and %s; %s", c.Rollout.Failed, outcome, how))
 }

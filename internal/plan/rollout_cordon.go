@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // mayFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
@@ -22,7 +23,7 @@ func awaitNode(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return waitFor("RestartRefused", fmt.Sprintf("cannot restart %s to update its %s: it might find no node, and the cluster would not "+
+	return waitFor(reasons.RestartRefused, fmt.Sprintf("cannot restart %s to update its %s: it might find no node, and the cluster would not "+
 		"serve%s", m.Name, m.NeedsRestart, cordonNote(c)), progress.RepairDelay)
 }
 

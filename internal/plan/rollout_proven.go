@@ -1,6 +1,10 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // A repair is no time for an experiment: new members get settings that a voter has run with. For example, the spec names a StorageClass
 // that does not exist, and c loses its volume:
@@ -15,9 +19,6 @@ type SwitchSettings struct{ ToProven bool }
 
 func (SwitchSettings) step() {}
 
-// reasonFormerSettingsFail is why a learner is replaced that does not start with the recorded settings.
-const reasonFormerSettingsFail = "FormerSettingsFail"
-
 // IsTargetProven reports whether a voter runs with the settings that members get now, or all have run with them.
 func IsTargetProven(c Cluster) bool {
 	return !c.Rollout.IsNew || c.count(func(m Member) bool { return isHealthyVoter(m) && m.HasNewTemplate && !hasUntriedSettings(m) }) > 0
@@ -27,7 +28,7 @@ func IsTargetProven(c Cluster) bool {
 // target for a rollout. So does one that a person has asked for, or that spares a small cluster a restart on a cordoned node.
 func GetsFormerSettings(c Cluster) bool {
 	switch c.lastReplacementReason() {
-	case reasonFormerSettingsFail, reasonRequested, reasonNodeCordoned:
+	case reasons.FormerSettingsFail, reasons.Requested, reasons.NodeCordoned:
 		return false
 	}
 	return !IsTargetProven(c) && c.count(isStaying)-c.count(isReplacementPending) < c.Want
@@ -52,14 +53,14 @@ func changeLearner(c Cluster) (Decision, bool) {
 	if !ok || c.count(remains) >= c.Want {
 		return noDecision()
 	}
-	if c.lastReplacementReason() == reasonFormerSettingsFail {
+	if c.lastReplacementReason() == reasons.FormerSettingsFail {
 		c.MaxReplacementsPerHour++ // a trial of the new settings must not spend the budget for the way back
 	}
 	reason, next := otherSettings(c, m)
 	if reason == "" || !mayStartReplacement(c, m).Allowed() {
 		return noDecision()
 	}
-	return takeStep(RecordReplacement{m.Name, reason}, "ReplacingMember",
+	return takeStep(RecordReplacement{m.Name, reason}, reasons.ReplacingMember,
 		fmt.Sprintf("%s does not start: the next member gets %s%s", m.Name, next, memberProblems([]Member{m})))
 }
 
@@ -81,15 +82,15 @@ func failsToStart(c Cluster, m Member) bool {
 func otherSettings(c Cluster, m Member) (reason, next string) {
 	switch {
 	case m.HasNewTemplate:
-		if !IsTargetProven(c) && c.lastReplacementReason() != reasonFormerSettingsFail {
-			return reasonLearnerStuck, "the settings that the voters run with"
+		if !IsTargetProven(c) && c.lastReplacementReason() != reasons.FormerSettingsFail {
+			return reasons.LearnerStuck, "the settings that the voters run with"
 		}
 	case m.HasRecordedTemplate:
 		if needsReplacement(m) {
-			return reasonFormerSettingsFail, "the new " + m.NeedsReplacement
+			return reasons.FormerSettingsFail, "the new " + m.NeedsReplacement
 		}
 	case needsReplacement(m), c.Rollout.HasRecord && !needsRestart(m): // the second one has a volume size that was taken back
-		return reasonLearnerStuck, "the present settings"
+		return reasons.LearnerStuck, "the present settings"
 	}
 	return "", ""
 }
@@ -114,10 +115,10 @@ func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Clu
 		}
 		switch stuck := isSuccessorStuck(c, source); {
 		case n.GetsProven && (ok || stuck):
-			return takeStep(SwitchSettings{}, reasonRecovering,
+			return takeStep(SwitchSettings{}, reasons.Recovering,
 				n.Name+" does not start with the members' settings"+n.problemNote()+": trying those of the spec")
 		case !ok && stuck && MayRecoverWithProven(c):
-			return takeStep(SwitchSettings{ToProven: true}, reasonRecovering,
+			return takeStep(SwitchSettings{ToProven: true}, reasons.Recovering,
 				n.Name+" does not start with the settings of the spec"+n.problemNote()+": trying those of the members")
 		}
 		return d, ok

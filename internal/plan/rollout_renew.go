@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // needsReplacement reports whether m lacks settings that only a new member can have.
@@ -33,11 +34,11 @@ func renewMembers(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	if refusal := MayAdd(c, Member{}); !refusal.Allowed() {
-		return waitForInvariant("RenewalRefused", fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.RenewalRefused, fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, progress.RetryDelay)
 	}
 	if d, ok := awaitComparison(c, done); ok {
 		return d, ok
 	}
-	return takeStep(CreateMember{}, "RenewingMembers",
+	return takeStep(CreateMember{}, reasons.RenewingMembers,
 		fmt.Sprintf("%s; creating a member with the new %s to replace an old one", done, old[0].NeedsReplacement))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // needsRestart reports whether m lacks settings that it gets with a restart. This file has the rules that restart members to apply
@@ -35,7 +36,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 	if !c.TrustUnknown || hasSuccessor {
 		return noDecision()
 	}
-	return waitFor("AwaitingCertificates", "waiting for the certificates of spec.tls; see the condition TLSReady",
+	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls; see the condition TLSReady",
 		progress.RepairDelay)
 }
 
@@ -49,14 +50,14 @@ func hasWrongTemplate(c Cluster, m Member) bool {
 func correctTemplates(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.NeedsRestart != "" && !m.RemovalConfirmed() && !isDefragmenting(m) }) {
 		if hasWrongTemplate(c, m) {
-			return takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+			return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 				fmt.Sprintf("correcting the %s of %s, which has not restarted yet", m.NeedsRestart, m.Name))
 		}
-		if m.LossReason == sidecarFailing && m.Healthy() && MayInterrupt(c, m, Restart).Allowed() {
+		if m.LossReason == reasons.SidecarFailing && m.Healthy() && MayInterrupt(c, m, Restart).Allowed() {
 			return correctSidecar(c, m)
 		}
 		if !m.Healthy() && !m.AccessDenied() && !mayComeBack(c, m) && mayRestartUnhealthy(c, m) {
-			return takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+			return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 				fmt.Sprintf("%s does not serve; restarting it to update its %s", m.Name, m.NeedsRestart))
 		}
 	}
@@ -72,10 +73,10 @@ func mayRestartUnhealthy(c Cluster, m Member) bool {
 // may correct that, and the client Service sends no traffic to this Pod anyway.
 func correctSidecar(c Cluster, m Member) (Decision, bool) {
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
-		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
 	}
-	d, ok := takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+	d, ok := takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("the Pod of %s is not ready; restarting it to update its %s", m.Name, m.NeedsRestart))
 	d.CausesOutage = c.Voters() <= 2
 	return d, ok
@@ -93,10 +94,10 @@ func reconnectMembers(c Cluster) (Decision, bool) {
 	}
 	m := nextToRoll(old)
 	if o, ok := c.firstMember(func(o Member) bool { return o.Name != m.Name && mayStillStart(o) }); ok {
-		return waitFor("RestartingMember", fmt.Sprintf("%s rejects the new certificates of other members and has to restart: waiting until %s "+
+		return waitFor(reasons.RestartingMember, fmt.Sprintf("%s rejects the new certificates of other members and has to restart: waiting until %s "+
 			"has started", m.Name, o.Name), etcdDelay)
 	}
-	d, ok := takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+	d, ok := takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("restarting %s, which rejects the new certificates of other members, to update its %s", m.Name, m.NeedsRestart))
 	d.CausesOutage = true
 	return d, ok
@@ -111,7 +112,7 @@ func reconnectLearner(c Cluster) (Decision, bool) {
 	if !hasLeader || !waits || !ok || trustsNewCA(leader) {
 		return noDecision()
 	}
-	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, "MovingLeader",
+	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, reasons.MovingLeader,
 		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s rejects the certificate of %[3]s", leader.Name, to.Name, learner.Name))
 }
 
@@ -163,7 +164,7 @@ func updatePeerURLs(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return askEtcd(UpdatePeerURL{m.Ref(), m.NextPeerURL}, "ChangingPeerURL",
+	return askEtcd(UpdatePeerURL{m.Ref(), m.NextPeerURL}, reasons.ChangingPeerURL,
 		fmt.Sprintf("correcting the peer URL of %s in etcd from %s to %s", m.Name, m.ListedPeerURL, m.NextPeerURL))
 }
 
@@ -178,25 +179,25 @@ func rollMembers(c Cluster) (Decision, bool) {
 	}
 	m := nextToRoll(old)
 	if c.Rollout.OnDelete && !m.Urgent && needsRestart(m) {
-		return takeStep(UpdateMember{m.Name, true}, "UpdatingMember",
+		return takeStep(UpdateMember{m.Name, true}, reasons.UpdatingMember,
 			fmt.Sprintf("%s; updating %s, which gets its new %s when you delete its Pod", done, m.Name, m.NeedsRestart))
 	}
 	if d, wait := awaitSettled(c, done); wait {
 		return d, wait
 	}
 	if refusal := MayInterrupt(c, m, Restart); !refusal.Allowed() {
-		return waitForInvariant("RestartRefused", fmt.Sprintf("cannot restart %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.RestartRefused, fmt.Sprintf("cannot restart %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 	}
 	if to, ok := leaderDuringRoll(c, m); ok && m.Leader() {
-		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, "MovingLeader",
+		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
 	}
 	// The member list changes before the restart, while all members can agree. If the restart fails, the member still reaches the others.
 	if isListed(m) && m.ListedPeerURL != m.WantedPeerURL {
-		return askEtcd(UpdatePeerURL{m.Ref(), m.WantedPeerURL}, "ChangingPeerURL",
+		return askEtcd(UpdatePeerURL{m.Ref(), m.WantedPeerURL}, reasons.ChangingPeerURL,
 			fmt.Sprintf("%s; changing the peer URL of %s in etcd to %s", done, m.Name, m.WantedPeerURL))
 	}
-	d, ok := takeStep(UpdateMember{Name: m.Name}, "UpdatingMember",
+	d, ok := takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("%s; restarting %s to update its %s", done, m.Name, m.NeedsRestart))
 	d.CausesOutage = c.Voters() <= 2
 	if d.CausesOutage { // one or two voters cannot avoid it
@@ -238,16 +239,16 @@ func awaitRestart(c Cluster) (Decision, bool) {
 	if !getsNewPod(m) {
 		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or that request expires", progress.RetryDelay)
 	}
-	if m.LossReason == podRefused && m.Healthy() {
-		return waitFor("RestartingMember", fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,
+	if m.LossReason == reasons.PodRefused && m.Healthy() {
+		return waitFor(reasons.RestartingMember, fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,
 			memberProblems(restarting)), etcdDelay)
 	}
 	// Another voter may have stopped since the restart was decided, for example in a drain. The member controller then keeps the Pod.
 	down := c.membersThat(func(o Member) bool { return isVoter(o) && !o.Healthy() })
 	if refusal := MayStillRestart(c, m.Name); m.Healthy() && len(down) > 0 && !refusal.Allowed() {
-		return waitFor("RestartingMember", fmt.Sprintf("cannot restart %s yet: %s; waiting for %s%s", m.Name, refusal, memberNames(down),
+		return waitFor(reasons.RestartingMember, fmt.Sprintf("cannot restart %s yet: %s; waiting for %s%s", m.Name, refusal, memberNames(down),
 			memberProblems(down)), etcdDelay)
 	}
-	return waitFor("RestartingMember",
+	return waitFor(reasons.RestartingMember,
 		fmt.Sprintf("waiting until the Pod of %s is replaced%s", memberNames(restarting), memberProblems(restarting)), etcdDelay)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // rule is a row of the table in rules.go. Next enforces what the row declares, whatever decide returns.
@@ -89,7 +90,7 @@ func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 		}
 	}
 	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
-		d, _ = waitForInvariant("RestartRefused", fmt.Sprintf("%s, but not yet: %s", d.Message, refusal), refusal, progress.RetryDelay)
+		d, _ = waitForInvariant(reasons.RestartRefused, fmt.Sprintf("%s, but not yet: %s", d.Message, refusal), refusal, progress.RetryDelay)
 		d.Rule = r.name
 	}
 	return d, r.holds

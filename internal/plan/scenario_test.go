@@ -169,7 +169,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "replacements":
 		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, "DataDiverged")...)
 	case "requested-replacements":
-		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, reasonRequested)...)
+		c.RecentReplacements = append(c.RecentReplacements, parseReplacements(t, d, a, "Requested")...)
 	case "last-replaced":
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: a.Vals[0], Ago: 3 * time.Minute})
 	case "may-exhaust-memory":
@@ -331,9 +331,9 @@ var words = map[string]func(*Member){
 	"removed":               func(m *Member) { m.Removal = RemovalConfirmed },
 	"gone":                  func(m *Member) { m.Presence = PodAndVolumeGone },
 	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
-	"diverged":              func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, reasonDataDiverged },
-	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = reasonNodeLost, "node-of-"+m.Name },
-	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = reasonNodeLost, true },
+	"diverged":              func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataDiverged" },
+	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = "NodeLost", "node-of-"+m.Name },
+	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = "NodeLost", true },
 	"up-to-date": func(m *Member) {
 		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = Learner, Serves, true, true, true, true
 	},
@@ -343,18 +343,18 @@ var words = map[string]func(*Member){
 		m.Lost, m.MaybeEnvironment, m.LossReason = true, true, "Unreachable"
 	},
 	"refused-by-quota": func(m *Member) {
-		m.LossReason, m.RecoversItself, m.LacksVolumeQuota, m.Down = podRefused, true, true, true
+		m.LossReason, m.RecoversItself, m.LacksVolumeQuota, m.Down = "PodRefused", true, true, true
 	},
-	"sidecar-failing":       func(m *Member) { m.LossReason, m.RecoversItself, m.Ready = sidecarFailing, true, false },
+	"sidecar-failing":       func(m *Member) { m.LossReason, m.RecoversItself, m.Ready = "SidecarFailing", true, false },
 	"cordoned":              func(m *Member) { m.Cordoned = Yes },
 	"node-unknown":          func(m *Member) { m.Cordoned = Unknown },
-	"moving-apart":          func(m *Member) { m.Moving = reasonNodeCrowded },
-	"moving-off":            func(m *Member) { m.Moving = reasonNodeCordoned },
-	"spreading":             func(m *Member) { m.Moving = reasonNodeCrowded },
+	"moving-apart":          func(m *Member) { m.Moving = "NodeCrowded" },
+	"moving-off":            func(m *Member) { m.Moving = "NodeCordoned" },
+	"spreading":             func(m *Member) { m.Moving = "NodeCrowded" },
 	"replacement-requested": func(m *Member) { m.ReplacementRequested = true },
 	"just-unschedulable":    func(m *Member) { m.LossReason, m.RecoversItself, m.LacksRoom = "Unschedulable", true, true },
 	"pod-refused": func(m *Member) {
-		m.LossReason, m.RecoversItself, m.PodRefusedFor = podRefused, true, lastingFailureTimeout
+		m.LossReason, m.RecoversItself, m.PodRefusedFor = "PodRefused", true, lastingFailureTimeout
 	},
 	"removed-pod-stays": func(m *Member) { m.Removal, m.EndOverdueFor = RemovalConfirmed, endTimeout },
 	"removed-volume-stays": func(m *Member) {

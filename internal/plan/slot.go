@@ -6,6 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const fleetLimit = "FleetLimit"
@@ -56,7 +57,7 @@ func awaitSlot(d Decision, why string) (Decision, work) {
 		return Decision{}, 0
 	}
 	refusal := Refusal{fleetLimit, why}
-	wait, _ := waitForInvariant(progress.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, progress.IdleDelay)
+	wait, _ := waitForInvariant(reasons.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, progress.IdleDelay)
 	wait.Rule = d.Rule
 	return wait, rollouts
 }
@@ -112,7 +113,7 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	if d.Status == progress.Ready || d.Status == progress.Stalled || !hasLimitedRollout(c) {
 		return false
 	}
-	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != progress.AwaitingTurn)
+	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != reasons.AwaitingTurn)
 }
 
 // Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.
@@ -133,5 +134,5 @@ func needsUpkeepSoon(c Cluster) bool {
 
 func blocksDrain(c Cluster) bool {
 	_, why, moves := nextMove(c)
-	return moves && why == reasonNodeCordoned
+	return moves && why == reasons.NodeCordoned
 }

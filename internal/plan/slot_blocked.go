@@ -1,6 +1,9 @@
 package plan
 
-import "github.com/cozystack/etcd-operator/internal/plan/progress"
+import (
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or a person after d. It has no place in any line then,
 // because a turn measures work. It goes on without asking again.
@@ -18,7 +21,7 @@ func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down &
 
 // meetsObstacle leaves out a member that is being replaced: nothing waits for that one to start.
 func meetsObstacle(m Member) bool {
-	isRefused := m.LacksRoom || m.LossReason == podRefused || m.Disk.Refused
+	isRefused := m.LacksRoom || m.LossReason == reasons.PodRefused || m.Disk.Refused
 	return isStaying(m) && !m.Lost && (isRefused || isOnSilentNode(m))
 }
 

@@ -1,6 +1,10 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // Space is the quota of the database and the size of the smallest volume, in bytes. 0 means unknown.
 type Space struct{ Quota, Volume int64 }
@@ -17,7 +21,7 @@ func QuotaNearVolumeSize(s Space) Condition {
 	if s.Quota == 0 || s.Volume == 0 || s.Quota <= s.Volume/100*maxVolumeShare {
 		return Condition{}
 	}
-	return Condition{true, "QuotaLeavesNoRoom", fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
+	return Condition{true, reasons.QuotaLeavesNoRoom, fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
 		"but the write-ahead log needs space too, and etcd stops when a volume is full: set options.quotaBackendBytes to at most %d, or "+
 		"enlarge the volumes", s.Quota*100/s.Volume, s.Quota, s.Volume, s.Volume/100*maxVolumeShare)}
 }
@@ -28,7 +32,7 @@ func SmallVolume(s Space) Condition {
 		return Condition{}
 	}
 	needed := max(s.Quota, logSize) + logSize // the default quota grows with the volume, to half of it
-	return Condition{true, "NoRoomForLog", fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a write-ahead log "+
+	return Condition{true, reasons.NoRoomForLog, fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a write-ahead log "+
 		"of %d MiB, so a defragmentation may find no room, and many writes may stop all members: raise spec.storage.size to at least %s",
 		s.Volume>>20, s.Quota>>20, logSize>>20, sizeText(needed))}
 }
@@ -48,7 +52,7 @@ func QuotaBelowDatabase(quota, database int64) Condition {
 	if FitsQuota(database, quota) {
 		return Condition{}
 	}
-	return Condition{true, "QuotaBelowDatabase", fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
+	return Condition{true, reasons.QuotaBelowDatabase, fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
 		"refuse all writes: set options.quotaBackendBytes to at least %d, or compact and defragment first",
 		quota>>20, database>>20, leastQuotaFor(database))}
 }

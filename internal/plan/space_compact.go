@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/compaction"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const keptHistory = compaction.KeptHistory
@@ -58,14 +59,14 @@ func compactHistory(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case h.isDue():
-		return takeStep(ScheduleCompaction{}, "DroppingHistory",
+		return takeStep(ScheduleCompaction{}, reasons.DroppingHistory,
 			fmt.Sprintf("the database is full; in %s, the operator compacts it, which drops the earlier values of keys", keptHistory))
 	case h.Dropped:
 		return countFreeSpace(c, full)
 	case h.Since < c.compactionDelay():
 		return noDecision()
 	}
-	return takeStep(Compact{h.Planned}, "DroppingHistory",
+	return takeStep(Compact{h.Planned}, reasons.DroppingHistory,
 		fmt.Sprintf("the database is full; dropping its history before revision %d", h.Planned))
 }
 
@@ -82,7 +83,7 @@ func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 	if !ok || c.History.Since >= timeout {
 		return noDecision()
 	}
-	d, ok := askEtcd(UpdatePeerURL{m.Ref(), m.ListedPeerURL}, "DroppingHistory",
+	d, ok := askEtcd(UpdatePeerURL{m.Ref(), m.ListedPeerURL}, reasons.DroppingHistory,
 		"the database is full; waiting until all members report the space that the dropped history has freed")
 	d.RequeueAfter = progress.RetryDelay
 	return d, ok

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Without a retention, the history grows until the database is full, and is dropped then. The operator drops its older part before that.
@@ -156,7 +157,7 @@ func compactEarly(c Cluster) (Decision, bool) {
 	if !h.hasOutgrownMark(u) || h.isMarkUseless(u) || h.canWait(u) || awaitsArchiver || h.SendsSnapshot {
 		return noDecision()
 	}
-	return takeStep(CompactEarly{h.Planned}, "DroppingHistory", fmt.Sprintf("the database uses %d of its %d MiB; dropping its history "+
+	return takeStep(CompactEarly{h.Planned}, reasons.DroppingHistory, fmt.Sprintf("the database uses %d of its %d MiB; dropping its history "+
 		"before revision %d, so that it does not fill up. To keep another part, set options.autoCompactionRetention",
 		u.used>>20, u.quota>>20, h.Planned))
 }

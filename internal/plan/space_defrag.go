@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Limits for the defragmentation that the operator begins by itself, when a full database has raised the alarm NOSPACE.
@@ -100,6 +101,6 @@ func defragment(c Cluster) (Decision, bool) {
 	if !ok || !c.mayTry(defragRemedy) || !MayInterrupt(c, next, FullDefrag).Allowed() {
 		return noDecision()
 	}
-	return askEtcd(Defragment{next.Ref()}, "Defragmenting", fmt.Sprintf("defragmenting the database of %s, which frees %d of %d MiB",
+	return askEtcd(Defragment{next.Ref()}, reasons.Defragmenting, fmt.Sprintf("defragmenting the database of %s, which frees %d of %d MiB",
 		next.Name, (next.DBSize-usedSpace(c, next))>>20, next.DBSize>>20))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Spare describes the learner that waits to take the place of a lost voter. It is not in Cluster.Members, so no other rule waits for it.
@@ -99,13 +100,13 @@ func dropSpare(c Cluster) (Decision, bool) {
 		case !MayRemove(c, m).Allowed():
 			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mayNeedRoomOfSpare(o) }) > 0 // that voter may bring the quorum back
 			if (c.Want == 0 || needsRoom) && isNotPaused(m) && !c.Recovery.isUnpausable(m) {
-				return takeStep(PauseMember{m.Name}, "Pausing", "pausing the spare "+m.Name)
+				return takeStep(PauseMember{m.Name}, reasons.Pausing, "pausing the spare "+m.Name)
 			}
 		case isListedAsLeaving(m):
-			return askEtcd(Remove{m.Ref()}, "DroppingSpare", fmt.Sprintf("removing the spare %s from etcd", m.Name))
+			return askEtcd(Remove{m.Ref()}, reasons.DroppingSpare, fmt.Sprintf("removing the spare %s from etcd", m.Name))
 		case isStaying(m):
 			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
-				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, "DroppingSpare", fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, reasons.DroppingSpare, fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
 			}
 		}
 	}
@@ -187,9 +188,9 @@ func enlistSpare(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case m.Healthy() && !m.Stopping():
-		return takeStep(EnlistSpare{m.Name}, "EnlistingSpare", fmt.Sprintf("the cluster needs a voter: the spare %s becomes one", m.Name))
+		return takeStep(EnlistSpare{m.Name}, reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: the spare %s becomes one", m.Name))
 	case c.Spare.UnreadyFor < spareSilence:
-		return waitFor("EnlistingSpare", fmt.Sprintf("the cluster needs a voter: waiting up to %s for an answer of the spare %s",
+		return waitFor(reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: waiting up to %s for an answer of the spare %s",
 			spareSilence, m.Name), progress.RetryDelay)
 	}
 	return noDecision()
@@ -201,10 +202,10 @@ func keepSpare(c Cluster) (Decision, bool) {
 	switch {
 	case !c.WantsSpare() || !c.IsWhole():
 	case spareObstacle(c) == "": // a present spare is an obstacle too
-		return takeStep(CreateSpare{}, "AddingSpare", "creating a spare")
+		return takeStep(CreateSpare{}, reasons.AddingSpare, "creating a spare")
 	case !exists, m.Recorded:
 	case m.Role == Unlisted && MayAdd(c, m).Allowed():
-		return askEtcd(AddLearner{m.Name}, "AddingSpare", fmt.Sprintf("adding the spare %s to etcd as a learner", m.Name))
+		return askEtcd(AddLearner{m.Name}, reasons.AddingSpare, fmt.Sprintf("adding the spare %s to etcd as a learner", m.Name))
 	case m.Role == Learner:
 		d, _ := bringUpMember(c.onlySpares(), m) // never a promotion: m is not recorded
 		return d, d.Step != Step(Nothing{})
@@ -245,18 +246,18 @@ func SpareReady(c Cluster) Condition {
 	case !c.Spare.Wanted || c.Want == 0, c.Standby.Wanted:
 		return Condition{}
 	case !c.WantsSpare():
-		return Condition{false, "SpareMissing", "a spare needs three or more replicas: fewer cannot remove a lost voter"}
+		return Condition{false, reasons.SpareMissing, "a spare needs three or more replicas: fewer cannot remove a lost voter"}
 	case c.firstRefusal(true) != "":
-		return Condition{false, "SpareMissing", c.firstRefusal(true)}
+		return Condition{false, reasons.SpareMissing, c.firstRefusal(true)}
 	case !exists:
-		return Condition{false, "SpareMissing", "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
+		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
 	case c.Spare.IsReady():
-		return Condition{true, "SpareCaughtUp", fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
+		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
 	case m.LacksRoom && HasNeverRun(m):
-		return Condition{false, "SpareNotReady", m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
+		return Condition{false, reasons.SpareNotReady, m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
 	case m.Answered():
-		return Condition{false, "SpareNotReady", m.Name + " has not caught up with the leader"}
+		return Condition{false, reasons.SpareNotReady, m.Name + " has not caught up with the leader"}
 	default:
-		return Condition{false, "SpareNotReady", m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
+		return Condition{false, reasons.SpareNotReady, m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
 	}
 }

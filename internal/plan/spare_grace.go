@@ -3,6 +3,8 @@ package plan
 import (
 	"slices"
 	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Silence says for how long a voter has been away. With a ready spare, that decides about its replacement.
@@ -29,7 +31,7 @@ func withVanishedLost(c Cluster) []Member {
 	members := slices.Clone(c.Members)
 	for i := range members {
 		m := &members[i]
-		isUnexplained := m.LossReason == "Unreachable" || isOnSilentNode(*m)
+		isUnexplained := m.LossReason == reasons.Unreachable || isOnSilentNode(*m)
 		switch {
 		case !isUnexplained || isDefragmenting(*m):
 		case !maySpareOust(c, *m):

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // This file checks places before a spare is created, enlisted or dropped. A spare must not keep a voter from its place, and must not cost
@@ -20,7 +21,7 @@ const scheduleTimeout = 10 * time.Second
 func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 	nodes := countPlaces(c, nodeOf)
 	for _, r := range c.RecentReplacements {
-		if r.Reason == reasonNotServing && r.Node != "" {
+		if r.Reason == reasons.NotServing && r.Node != "" {
 			nodes[r.Node]++
 		}
 	}
@@ -44,7 +45,7 @@ func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 	c.Members = append(slices.Clip(stay), spare)
 	c.FreePlaces = others
 	_, wouldMove := crowdedMember(c)
-	return mayDetour && wouldMove && !forbidsMoves(c) && !triedWithin(c, crowdedPace, crowdedRetry, reasonNodeCrowded)
+	return mayDetour && wouldMove && !forbidsMoves(c) && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
 
 // maySpareOust reports whether the spare may take the place of the voter m, which could still come back. If the volume of m is tied to
@@ -65,7 +66,7 @@ func isWellPlaced(c Cluster, spare Member) bool {
 
 // mayNeedRoomOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
 func mayNeedRoomOfSpare(m Member) bool {
-	return m.LacksRoom && !m.Healthy() && (m.LossReason == podRefused || m.HinderedBySpare != No)
+	return m.LacksRoom && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
 // claimsRoomOfSpare reports whether m has also waited long enough. New settings may fit on no node at all, and are then rolled back.

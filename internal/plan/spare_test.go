@@ -49,7 +49,7 @@ var spareWords = map[string]func(*Member){
 	"opening-database": func(m *Member) { m.HasServed = false },
 	"drained": func(m *Member) {
 		m.Silence = Silence{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
-		m.LossReason = reasonNodeLost
+		m.LossReason = "NodeLost"
 	},
 	"node-deleted": func(m *Member) { m.NodeOffFor = testGracePeriod },
 	"portable":     func(m *Member) { m.Portable = true },
@@ -59,7 +59,7 @@ var spareWords = map[string]func(*Member){
 		m.UnreadyFor = 10 * time.Second
 	},
 	"over-quota": func(m *Member) {
-		*m = m.WithFindings(Findings{Record: Finding{Reason: podRefused, SeenFor: time.Second, LacksRoom: true}})
+		*m = m.WithFindings(Findings{Record: Finding{Reason: "PodRefused", SeenFor: time.Second, LacksRoom: true}})
 	},
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Standby is a restore that has not ended: its only member follows an archive, and starts etcd after the promotion.
@@ -36,8 +37,6 @@ type Standby struct {
 }
 
 const (
-	reasonStandby      = "Standby"
-	reasonStandbyUnfit = "StandbyUnfit"
 	// standbyPatience lets a standby stay ready while its Pod restarts.
 	standbyPatience = time.Minute
 )
@@ -74,20 +73,20 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	problems := memberProblems(c.Members)
 	switch s := c.Standby; {
 	case c.count(Member.DataLost) > 0:
-		return stall(reasonRestoreFailed, "the standby has lost its copy"+problems+"; delete this EtcdCluster, and create it again")
+		return stall(reasons.RestoreFailed, "the standby has lost its copy"+problems+"; delete this EtcdCluster, and create it again")
 	case s.Asked:
 		return promoteStandby(c)
 	case !s.HasData:
-		return waitFor(reasonRestoring, "the standby has no data yet: "+s.Problem+problems, progress.RetryDelay)
+		return waitFor(reasons.Restoring, "the standby has no data yet: "+s.Problem+problems, progress.RetryDelay)
 	case s.IsBehind():
-		return waitFor("StandbyBehind", "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, progress.RepairDelay)
+		return waitFor(reasons.StandbyBehind, "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, progress.RepairDelay)
 	case s.Unfit() != "":
-		return waitFor(reasonStandbyUnfit, "a promotion would not serve: "+s.Unfit(), progress.RepairDelay)
+		return waitFor(reasons.StandbyUnfit, "a promotion would not serve: "+s.Unfit(), progress.RepairDelay)
 	case c.count(isOutdatedPod) > 0:
-		return waitFor(reasonRestoring, "waiting for the standby's Pod with the current settings"+problems, progress.RetryDelay)
+		return waitFor(reasons.Restoring, "waiting for the standby's Pod with the current settings"+problems, progress.RetryDelay)
 	}
 	promote := fmt.Sprintf("kubectl etcd -n %s promote %s", c.Origin.Namespace, c.Origin.Name)
-	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasonStandby, RequeueAfter: progress.RepairDelay,
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Standby, RequeueAfter: progress.RepairDelay,
 		Message: "following the archive; to make the cluster serve: " + promote + laterSettings(c)}, true
 }
 
@@ -104,10 +103,10 @@ func renewStandby(c Cluster) (Decision, bool) {
 		return replaceStandbyInMemory(c, m)
 	}
 	if lacks := cmp.Or(m.NeedsRestart, s.Lacks); lacks != "" {
-		return takeStep(RenewStandby{m.Name}, reasonStandby, fmt.Sprintf("giving %s the current %s of the spec", m.Name, lacks))
+		return takeStep(RenewStandby{m.Name}, reasons.Standby, fmt.Sprintf("giving %s the current %s of the spec", m.Name, lacks))
 	}
 	if s.Asked && s.OldPod && !m.PodOutdated {
-		return takeStep(RenewStandby{m.Name}, reasonStandby, "giving "+m.Name+" a new Pod, which keeps the passwords of the primary")
+		return takeStep(RenewStandby{m.Name}, reasons.Standby, "giving "+m.Name+" a new Pod, which keeps the passwords of the primary")
 	}
 	return noDecision()
 }
@@ -120,11 +119,11 @@ func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
 	case m.DataLost():
-		return takeStep(next, reasonRestoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
+		return takeStep(next, reasons.Restoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
 	case lacks != "" && mayReload:
-		return takeStep(next, reasonRestoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
+		return takeStep(next, reasons.Restoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
 	case s.Asked && s.OldPod && s.ReachesStore:
-		return takeStep(next, reasonRestoring, "replacing "+m.Name+" by a member that keeps the passwords of the primary")
+		return takeStep(next, reasons.Restoring, "replacing "+m.Name+" by a member that keeps the passwords of the primary")
 	}
 	return noDecision()
 }
@@ -135,7 +134,7 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 	if !ok || !c.Standby.Wanted {
 		return noDecision()
 	}
-	return takeStep(DeleteMember{m.Name}, reasonRestoring, "deleting "+m.Name+", which has never run etcd")
+	return takeStep(DeleteMember{m.Name}, reasons.Restoring, "deleting "+m.Name+", which has never run etcd")
 }
 
 // promoteStandby waits for all that cannot be repaired once etcd has started.
@@ -143,13 +142,13 @@ func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
 	case s.Unsecured, s.Lacks != "", s.Distrusts, locksOut:
-		return waitFor(reasonStandbyUnfit, "the promotion waits: "+s.Unfit(), progress.RetryDelay)
+		return waitFor(reasons.StandbyUnfit, "the promotion waits: "+s.Unfit(), progress.RetryDelay)
 	case s.Loading:
-		return waitFor(reasonRestoring, "the promotion waits for the first data: "+s.Problem, progress.RetryDelay)
+		return waitFor(reasons.Restoring, "the promotion waits for the first data: "+s.Problem, progress.RetryDelay)
 	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
-		return waitFor(reasonRestoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), progress.RetryDelay)
+		return waitFor(reasons.Restoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), progress.RetryDelay)
 	}
-	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasonRestoring, "promoting the standby")
+	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasons.Restoring, "promoting the standby")
 }
 
 // laterSettings returns a note on the settings that only a new volume can have.

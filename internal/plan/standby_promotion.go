@@ -1,6 +1,10 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // Site is what clients notice of the spec of a primary or a standby.
 type Site struct {
@@ -126,16 +130,16 @@ func TwoPrimaries(p FormerPrimary) (v Condition, isKnown bool) {
 	const retire = "; once the former primary is gone, remove spec.standby and spec.bootstrap"
 	switch {
 	case p.Paused:
-		return Condition{false, "Paused", "this cluster is paused"}, true
+		return Condition{false, reasons.Paused, "this cluster is paused"}, true
 	case p.Problem != "":
-		return Condition{false, "FormerArchiveUnknown", "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
+		return Condition{false, reasons.FormerArchiveUnknown, "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
 	case p.WritesSincePromotion:
-		return Condition{true, "FormerPrimaryRuns", "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
+		return Condition{true, reasons.FormerPrimaryRuns, "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
 			"merges the data of the two: keep clients away from one of them, and set its spec.replicas to 0, also in Git"}, true
 	case p.Writes:
-		return Condition{false, "FormerArchiveUnknown", p.Archive + " got writes until the promotion: waiting whether they go on"}, false
+		return Condition{false, reasons.FormerArchiveUnknown, p.Archive + " got writes until the promotion: waiting whether they go on"}, false
 	case p.HasLostWrites:
-		return Condition{false, "FormerPrimaryStopped", p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
+		return Condition{false, reasons.FormerPrimaryStopped, p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
 	}
-	return Condition{false, "FormerPrimaryStopped", "no other cluster writes to " + p.Archive + retire}, true
+	return Condition{false, reasons.FormerPrimaryStopped, "no other cluster writes to " + p.Archive + retire}, true
 }

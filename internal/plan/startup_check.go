@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // StartupResult is the result of a startup check: etcd starts once with the settings of the spec, alone and without data.
@@ -66,8 +67,6 @@ const (
 	startupCheckHold = 30 * time.Second
 )
 
-const reasonStartupCheck, reasonStartupCheckFailed = "Rehearsing", "RehearsalFailed"
-
 // isSettled reports whether no check is needed now.
 func (r StartupCheck) isSettled() bool {
 	return !r.Required || r.Result == StartupPassed || r.Result == StartupRefused || (r.Result == StartupPrevented && r.Ago < preventedRetry)
@@ -91,23 +90,23 @@ func runStartupCheck(c Cluster) (Decision, bool) {
 	result, why := r.Pod.outcome()
 	switch {
 	case r.Pod.EndOverdueFor >= podEndTimeout:
-		return takeStep(EndStartupCheck{Forced: true}, reasonStartupCheck,
+		return takeStep(EndStartupCheck{Forced: true}, reasons.Rehearsing,
 			"deleting the Pod of the startup check by force, because its node does not respond")
 	case r.Pod.Deleting, r.isSettled() && !r.Pod.Exists:
 		return noDecision()
 	case r.isSettled(), r.Pod.Exists && (!r.Pod.Current || r.Pod.EndedByNode):
-		return takeStep(EndStartupCheck{}, reasonStartupCheck, "deleting the Pod of the startup check")
+		return takeStep(EndStartupCheck{}, reasons.Rehearsing, "deleting the Pod of the startup check")
 	case !r.Pod.Exists:
-		return takeStep(StartStartupCheck{}, reasonStartupCheck,
+		return takeStep(StartStartupCheck{}, reasons.Rehearsing,
 			"starting "+subject+" in a Pod of its own, before any member gets these settings")
 	}
 	switch result {
 	case StartupUnknown:
 		return noDecision()
 	case StartupPassed:
-		return takeStep(RecordStartupCheck{Result: result, Message: why}, "RehearsalPassed", servedMessage(subject, why))
+		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasons.RehearsalPassed, servedMessage(subject, why))
 	default:
-		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasonStartupCheck, "startup check of "+subject+": "+why)
+		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasons.Rehearsing, "startup check of "+subject+": "+why)
 	}
 }
 
@@ -149,9 +148,9 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	case !r.Required, r.Result == StartupPassed:
 		return noDecision()
 	case r.Result == StartupRefused:
-		return stall(reasonStartupCheckFailed, failure)
+		return stall(reasons.RehearsalFailed, failure)
 	case r.Result == StartupPrevented:
-		return stall(reasonStartupCheckFailed, fmt.Sprintf("%s; it is repeated every %s", failure, preventedRetry))
+		return stall(reasons.RehearsalFailed, fmt.Sprintf("%s; it is repeated every %s", failure, preventedRetry))
 	}
 	message := fmt.Sprintf("waiting for the Pod that checks whether etcd %s starts with the options of the spec", r.Version)
 	switch {
@@ -160,7 +159,7 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	case r.Pod.Obstacle != "":
 		message += ": " + r.Pod.Obstacle
 	}
-	return waitFor(reasonStartupCheck, message, progress.RetryDelay)
+	return waitFor(reasons.Rehearsing, message, progress.RetryDelay)
 }
 
 // reportIgnoredSettings may last for ever, so it comes after the rules that it would hide.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Versions are the observed versions of the members and of the cluster, as their sources report them. An unknown version is empty.
@@ -286,11 +287,11 @@ func awaitClusterVersion(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if !etcdversion.IsOfMinor(v.Cluster, low) {
-		return waitFor("AwaitingClusterVersion", fmt.Sprintf("all members run etcd %s; waiting until the cluster version is %s, too",
+		return waitFor(reasons.AwaitingClusterVersion, fmt.Sprintf("all members run etcd %s; waiting until the cluster version is %s, too",
 			low.MinorString(), low.MinorString()), progress.RetryDelay)
 	}
 	if behind := v.memberNotOnStorage(low); behind != "" {
-		return waitFor("AwaitingClusterVersion", fmt.Sprintf("all members run etcd %s; waiting until the data of %s has that version, too",
+		return waitFor(reasons.AwaitingClusterVersion, fmt.Sprintf("all members run etcd %s; waiting until the data of %s has that version, too",
 			low.MinorString(), behind), progress.RetryDelay)
 	}
 	return noDecision()
@@ -333,7 +334,7 @@ func (v Versions) memberNotOnStorage(minor etcdversion.Version) string {
 // other step.
 func reportRefusedVersion(c Cluster) (Decision, bool) {
 	if r := ChooseRoute(c); r.Refusal != "" {
-		return stall("VersionRefused", r.Refusal)
+		return stall(reasons.VersionRefused, r.Refusal)
 	}
 	return noDecision()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // cancelDowngrade cancels a downgrade of etcd's minor version if a member has to join, if a member failed with the older version, or if
@@ -16,17 +17,17 @@ func cancelDowngrade(c Cluster) (Decision, bool) {
 	d := v.Downgrade
 	switch {
 	case d.Target == "" && v.Enabled == Yes && c.hasToAddMembers():
-		return askEtcd(CancelDowngrade{}, "CancellingDowngrade", "cancelling a downgrade that was enabled outside the operator: no member "+
+		return askEtcd(CancelDowngrade{}, reasons.CancellingDowngrade, "cancelling a downgrade that was enabled outside the operator: no member "+
 			"can join while it is enabled")
 	case d.Target == "":
 		return noDecision()
 	}
 	if why := c.downgradeObstacle(); d.Phase != Cancelling && why != "" {
-		return takeStep(RecordDowngrade{Downgrade{d.Target, Cancelling}}, "CancellingDowngrade",
+		return takeStep(RecordDowngrade{Downgrade{d.Target, Cancelling}}, reasons.CancellingDowngrade,
 			fmt.Sprintf("cancelling the downgrade to etcd %s: %s", d.Target, why))
 	}
 	if d.Phase == Cancelling && v.Enabled != No {
-		return askEtcd(CancelDowngrade{}, "CancellingDowngrade", fmt.Sprintf("cancelling the downgrade to %s in etcd", d.Target))
+		return askEtcd(CancelDowngrade{}, reasons.CancellingDowngrade, fmt.Sprintf("cancelling the downgrade to %s in etcd", d.Target))
 	}
 	return noDecision()
 }
@@ -84,17 +85,17 @@ func enableDowngrade(c Cluster) (Decision, bool) {
 	target, _ := etcdversion.Parse(v.Downgrade.Target)
 	switch behind := v.memberNotOnStorage(target); {
 	case v.Enabled == No:
-		return askEtcd(EnableDowngrade{v.Downgrade.Target}, "EnablingDowngrade",
+		return askEtcd(EnableDowngrade{v.Downgrade.Target}, reasons.EnablingDowngrade,
 			fmt.Sprintf("enabling the downgrade to %s in etcd", v.Downgrade.Target))
 	case v.Enabled == Unknown:
-		return waitFor("EnablingDowngrade", "waiting until a member reports whether the downgrade is enabled", progress.RetryDelay)
+		return waitFor(reasons.EnablingDowngrade, "waiting until a member reports whether the downgrade is enabled", progress.RetryDelay)
 	case !etcdversion.IsOfMinor(v.Cluster, target):
-		return waitFor("EnablingDowngrade", fmt.Sprintf("waiting until the cluster version is %s", v.Downgrade.Target), progress.RetryDelay)
+		return waitFor(reasons.EnablingDowngrade, fmt.Sprintf("waiting until the cluster version is %s", v.Downgrade.Target), progress.RetryDelay)
 	case behind != "":
-		return waitFor("EnablingDowngrade",
+		return waitFor(reasons.EnablingDowngrade,
 			fmt.Sprintf("waiting until etcd has converted the data of %s to version %s", behind, v.Downgrade.Target), progress.RetryDelay)
 	}
-	return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Lowering}}, "Downgrading",
+	return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Lowering}}, reasons.Downgrading,
 		fmt.Sprintf("the data of all members is ready for etcd %s; the members restart with it next", v.Downgrade.Target))
 }
 
@@ -111,16 +112,16 @@ func lowerMembers(c Cluster) (Decision, bool) {
 	case high.WithoutPatch() == target.WithoutPatch() && v.Enabled == No:
 		return finishDowngrade(v)
 	case high.WithoutPatch() == target.WithoutPatch():
-		return waitFor("AwaitingDowngrade", "all members run the older version; waiting until etcd ends the downgrade", progress.RetryDelay)
+		return waitFor(reasons.AwaitingDowngrade, "all members run the older version; waiting until etcd ends the downgrade", progress.RetryDelay)
 	case v.Enabled == No && !slices.ContainsFunc(v.Members, isLowered):
-		return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Enabling}}, "EnablingDowngrade",
+		return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Enabling}}, reasons.EnablingDowngrade,
 			"starting the downgrade again: it was cancelled in etcd before any member had the older version")
 	}
 	return noDecision()
 }
 
 func finishDowngrade(v Versions) (Decision, bool) {
-	return takeStep(RecordDowngrade{}, "Downgraded", fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
+	return takeStep(RecordDowngrade{}, reasons.Downgraded, fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
 }
 
 // raiseMembers handles the phase Cancelling, in which rollMembers restarts the members with the newer version. The cancellation is complete
@@ -138,9 +139,9 @@ func raiseMembers(c Cluster) (Decision, bool) {
 	case low.WithoutPatch() == target.WithoutPatch():
 		return noDecision()
 	case !etcdversion.IsOfMinor(v.Cluster, low) || v.memberNotOnStorage(low) != "":
-		return waitFor("CancellingDowngrade",
+		return waitFor(reasons.CancellingDowngrade,
 			fmt.Sprintf("waiting until the cluster version is %s again", low.MinorString()), progress.RetryDelay)
 	}
-	return takeStep(RecordDowngrade{}, "DowngradeCancelled",
+	return takeStep(RecordDowngrade{}, reasons.DowngradeCancelled,
 		fmt.Sprintf("the downgrade is cancelled: all members run etcd %s", low.MinorString()))
 }

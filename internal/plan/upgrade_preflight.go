@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Check is the result of one preflight check: a condition that has to hold before the minor version of etcd changes.
@@ -201,7 +202,7 @@ func prepareVersionChange(c Cluster) (Decision, bool) {
 	startup := checks[last-1]
 	snapshot := checks[last]
 	if FailingChecks(conditions) != "" {
-		return waitFor("PreflightFailed", fmt.Sprintf("cannot change etcd to %s yet: %s", v.Wanted, FailingChecks(checks[:last])),
+		return waitFor(reasons.PreflightFailed, fmt.Sprintf("cannot change etcd to %s yet: %s", v.Wanted, FailingChecks(checks[:last])),
 			progress.RetryDelay)
 	}
 	switch {
@@ -211,7 +212,7 @@ func prepareVersionChange(c Cluster) (Decision, bool) {
 		return takeUpgradeSnapshot(v)
 	}
 	if wanted, _ := etcdversion.Parse(v.Wanted); r.Kind == etcdversion.Downgrade && !etcdversion.IsOfMinor(v.LastCommon, wanted) {
-		return takeStep(RecordDowngrade{Downgrade{wanted.MinorString(), Enabling}}, "EnablingDowngrade",
+		return takeStep(RecordDowngrade{Downgrade{wanted.MinorString(), Enabling}}, reasons.EnablingDowngrade,
 			fmt.Sprintf("starting the downgrade to etcd %s", v.Wanted))
 	}
 	return noDecision()
@@ -221,12 +222,12 @@ func prepareVersionChange(c Cluster) (Decision, bool) {
 func takeUpgradeSnapshot(v Versions) (Decision, bool) {
 	switch s := v.UpgradeSnapshot; {
 	case s.Taking != "":
-		return waitFor("AwaitingSnapshot",
+		return waitFor(reasons.AwaitingSnapshot,
 			fmt.Sprintf("waiting for the snapshot %s before etcd changes to %s%s", s.Taking, v.Wanted, s.progress()), progress.RetryDelay)
 	case s.Failed != "":
-		return waitFor("SnapshotFailed", fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed), progress.RepairDelay)
+		return waitFor(reasons.SnapshotFailed, fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed), progress.RepairDelay)
 	}
-	return takeStep(TakeSnapshotNow{}, "TakingSnapshot", fmt.Sprintf("taking a snapshot before etcd changes to %s", v.Wanted))
+	return takeStep(TakeSnapshotNow{}, reasons.TakingSnapshot, fmt.Sprintf("taking a snapshot before etcd changes to %s", v.Wanted))
 }
 
 // FailingChecks returns the names and messages of the checks that fail, or an empty string.
@@ -252,15 +253,15 @@ func UpgradeReady(c Cluster) (Condition, []Check) {
 	failing := FailingChecks(checks)
 	switch {
 	case route.Refusal != "":
-		return Condition{Reason: "VersionRefused", Message: route.Refusal}, checks
+		return Condition{Reason: reasons.VersionRefused, Message: route.Refusal}, checks
 	case v.Downgrade.Target != "":
-		return Condition{true, "Downgrading", fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
+		return Condition{true, reasons.Downgrading, fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
 	case failing != "":
-		return Condition{Reason: "PreflightFailed", Message: failing}, checks
+		return Condition{Reason: reasons.PreflightFailed, Message: failing}, checks
 	case route.Pending:
-		return Condition{true, "Ready", "all checks pass"}, checks
+		return Condition{true, reasons.Ready, "all checks pass"}, checks
 	case route.Kind != etcdversion.SameMinor:
-		return Condition{true, "Changing", fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
+		return Condition{true, reasons.Changing, fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
 	}
 	return Condition{}, nil
 }

@@ -3,6 +3,8 @@ package plan
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // VolumeGrowth describes how volumes grow by themselves. All sizes are in bytes.
@@ -41,7 +43,7 @@ func neededVolumeSize(c Cluster) int64 {
 	database := c.Standby.DBSize
 	for _, m := range c.Members {
 		database = max(database, m.DBSize)
-		if m.LossReason == "DiskFull" { // it cannot report its size
+		if m.LossReason == reasons.DiskFull { // it cannot report its size
 			database = max(database, min(m.Quota, c.VolumeGrowth.Limit))
 		}
 	}
@@ -87,11 +89,11 @@ func growVolumes(c Cluster) (Decision, bool) {
 	wanted := wantedVolumeSize(c)
 	for _, v := range c.VolumeGrowth.Volumes {
 		if v.Usable < v.Requested && v.Requested <= v.Capacity {
-			return takeStep(GrowVolumeOf{v.Member, v.Requested, v.Requested}, "GrowingVolume",
+			return takeStep(GrowVolumeOf{v.Member, v.Requested, v.Requested}, reasons.GrowingVolume,
 				fmt.Sprintf("the volume of %s has grown to %s", v.Member, sizeText(v.Requested)))
 		}
 		if next := v.nextRequest(wanted, c.VolumeGrowth.Limit); next != v.Requested {
-			return takeStep(GrowVolumeOf{v.Member, next, v.Usable}, "GrowingVolume",
+			return takeStep(GrowVolumeOf{v.Member, next, v.Usable}, reasons.GrowingVolume,
 				fmt.Sprintf("requesting %s instead of %s for the volume of %s; database and log may need %s",
 					sizeText(next), sizeText(v.Requested), v.Member, sizeText(neededVolumeSize(c))))
 		}
@@ -115,16 +117,16 @@ func VolumeGrowthBlocked(c Cluster) Condition {
 func (v GrowingVolume) blocked(c Cluster) Condition {
 	switch limit := c.VolumeGrowth.Limit; {
 	case v.Fixed && v.Capacity < limit:
-		return Condition{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
+		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
 			"raise spec.storage.size when members need more room, and the operator replaces them", v.Member)}
 	case v.Refusal != "":
-		return Condition{true, "VolumeCannotGrow", fmt.Sprintf("the volume of %s does not grow to %s: %s",
+		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s does not grow to %s: %s",
 			v.Member, sizeText(v.Requested), v.Refusal)}
 	case v.NeedsRestart && c.Listed && !mayRestartForGrowth(c):
-		return Condition{true, "GrowthNeedsRestart", fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
+		return Condition{true, reasons.GrowthNeedsRestart, fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
 			"one or two: when that suits you, run kubectl delete pod %[1]s", v.Member)}
 	case v.Usable >= limit && neededVolumeSize(c) > v.Usable:
-		return Condition{true, "VolumeLimitReached", fmt.Sprintf("database and log may need more than the %s that the volume of %s has: "+
+		return Condition{true, reasons.VolumeLimitReached, fmt.Sprintf("database and log may need more than the %s that the volume of %s has: "+
 			"raise spec.storage.maxSize", sizeText(v.Usable), v.Member)}
 	}
 	return Condition{}

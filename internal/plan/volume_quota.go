@@ -4,10 +4,8 @@ import (
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
-
-// AwaitingComparison is the reason while a step waits for a comparison of the members' data.
-const AwaitingComparison = "AwaitingComparison"
 
 // makeRoom deletes an empty volume that was set aside (taken out of use, but kept), if a ResourceQuota leaves no room for the volume of a
 // new member. A disk that is not mounted looks empty too, so the volume may still hold data. It is therefore deleted only if all voters are
@@ -21,10 +19,10 @@ func makeRoom(c Cluster) (Decision, bool) {
 		switch {
 		case !a.Empty:
 		case a.ComparedSince:
-			return takeStep(DropVolume{a.Volume}, "DeletingVolume", fmt.Sprintf("deleting the empty volume %s: a quota leaves no room for the "+
+			return takeStep(DropVolume{a.Volume}, reasons.DeletingVolume, fmt.Sprintf("deleting the empty volume %s: a quota leaves no room for the "+
 				"volume of %s, and all %d voters have the same data", a.Volume, m.Name, c.Voters()))
 		case m.Role != Unlisted: // no wait while etcd does not list m, so that a later rule can add it meanwhile
-			return waitFor(AwaitingComparison, fmt.Sprintf("a quota leaves no room for the volume of %s; to make room, the operator deletes the "+
+			return waitFor(reasons.AwaitingComparison, fmt.Sprintf("a quota leaves no room for the volume of %s; to make room, the operator deletes the "+
 				"empty volume %s as soon as a comparison shows that all voters have the same data", m.Name, a.Volume), progress.RetryDelay)
 		}
 	}

@@ -1,6 +1,10 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // WithRestartsForRoom returns c with a restart for each member that gets room only in a new Pod. It completes every observation, because
 // other controllers also wait for restarts.
@@ -17,7 +21,7 @@ func (c Cluster) WithRestartsForRoom() Cluster {
 // restartForRoom returns what a restart would change for m, or an empty string if it needs none for that.
 func restartForRoom(c Cluster, m Member) string {
 	hasGrown := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.Member == m.Name && v.NeedsRestart })
-	isIdle := c.Standby.Wanted || (m.LossReason == "DiskFull" && m.Down) // a new Pod interrupts nothing
+	isIdle := c.Standby.Wanted || (m.LossReason == reasons.DiskFull && m.Down) // a new Pod interrupts nothing
 	switch {
 	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
 	case needsShorterLog(c, m):

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Disk describes how the size of a member's volume compares with the wanted size. The zero value means that it is large enough, or that the
@@ -61,10 +62,10 @@ func updateRetention(c Cluster) (Decision, bool) {
 	}
 	o := c.WrongOwners[0]
 	if o.Retain {
-		return takeStep(SetVolumeRetention(o), "RetainingVolume",
+		return takeStep(SetVolumeRetention(o), reasons.RetainingVolume,
 			fmt.Sprintf("marking the volume %s to be kept when the cluster is deleted", o.Volume))
 	}
-	return takeStep(SetVolumeRetention(o), "OwningVolume", fmt.Sprintf("marking the volume %s to be deleted with the cluster", o.Volume))
+	return takeStep(SetVolumeRetention(o), reasons.OwningVolume, fmt.Sprintf("marking the volume %s to be deleted with the cluster", o.Volume))
 }
 
 // expandVolumes expands one volume at a time, so that the first one shows whether the storage supports that. After expansionTimeout, the
@@ -74,7 +75,7 @@ func expandVolumes(c Cluster) (Decision, bool) {
 	if _, busy := c.firstMember(isExpanding); !ok || busy || c.Want == 0 {
 		return noDecision()
 	}
-	return takeStep(ExpandVolumeOf{m.Name}, "ExpandingVolume", fmt.Sprintf("expanding the volume of %s: %s", m.Name, m.Disk.Progress))
+	return takeStep(ExpandVolumeOf{m.Name}, reasons.ExpandingVolume, fmt.Sprintf("expanding the volume of %s: %s", m.Name, m.Disk.Progress))
 }
 
 // awaitExpansion delays restarts while a volume is being expanded, for as long as that usually takes.
@@ -83,7 +84,7 @@ func awaitExpansion(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return waitFor("ExpandingVolume", fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress), progress.RetryDelay)
+	return waitFor(reasons.ExpandingVolume, fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress), progress.RetryDelay)
 }
 
 // awaitVolumes reports why volumes are still smaller than wanted. Nothing else waits for that.
@@ -102,17 +103,17 @@ func awaitVolumes(c Cluster) (Decision, bool) {
 	n := fmt.Sprintf("%d of %d volumes are smaller than spec.storage.size", len(short), len(c.Members))
 	switch {
 	case m.Disk.Obstacle != "":
-		return stall("VolumeExpansionImpossible", fmt.Sprintf("%s; %s", n, m.Disk.Obstacle))
+		return stall(reasons.VolumeExpansionImpossible, fmt.Sprintf("%s; %s", n, m.Disk.Obstacle))
 	case m.Disk.Refused:
-		return stall("VolumeExpansionRefused", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress))
+		return stall(reasons.VolumeExpansionRefused, fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress))
 	}
-	return waitFor("ExpandingVolume", fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress), progress.RepairDelay)
+	return waitFor(reasons.ExpandingVolume, fmt.Sprintf("%s; the volume of %s: %s", n, m.Name, m.Disk.Progress), progress.RepairDelay)
 }
 
 // awaitsLargerVolume reports whether m is down because its volume is full, and only a new member can have a larger one. While m is down, no
 // other member is replaced to get a larger volume.
 func awaitsLargerVolume(c Cluster, m Member) bool {
-	return m.LossReason == "DiskFull" && m.Disk.TooSmall && m.Disk.Fixed && !m.Leaving() && MayRemove(c, m).Allowed()
+	return m.LossReason == reasons.DiskFull && m.Disk.TooSmall && m.Disk.Fixed && !m.Leaving() && MayRemove(c, m).Allowed()
 }
 
 // awaitLargerVolume asks a person to have such a member replaced. The operator does not decide that itself, because the data of the member
@@ -122,7 +123,7 @@ func awaitLargerVolume(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return stall("VolumeFull", fmt.Sprintf("the volume of %[1]s is full and cannot be expanded; while %[1]s is down, the other members "+
+	return stall(reasons.VolumeFull, fmt.Sprintf("the volume of %[1]s is full and cannot be expanded; while %[1]s is down, the other members "+
 		"are not replaced to get larger volumes; the cluster works without %[1]s, so have it replaced first: "+
 		"kubectl annotate etcdmember %[1]s etcd-operator.cozystack.io/replace=true", m.Name))
 }

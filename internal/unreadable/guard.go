@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Guard returns a client that writes through c and reads from another source. It refuses marked objects, and reports them in Events.
@@ -66,7 +67,7 @@ func isMarked(o client.Object) bool { return o.GetAnnotations()[mark] != "" }
 
 func (c guardedClient) refuse(o client.Object) error {
 	problems := o.GetAnnotations()[mark]
-	c.recorder.Eventf(o, nil, corev1.EventTypeWarning, "ObjectUnreadable", "Read",
+	c.recorder.Eventf(o, nil, corev1.EventTypeWarning, reasons.ObjectUnreadable, "Read",
 		"the operator leaves this object alone until you correct %s", problems)
 	return Error(o)
 }

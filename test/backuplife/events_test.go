@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -298,7 +297,7 @@ func (l *life) runRival() {
 	rival.write(2)
 	lasts := oneOf(l, []time.Duration{3 * time.Minute, 10 * time.Minute, 65 * time.Minute})
 	l.wait(lasts)
-	if archiving := l.archiving(); lasts > time.Hour && archiving.Reason == backup.Following {
+	if archiving := l.archiving(); lasts > time.Hour && archiving.Reason == "Following" {
 		l.t.Fatalf("the second writer is not reported: %+v", archiving)
 	}
 	settings.KeepSince = time.Now()

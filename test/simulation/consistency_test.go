@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // newCompared returns three members with databases of this size, some minutes after their first comparison.
@@ -98,7 +97,7 @@ func TestAPlannedReplacementGoesOnIfNoComparisonEnds(t *testing.T) {
 	p := newCompared(t, 5<<20, 5<<20)
 	p.eachTurn = func() {}
 	p.annotateReplace("true", p.name)
-	p.expectWithin(time.Minute, "the replacement waits", func() bool { return p.reason() == plan.AwaitingComparison })
+	p.expectWithin(time.Minute, "the replacement waits", func() bool { return p.reason() == "AwaitingComparison" })
 	p.expectWithin(3*time.Minute, "the member is replaced", p.isReplaced)
 	if request := p.conditionOf(v1alpha2.ConditionComparisonRequested); request != nil {
 		t.Errorf("the request stays: %+v", request)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/cluster"
-	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
@@ -31,7 +30,7 @@ func TestReplacementWaitsForItsTurnAndThenHoldsAPlace(t *testing.T) {
 	w.runTurns(50)
 	w.clock.Step(10 * time.Minute)
 	w.waitFor("the cluster says that it waits", func() bool {
-		return meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionReady).Reason == progress.AwaitingTurn
+		return meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionReady).Reason == "AwaitingTurn"
 	})
 	w.runTurns(50)
 	w.verifySameMembers()
@@ -77,7 +76,7 @@ func TestRolloutWaitsForItsTurnAndThenKeepsIt(t *testing.T) {
 			w.limitRollouts(true)
 			tc.change(w)
 			w.linger(time.Hour)
-			w.waitFor("the cluster says that it waits", func() bool { return w.conditionOf("Progressing").Reason == progress.AwaitingTurn })
+			w.waitFor("the cluster says that it waits", func() bool { return w.conditionOf("Progressing").Reason == "AwaitingTurn" })
 			var snapshots v1alpha2.EtcdSnapshotList
 			w.must(w.store.List(t.Context(), &snapshots))
 			isGone := func(p corev1.Pod) bool { return w.podByUID(p.UID).UID != p.UID }

@@ -16,7 +16,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
@@ -174,7 +173,7 @@ func (w *world) runOtherControllers(ctx context.Context) {
 	}
 	w.must(err)
 	list, ok := w.memberList()
-	if r := c.Status.Rollout; ok && !w.comparesData && (r != nil && len(r.Checks) > 0 || w.reason() == plan.AwaitingComparison) {
+	if r := c.Status.Rollout; ok && !w.comparesData && (r != nil && len(r.Checks) > 0 || w.reason() == "AwaitingComparison") {
 		check := &v1alpha2.ConsistencyCheck{CheckedAt: metav1.NewTime(w.clock.Now()), Verdict: v1alpha2.ConsistencyAgreed}
 		for _, m := range list.Members {
 			if !m.Learner {

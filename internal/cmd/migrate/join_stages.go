@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -331,7 +332,7 @@ func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) erro
 const obstaclePatience = time.Minute
 
 // manualReasons have messages that ask a person for what this command does. Someone who followed them would stop a second member.
-var manualReasons = []string{"Learning", "Voting", "AwaitingStop", "Joined", "Left", "ReconcilingDisabled"}
+var manualReasons = []string{reasons.Learning, reasons.Voting, reasons.AwaitingStop, reasons.Joined, reasons.Left, reasons.ReconcilingDisabled}
 
 // await shows the operator's progress until isDone. It calls isDone only with a status for the present spec.
 func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // leaseTimeout is the age at which the operator's Lease counts as abandoned. Operators renew it every two seconds.
@@ -55,7 +55,7 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 
 // awaitedTurn reads from the status whether a step waits for other clusters, because only the operator knows its limits.
 func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
-	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == progress.AwaitingTurn {
+	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == reasons.AwaitingTurn {
 		const why = "other clusters come first"
 		return map[plan.Slot]string{plan.ReplacementSlot: why, plan.RolloutSlot: why}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -71,7 +72,7 @@ func (r *Reconciler) recordEvents(c *v1alpha2.EtcdCluster, d auth.Decision, acte
 		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, d.Reason, "Authenticate", "%s", d.Message)
 	case acted, d.Reason == "", was != nil && was.Reason == d.Reason:
 	case d.Status == progress.Ready:
-		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "AuthAsDesired", "Authenticate", "%s", d.Message)
+		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.AuthAsDesired, "Authenticate", "%s", d.Message)
 	case d.Status == progress.Stalled, d.Reason == v1alpha2.ReasonCredentialsMissing:
 		r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, d.Reason, "Authenticate", "%s", d.Message)
 	}

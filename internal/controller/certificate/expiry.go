@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // The kinds of certificates in the metric of expiry times.
@@ -120,7 +121,7 @@ func (r *Reconciler) warnOfExpiry(s *clusterState, plane string, e expiry) {
 			if left <= 0 {
 				expires = "expired at "
 			}
-			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, "CertificateExpires", "Observe", "%s for %s connections %s",
+			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, reasons.CertificateExpires, "Observe", "%s for %s connections %s",
 				e.subject, plane, expires+e.end.UTC().Format(time.RFC3339))
 		}
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/trust"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -223,6 +224,6 @@ func (r *Reconciler) warnPlainClients(c *v1alpha2.EtcdCluster, was, is *v1alpha2
 	if !running || !plain(was) || plain(is) || tls == nil || tls.Client == nil || tls.Client.AcceptPlaintext {
 		return
 	}
-	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "PlainClientsRefused", "Rotate", "members restart with TLS, one at a time, and then "+
+	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.PlainClientsRefused, "Rotate", "members restart with TLS, one at a time, and then "+
 		"reject clients without TLS; to accept such clients until they use TLS, set spec.tls.client.acceptPlaintext=true")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -23,7 +24,7 @@ func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st
 	request := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionComparisonRequested)
 	lasts := request != nil && now.Sub(request.LastTransitionTime.Time) < requestLifetime && plan.HasPlannedReplacement(observed)
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
-	conditions.SetWhile(v1alpha2.ConditionComparisonRequested, lasts || d.RequestsComparison, plan.AwaitingComparison,
+	conditions.SetWhile(v1alpha2.ConditionComparisonRequested, lasts || d.RequestsComparison, reasons.AwaitingComparison,
 		"a planned replacement has requested a comparison of the members' data: see status.consistency")
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -90,7 +91,7 @@ func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step
 // recordCluster records the cluster ID together with the origin of its data, which its archive names as its parent.
 func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
 	if notice := s.PlainDataNotice(); notice != "" {
-		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "PlainDataRestored", "Restore", "%s", notice)
+		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.PlainDataRestored, "Restore", "%s", notice)
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)

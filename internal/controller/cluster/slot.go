@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -79,9 +80,9 @@ func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d plan.Decision, conditions condition.Writer, now time.Time) {
 	was := meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionRollingOut)
 	is := plan.IsRollingOut(*observed, d, was)
-	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, "RolloutBegun", "members get new settings")
+	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, reasons.RolloutBegun, "members get new settings")
 	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
-	if is && !was && last != nil && last.Reason == progress.AwaitingTurn {
+	if is && !was && last != nil && last.Reason == reasons.AwaitingTurn {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 		observed.SinceLastStep = 0
 	}
@@ -108,7 +109,7 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 // replacingSince returns the time of the first open replacement. Learners that fail in a row would otherwise renew the turn for ever.
 func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
-	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == progress.AwaitingTurn {
+	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == reasons.AwaitingTurn {
 		return time.Time{}
 	}
 	for _, r := range st.Replacements {

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -116,7 +117,7 @@ func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
 	if resource.StartsWithData(s.Cluster) {
 		start = "starts from restored data"
 	}
-	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "VolumesNotUsed", "Found",
+	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.VolumesNotUsed, "Found",
 		"the cluster %s, and does not use the volumes of a previous cluster with the same name: %s; "+
 			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.UnusedVolumes, ", "))
 }

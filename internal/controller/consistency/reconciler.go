@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
@@ -183,10 +184,10 @@ func coversVoters(check *v1alpha2.ConsistencyCheck, members []v1alpha2.MemberSum
 // member is down, the change of the version waits for that member first, so no comparison is needed yet.
 func isAwaited(c *v1alpha2.EtcdCluster) bool {
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	if ready != nil && ready.Reason == plan.AwaitingComparison && !isRequested(c) {
+	if ready != nil && ready.Reason == reasons.AwaitingComparison && !isRequested(c) {
 		return true
 	}
-	if ready != nil && ready.Reason == progress.AwaitingTurn {
+	if ready != nil && ready.Reason == reasons.AwaitingTurn {
 		return false // the result would expire during the wait
 	}
 	fails := func(name string) bool {

@@ -284,12 +284,12 @@ func TestAComparisonIsMadeWhenTheDeletionOfAnEmptyVolumeWaitsForIt(t *testing.T)
 	w := newWorld(t, "a", "b", "c")
 	w.compareWhenDue()
 	w.clock.Step(consistency.CompareRetry)
-	for _, reason := range []string{"LearnerStarting", plan.AwaitingComparison} {
+	for _, reason := range []string{"LearnerStarting", "AwaitingComparison"} {
 		w.changeCluster(func(c *v1alpha2.EtcdCluster) {
 			c.Status.Conditions = []metav1.Condition{{Type: v1alpha2.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}}
 		})
 		w.hashCalls = nil
-		if w.reconcileOnce(); (len(w.hashCalls) > 0) != (reason == plan.AwaitingComparison) {
+		if w.reconcileOnce(); (len(w.hashCalls) > 0) != (reason == "AwaitingComparison") {
 			t.Errorf("%s: hash requests to %v", reason, w.hashCalls)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // updateStatus writes status.consistency, and updates status.copiedFrom. The cluster controller owns the rest of the status and may write
@@ -77,7 +78,7 @@ func (r *Reconciler) postpone(ctx context.Context, c *v1alpha2.EtcdCluster, dela
 	if err := kube.PatchStatus(ctx, r.Client, c, expired); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "DataUnclear", "Compare", "%s", check.Message)
+	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.DataUnclear, "Compare", "%s", check.Message)
 	return reconcile.Result{RequeueAfter: delay}, nil
 }
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -51,7 +51,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next prov
 
 // recordFailureEvent warns of a failure that the member's status did not have before.
 func (r *Reconciler) recordFailureEvent(m *v1alpha2.EtcdMember, found *v1alpha2.MemberFailure) {
-	removedByOperator := m.Spec.Removal != nil && m.Spec.Removal.Reason != plan.RemovedFromEtcd
+	removedByOperator := m.Spec.Removal != nil && m.Spec.Removal.Reason != reasons.RemovedFromEtcd
 	switch before := m.Status.Failure; {
 	case found == nil, before != nil && before.Reason == found.Reason:
 	case found.Reason == v1alpha2.FailureRemovedFromEtcd && removedByOperator: // expected, so no warning

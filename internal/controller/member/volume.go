@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -67,7 +68,7 @@ func (r *Reconciler) recordExpansionEvent(s *memberState, changed *v1alpha2.Etcd
 	switch {
 	case before != nil && after == nil && s.ownsPVC():
 		capacity := s.pvc.Status.Capacity[corev1.ResourceStorage]
-		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeNormal, "VolumeExpanded", "Observe",
+		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeNormal, reasons.VolumeExpanded, "Observe",
 			"PersistentVolumeClaim %s now has %s", s.pvc.Name, capacity.String())
 	case after == nil || (before != nil && before.Reason == after.Reason):
 	case after.Reason == v1alpha2.ReasonExpansionRefused || after.Reason == v1alpha2.ReasonExpansionFailed:

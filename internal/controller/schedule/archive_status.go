@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/metrics"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
@@ -40,7 +41,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 		return err
 	}
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionArchiving)
-	needsPeople := standing.Status > progress.Progressing || standing.Reason == backup.PrefixShared || standing.Reason == backup.ClockAhead
+	needsPeople := standing.Status > progress.Progressing || standing.Reason == reasons.PrefixShared || standing.Reason == reasons.ClockAhead
 	if needsPeople && (was == nil || was.Reason != standing.Reason) {
 		r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, standing.Reason, "Archive", "%s", standing.Message)
 	}
@@ -60,7 +61,7 @@ func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord
 	m := metrics.Archive{
 		Cluster: s.schedule.Spec.ClusterRef.Name, Since: record.Since, Gaps: len(record.Gaps), LacksSnapshot: s.archive.LacksBase(),
 		ProofFailed: record.Proof.Outcome == backup.VerificationFailed, Period: s.archive.Period,
-		PrefixShared: archiving != nil && archiving.Reason == backup.PrefixShared,
+		PrefixShared: archiving != nil && archiving.Reason == reasons.PrefixShared,
 	}
 	m.Lag, m.Expected = s.archive.Lag(failingSince)
 	r.Metrics.SetArchive(key, m)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -172,7 +173,7 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 func isStoreMissing(conditions []metav1.Condition) bool {
 	ready := meta.FindStatusCondition(conditions, v1alpha2.ConditionReady)
 	return ready != nil && slices.Contains(
-		[]string{v1alpha2.ReasonSecretMissing, v1alpha2.ReasonClaimMissing, v1alpha2.ReasonStoreUnreadable, backup.SnapshotRefused,
+		[]string{v1alpha2.ReasonSecretMissing, v1alpha2.ReasonClaimMissing, v1alpha2.ReasonStoreUnreadable, reasons.SnapshotRefused,
 			v1alpha2.ReasonClusterMissing}, ready.Reason)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -27,7 +28,7 @@ func (s *snapshotState) avoidOriginal(ctx context.Context, from client.Reader, k
 		schedule := &all.Items[i]
 		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.LiesAt(s.snapshot, schedule.Spec.Destination) {
 			// Final, because a waiting snapshot would go to this prefix as soon as the schedule has another one.
-			s.prerequisites.storeObstacle = backup.Obstacle{Reason: backup.PrefixOfOriginal, Message: why, Final: true}
+			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Final: true}
 		}
 	}
 	return nil

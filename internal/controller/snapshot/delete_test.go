@@ -54,7 +54,7 @@ func TestDataIsDeletedBeforeTheEtcdSnapshot(t *testing.T) {
 	if s := w.snapshot(); s != nil {
 		t.Errorf("the EtcdSnapshot still exists: %+v", s)
 	}
-	if got := w.takeEventReasons(); !slices.Contains(got, eventDeleted) {
+	if got := w.takeEventReasons(); !slices.Contains(got, "SnapshotDeleted") {
 		t.Errorf("Events are %q", got)
 	}
 }
@@ -166,7 +166,7 @@ func TestDeletionOfAFailedSnapshotGivesUpAfterAnHour(t *testing.T) {
 	if took := w.clock.Now().Sub(began); took < time.Hour || attempts < 5 || attempts > 12 {
 		t.Errorf("gone after %s and %d attempts", took, attempts)
 	}
-	if got := w.takeEventReasons(); !slices.Contains(got, eventLeftBehind) || slices.Contains(got, eventDeleted) {
+	if got := w.takeEventReasons(); !slices.Contains(got, "SnapshotLeftBehind") || slices.Contains(got, "SnapshotDeleted") {
 		t.Errorf("Events are %q", got)
 	}
 }

@@ -8,19 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
-)
-
-// Reasons of Events.
-const (
-	eventStarted             = "SnapshotStarted"
-	eventRetried             = "SnapshotRetried"
-	eventComplete            = "SnapshotComplete"
-	eventFailed              = "SnapshotFailed"
-	eventWaiting             = "SnapshotWaiting"
-	eventDeleted             = "SnapshotDeleted"
-	eventLeftBehind          = "SnapshotLeftBehind"
-	eventVerificationWaiting = "SnapshotDrillWaiting"
 )
 
 // recordEvents records an Event for a change that was just written to status, and counts it in the metrics. Each change is
@@ -36,7 +25,7 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup
 	case over && d.Basis != nil:
 		r.Metrics.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
-	case began, d.Reason == progress.AwaitingTurn:
+	case began, d.Reason == reasons.AwaitingTurn:
 		kind = corev1.EventTypeNormal
 	}
 	if reason != "" {
@@ -51,15 +40,15 @@ func eventFor(before, after *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) (
 	ended := before.Status.Phase != after.Status.Phase
 	switch {
 	case ended && after.Status.Phase == v1alpha2.SnapshotComplete:
-		return eventComplete, ready.Message
+		return reasons.SnapshotComplete, ready.Message
 	case ended && after.Status.Phase == v1alpha2.SnapshotFailed:
-		return eventFailed, ready.Reason + ": " + ready.Message
+		return reasons.SnapshotFailed, ready.Reason + ": " + ready.Message
 	case d.Failed != nil:
-		return eventRetried, d.Failed.Reason + ": " + ready.Message
+		return reasons.SnapshotRetried, d.Failed.Reason + ": " + ready.Message
 	case before.Status.Attempts == 0 && after.Status.Attempts > 0:
-		return eventStarted, startMessage(after, d)
+		return reasons.SnapshotStarted, startMessage(after, d)
 	case d.Reason != "" && was.Reason != d.Reason && (d.Status == progress.Waiting || d.Status == progress.Stalled):
-		return eventWaiting, d.Reason + ": " + d.Message
+		return reasons.SnapshotWaiting, d.Reason + ": " + d.Message
 	}
 	return "", ""
 }
@@ -83,8 +72,8 @@ func readyCondition(s *v1alpha2.EtcdSnapshot) metav1.Condition {
 // a verification.
 func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) {
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionDrilling)
-	if d.Verifying.Waits && (was == nil || was.Reason != verificationWaiting) {
-		r.Recorder.Eventf(s, nil, corev1.EventTypeWarning, eventVerificationWaiting, "Drill", "%s", d.Verifying.Message)
+	if d.Verifying.Waits && (was == nil || was.Reason != reasons.Waiting) {
+		r.Recorder.Eventf(s, nil, corev1.EventTypeWarning, reasons.SnapshotDrillWaiting, "Drill", "%s", d.Verifying.Message)
 	}
 	if d.Outcome == "" {
 		return
@@ -106,11 +95,11 @@ func (r *Reconciler) recordDeletionEvent(s *snapshotState, d backup.SnapshotDeci
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, string(task.ForeignObject), "Delete",
 			"the stored data is not deleted with the EtcdSnapshot: %s", d.Basis.Message)
 	case d.Basis.State == backup.AttemptFailed:
-		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, eventLeftBehind, "Delete",
+		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, reasons.SnapshotLeftBehind, "Delete",
 			"data of this snapshot may remain at %s, because it could not be deleted: %s",
 			task.URI(task.Exact(s.snapshot)), d.Basis.Message)
 	default:
-		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, eventDeleted, "Delete", "deleted the stored snapshot %s",
+		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, reasons.SnapshotDeleted, "Delete", "deleted the stored snapshot %s",
 			task.URI(task.Exact(s.snapshot)))
 	}
 }

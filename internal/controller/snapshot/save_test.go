@@ -51,7 +51,7 @@ func TestSuccessfulSnapshot(t *testing.T) {
 		meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReconciling) != nil {
 		t.Errorf("conditions are %+v", s.Status.Conditions)
 	}
-	if got, want := w.takeEventReasons(), []string{eventStarted, eventComplete}; !slices.Equal(got, want) {
+	if got, want := w.takeEventReasons(), []string{"SnapshotStarted", "SnapshotComplete"}; !slices.Equal(got, want) {
 		t.Errorf("Events are %q, want %q", got, want)
 	}
 	w.expectJobs("now-1")   // the Job stays, so that users can read its log
@@ -75,7 +75,7 @@ func TestFailedAttemptsAreReportedAndRetried(t *testing.T) {
 	w.endAgent("now-3", successReport())
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotComplete, "Complete")
-	if got, want := w.takeEventReasons(), []string{eventStarted, eventRetried, eventRetried, eventComplete}; !slices.Equal(got, want) {
+	if got, want := w.takeEventReasons(), []string{"SnapshotStarted", "SnapshotRetried", "SnapshotRetried", "SnapshotComplete"}; !slices.Equal(got, want) {
 		t.Errorf("Events are %q, want %q", got, want)
 	}
 	for result, want := range map[string]float64{"StoreUnreachable": 1, "Interrupted": 1, "Complete": 1} {

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/precedence"
-	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -35,7 +35,7 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 		return d
 	}
 	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.MaxConcurrent)
-	waiting := s.waitInstead(progress.AwaitingTurn, message)
+	waiting := s.waitInstead(reasons.AwaitingTurn, message)
 	waiting.Problem = d.Problem
 	waiting.RequeueAfter = delay
 	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
@@ -68,7 +68,7 @@ func queuedFor(st *v1alpha2.EtcdSnapshotStatus, now time.Time) time.Duration {
 
 // setQueued records the beginning of a wait. At its end, it moves the deadline.
 func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions condition.Writer, d backup.SnapshotDecision) {
-	waits := d.Reason == progress.AwaitingTurn
+	waits := d.Reason == reasons.AwaitingTurn
 	if !waits && queuedFor(st, s.input.Now) > 0 {
 		st.AcceptedAt = &metav1.Time{Time: s.input.Created.Truncate(time.Second)}
 	}

@@ -45,7 +45,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.limit(true)
 	w.settle()
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotPending, progress.AwaitingTurn, "limits.snapshots allows 1")
+	w.expectStatus(v1alpha2.SnapshotPending, "AwaitingTurn", "limits.snapshots allows 1")
 	w.expectJobs()
 
 	w.limit(false)
@@ -58,7 +58,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.expectRunning(v1alpha2.DefaultShard, 0)
 	w.advance(time.Minute)
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotStarted, progress.AwaitingTurn)
+	w.expectStatus(v1alpha2.SnapshotStarted, "AwaitingTurn")
 
 	w.limit(false)
 	w.settle()
@@ -176,7 +176,7 @@ func TestThousandScheduledSnapshotsTakeTurnsWithTheEndangeredFirst(t *testing.T)
 		if round < 2 { // the first ones find no line, and the degraded ones follow
 			want = slices.Clone(due[20:])
 		}
-		due = slices.DeleteFunc(due, func(s *snapshotState) bool { return w.decide(t.Context(), s).Reason != progress.AwaitingTurn })
+		due = slices.DeleteFunc(due, func(s *snapshotState) bool { return w.decide(t.Context(), s).Reason != "AwaitingTurn" })
 		if !slices.Equal(due, want) {
 			t.Fatalf("round %d: the wrong snapshots began: %d wait, want %d", round, len(due), len(want))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -152,17 +153,11 @@ func setVerified(conditions condition.Writer, s *snapshotState, d backup.Snapsho
 	conditions.Put(c)
 }
 
-// Reasons of the condition Drilling.
-const (
-	verificationRunning = "UnderWay"
-	verificationWaiting = "Waiting"
-)
-
 // setVerifying sets the condition Drilling while a verification runs or waits. Drill is the API's word for a verification.
 func setVerifying(conditions condition.Writer, state backup.Verifying) {
-	reason := verificationRunning
+	reason := reasons.UnderWay
 	if state.Waits {
-		reason = verificationWaiting
+		reason = reasons.Waiting
 	}
 	conditions.SetWhile(v1alpha2.ConditionDrilling, state.Message != "", reason, state.Message)
 }

@@ -141,7 +141,7 @@ func TestWaitingVerificationSaysWhy(t *testing.T) {
 	w.endAgent(job, &task.Report{Succeeded: true})
 	w.settle()
 	expectDrilling("", "")
-	if got := w.takeEventReasons(); !slices.Equal(got, []string{eventVerificationWaiting, "SnapshotVerified"}) {
+	if got := w.takeEventReasons(); !slices.Equal(got, []string{"SnapshotDrillWaiting", "SnapshotVerified"}) {
 		t.Errorf("Events are %q", got)
 	}
 }

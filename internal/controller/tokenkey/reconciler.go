@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/plan/signing"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
@@ -69,7 +70,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 		}
 		if kube.IsBlocked(err) {
-			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, "TokenKeyRefused", "Authenticate",
+			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, reasons.TokenKeyRefused, "Authenticate",
 				"Kubernetes rejects a write to %s, which signed tokens need: %s", step.Name, kube.Message(err))
 		}
 		failures = append(failures, fmt.Errorf("write %s: %w", step.Name, err))
@@ -109,7 +110,7 @@ func (r *Reconciler) markPod(ctx context.Context, c *v1alpha2.EtcdCluster, pod *
 	if err := r.Client.Patch(ctx, marked, client.MergeFrom(pod)); err != nil {
 		return err
 	}
-	r.Recorder.Eventf(c, pod, corev1.EventTypeWarning, "TokenKeyLost", "Authenticate",
+	r.Recorder.Eventf(c, pod, corev1.EventTypeWarning, reasons.TokenKeyLost, "Authenticate",
 		"Secret %s and its copy were deleted or edited: %s gets a new key with its next restart, and clients must then log in again",
 		resource.TokenKeyOf(pod), pod.Name)
 	return nil

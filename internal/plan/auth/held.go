@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // A standby waits for months, so its spec and Secrets may be older than the users that it gets from its primary. After the promotion, the
@@ -114,7 +115,7 @@ func holdOlder(a State) (Decision, bool) {
 	}
 	for _, d := range differences {
 		if a.isInheriting() && !a.holds(d.Item) {
-			return takeAuthStep(Hold{d.Item, d.Declared}, "KeepingUsers", "keeping the access of the former primary: %s", d.Text)
+			return takeAuthStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the access of the former primary: %s", d.Text)
 		}
 	}
 	return Decision{}, false
@@ -129,9 +130,9 @@ func (a State) reviewHold(item string, differences []Difference) (Decision, bool
 	case a.lacksSecret(item), i >= 0 && differences[i].Declared == held:
 		return Decision{}, false
 	case i >= 0 && isPassword(item) && !strings.HasPrefix(held, a.KeyID+"/"):
-		return takeAuthStep(Hold{item, differences[i].Declared}, "KeepingUsers", "recording the %s with a new key", item)
+		return takeAuthStep(Hold{item, differences[i].Declared}, reasons.KeepingUsers, "recording the %s with a new key", item)
 	}
-	return takeAuthStep(Release{item}, "KeepingUsers", "recording that spec.auth counts again for the %s", item)
+	return takeAuthStep(Release{item}, reasons.KeepingUsers, "recording that spec.auth counts again for the %s", item)
 }
 
 // reportHeld counts as ready, because all logins work as they did before the promotion.
@@ -145,7 +146,7 @@ func reportHeld(a State) (Decision, bool) {
 	if len(texts) == 0 {
 		return Decision{}, false
 	}
-	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: "AccessKept", RequeueAfter: progress.IdleDelay, Message: fmt.Sprintf(
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.AccessKept, RequeueAfter: progress.IdleDelay, Message: fmt.Sprintf(
 		"the access of the former primary is kept: %s; update spec.auth and its Secrets, or apply them as they are with: kubectl annotate "+
 			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", progress.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
 }

@@ -3,6 +3,8 @@ package auth
 import (
 	"maps"
 	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // maxRemovedNames limits how many removed users, and how many removed roles, the status remembers.
@@ -23,12 +25,12 @@ func deleteReturned(a State) (Decision, bool) {
 	}
 	for _, name := range a.History.Users {
 		if a.Observed.hasUser(name) && !a.NeedsUser(name) {
-			return takeAuthStep(DeleteUser{name}, "KeepingUsers", "deleting user %s: %s", name, why)
+			return takeAuthStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: %s", name, why)
 		}
 	}
 	for _, name := range a.History.Roles {
 		if a.Observed.hasRole(name) && !a.NeedsRole(name) {
-			return takeAuthStep(DeleteRole{name}, "KeepingRoles", "deleting role %s: %s", name, why)
+			return takeAuthStep(DeleteRole{name}, reasons.KeepingRoles, "deleting role %s: %s", name, why)
 		}
 	}
 	return Decision{}, false

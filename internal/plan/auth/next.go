@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // rootName is the user that etcd requires before authentication can be enabled, and the role that allows everything.
@@ -137,7 +138,7 @@ func Next(a State) Decision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
 			if a.PlainClients && sendsPassword(d.Step) {
-				d, _ = authWait(progress.Waiting, "AwaitingTLS", "waiting for all members to serve clients over TLS: no password is sent in plain text")
+				d, _ = authWait(progress.Waiting, reasons.AwaitingTLS, "waiting for all members to serve clients over TLS: no password is sent in plain text")
 			}
 			d.Rule = r.name
 			return d
@@ -150,7 +151,7 @@ func Next(a State) Decision {
 	case a.Observed.Enabled:
 		state = "on"
 	}
-	return Decision{Step: Nothing{}, Rule: "steady", Status: progress.Ready, Reason: "AsDesired", RequeueAfter: progress.IdleDelay,
+	return Decision{Step: Nothing{}, Rule: "steady", Status: progress.Ready, Reason: reasons.AsDesired, RequeueAfter: progress.IdleDelay,
 		Message: fmt.Sprintf("authentication is %s; declared users: %d, declared roles: %d", state, len(a.Want.Users), len(a.Want.Roles))}
 }
 
@@ -203,15 +204,15 @@ func awaitAccess(a State) (Decision, bool) {
 	case !a.Observed.Enabled || a.Observed.LoggedIn:
 		return Decision{}, false
 	case a.PlainClients:
-		return authWait(progress.Stalled, "AwaitingTLS", plainTextMessage+"set spec.tls.client")
+		return authWait(progress.Stalled, reasons.AwaitingTLS, plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
-		return authWait(progress.Stalled, "RootRefused", "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
+		return authWait(progress.Stalled, reasons.RootRefused, "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
 			"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
 	case n == 0:
-		return authWait(progress.Stalled, "AuthRequiredNotConfigured",
+		return authWait(progress.Stalled, reasons.AuthRequiredNotConfigured,
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
 	default:
-		return authWait(progress.Stalled, "RootRefused", fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
+		return authWait(progress.Stalled, reasons.RootRefused, fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
 			"(%d tried): put root's current password into the Secret of spec.auth.rootCredentialsSecretRef; to change the password, edit that "+
 			"Secret afterwards%s", n, adviseAccess(a)))
 	}
@@ -231,9 +232,9 @@ func disableAuth(a State) (Decision, bool) {
 	case a.Want.Enabled || !a.Record.Enabled:
 		return Decision{}, false
 	case a.Observed.Enabled:
-		return takeAuthStep(DisableAuth{}, "DisablingAuth", "disabling authentication; declared users and roles stay")
+		return takeAuthStep(DisableAuth{}, reasons.DisablingAuth, "disabling authentication; declared users and roles stay")
 	default:
-		return takeAuthStep(RecordAuth{false}, "DisablingAuth", "recording that authentication is off")
+		return takeAuthStep(RecordAuth{false}, reasons.DisablingAuth, "recording that authentication is off")
 	}
 }
 
@@ -245,11 +246,11 @@ func enableAuth(a State) (Decision, bool) {
 	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || (!a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0):
 		return Decision{}, false
 	case !a.AllHealthy:
-		return authWait(progress.Waiting, "AwaitingWholeCluster", "waiting for all members to be healthy before authentication is enabled")
+		return authWait(progress.Waiting, reasons.AwaitingWholeCluster, "waiting for all members to be healthy before authentication is enabled")
 	case !a.Record.Enabled:
-		return takeAuthStep(RecordAuth{true}, "EnablingAuth", "recording that authentication is about to be enabled")
+		return takeAuthStep(RecordAuth{true}, reasons.EnablingAuth, "recording that authentication is about to be enabled")
 	default:
-		return takeAuthStep(EnableAuth{}, "EnablingAuth", "enabling authentication; declared users besides root: %d", len(a.Want.Users))
+		return takeAuthStep(EnableAuth{}, reasons.EnablingAuth, "enabling authentication; declared users besides root: %d", len(a.Want.Users))
 	}
 }
 
@@ -262,7 +263,7 @@ func finishAdoption(a State) (Decision, bool) {
 	if !a.isAdopting() {
 		return Decision{}, false
 	}
-	return takeAuthStep(RecordAdopted{}, "KeepingUsers",
+	return takeAuthStep(RecordAdopted{}, reasons.KeepingUsers,
 		"recording that the operator now manages the restored users and roles that spec.auth declares")
 }
 
@@ -286,16 +287,16 @@ func reportUnresolved(a State) (Decision, bool) {
 		if a.Want.Enabled && !a.Observed.Enabled && !a.Record.Enabled {
 			message += "; authentication stays off until then"
 		}
-		return authWait(progress.Stalled, "AuthConflict", message)
+		return authWait(progress.Stalled, reasons.AuthConflict, message)
 	}
 	for _, u := range a.Observed.Users {
 		if u.NoPassword {
-			return authWait(progress.Stalled, "AuthConflict", fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
+			return authWait(progress.Stalled, reasons.AuthConflict, fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
 				"delete the user in etcd, and the operator creates it again with the password in its Secret", u.Name))
 		}
 	}
 	if missing := a.missing(); len(missing) > 0 {
-		return authWait(progress.Waiting, "CredentialsMissing", fmt.Sprintf("waiting for %s", progress.JoinNames(missing)))
+		return authWait(progress.Waiting, reasons.CredentialsMissing, fmt.Sprintf("waiting for %s", progress.JoinNames(missing)))
 	}
 	return Decision{}, false
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const (
@@ -229,7 +230,7 @@ func startArchiver(a Archive) ArchiveDecision {
 	if !a.isOn() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.Access.Reason != "" {
 		return ArchiveDecision{}
 	}
-	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: "ArchiverStarted"}
+	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: reasons.ArchiverStarted}
 	switch current := slices.DeleteFunc(a.onDuty(), func(p Archiver) bool { return p.Outdated }); {
 	case len(a.onDuty()) == 0:
 		d.Message = "starting an archiver for the timeline " + a.ClusterID
@@ -246,7 +247,7 @@ func startArchiver(a Archive) ArchiveDecision {
 func stopArchiver(a Archive) ArchiveDecision {
 	for _, p := range slices.Backward(a.Archivers) { // the oldest holds the most
 		if why := a.whyStop(p); why != "" && !p.Deleting {
-			return ArchiveDecision{Step: DeletePod{p.Name}, Reason: "ArchiverStopped", Message: fmt.Sprintf("stopping %s: %s", p.Name, why)}
+			return ArchiveDecision{Step: DeletePod{p.Name}, Reason: reasons.ArchiverStopped, Message: fmt.Sprintf("stopping %s: %s", p.Name, why)}
 		}
 	}
 	return ArchiveDecision{}
@@ -317,7 +318,7 @@ func takeBase(a Archive) ArchiveDecision {
 	}) {
 		return ArchiveDecision{}
 	}
-	return ArchiveDecision{Step: TakeBase{}, Reason: "SnapshotCreated",
+	return ArchiveDecision{Step: TakeBase{}, Reason: reasons.SnapshotCreated,
 		Message: "taking a snapshot: the newest changes in the archive cannot be restored without one"}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // This file seals the archive of a paused cluster with an end record, which promises a standby every acknowledged write. No answer of
@@ -95,14 +96,14 @@ func (a Archive) endStanding() progress.Condition {
 	const unsealed = "the cluster is paused, and the archive has no end record"
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():
-		return progress.Ready.Because("Sealed", "the cluster is paused, and the archive has all its changes")
-	case a.orderedEnd() != 0 && !slices.Contains([]string{"", "NoHealthyMember", "Interrupted"}, obstacle.Reason): // these are expected
+		return progress.Ready.Because(reasons.Sealed, "the cluster is paused, and the archive has all its changes")
+	case a.orderedEnd() != 0 && !slices.Contains([]string{"", reasons.NoHealthyMember, reasons.Interrupted}, obstacle.Reason): // these are expected
 		return progress.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
 	}
 	for _, v := range a.Volumes {
 		if why := v.Problem + a.RefusedSteps[ReadVolume{v.Member}]; why != "" {
-			return progress.Waiting.Because("EndUnknown", unsealed+": the volume of "+v.Member+" cannot be read: "+why)
+			return progress.Waiting.Because(reasons.EndUnknown, unsealed+": the volume of "+v.Member+" cannot be read: "+why)
 		}
 	}
-	return progress.Progressing.Because("Sealing", unsealed+" yet")
+	return progress.Progressing.Because(reasons.Sealing, unsealed+" yet")
 }

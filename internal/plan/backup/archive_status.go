@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const (
@@ -271,25 +272,25 @@ func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
 func (a Archive) offStanding() progress.Condition {
 	switch why := a.pruneProblem(); {
 	case why != "":
-		return progress.Waiting.Because("PruningFailed", "old changes cannot be deleted: "+why)
+		return progress.Waiting.Because(reasons.PruningFailed, "old changes cannot be deleted: "+why)
 	case a.Deleting:
-		return progress.Progressing.Because("Deleting", "the schedule is being deleted")
+		return progress.Progressing.Because(reasons.Deleting, "the schedule is being deleted")
 	case !a.Continuous:
-		return progress.Progressing.Because("TurnedOff", "spec.continuous is unset: the archive expires with its snapshots")
+		return progress.Progressing.Because(reasons.TurnedOff, "spec.continuous is unset: the archive expires with its snapshots")
 	case a.Suspended:
-		return progress.Progressing.Because("Suspended", "no changes are archived: spec.suspend is true")
+		return progress.Progressing.Because(reasons.Suspended, "no changes are archived: spec.suspend is true")
 	case a.OfOriginal != "":
-		return progress.Stalled.Because(PrefixOfOriginal, a.OfOriginal)
+		return progress.Stalled.Because(reasons.PrefixOfOriginal, a.OfOriginal)
 	case a.ClusterMissing:
-		return progress.Progressing.Because("ClusterMissing", "the EtcdCluster does not exist or is being deleted")
+		return progress.Progressing.Because(reasons.ClusterMissing, "the EtcdCluster does not exist or is being deleted")
 	}
-	return progress.Progressing.Because("ClusterNotReady", "archiving begins when the cluster has formed")
+	return progress.Progressing.Because(reasons.ClusterNotReady, "archiving begins when the cluster has formed")
 }
 
 // startObstacle returns why no new archiver starts, or nothing.
 func (a Archive) startObstacle() Obstacle {
 	if why := a.RefusedSteps[StartArchiver{a.ordersFor(Archiver{})}]; why != "" {
-		return Obstacle{Reason: "ArchiverRefused", Message: "the Pod of an archiver cannot be created: " + why}
+		return Obstacle{Reason: reasons.ArchiverRefused, Message: "the Pod of an archiver cannot be created: " + why}
 	}
 	return cmp.Or(a.Obstacle, a.Access)
 }
@@ -299,11 +300,11 @@ func (a Archive) absentStanding(p Archiver) progress.Condition {
 	case obstacle.Reason != "":
 		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
 	case p.isSilent():
-		return progress.Waiting.Because("ArchiverSilent", p.Name+" does not answer the operator on port 8080")
+		return progress.Waiting.Because(reasons.ArchiverSilent, p.Name+" does not answer the operator on port 8080")
 	case p.Problem != "":
-		return progress.Waiting.Because("ArchiverFailing", p.Name+" does not run: "+p.Problem)
+		return progress.Waiting.Because(reasons.ArchiverFailing, p.Name+" does not run: "+p.Problem)
 	}
-	return progress.Progressing.Because("ArchiverStarting", "the archiver is starting")
+	return progress.Progressing.Because(reasons.ArchiverStarting, "the archiver is starting")
 }
 
 func (a Archive) behindStanding(p Archiver) progress.Condition {
@@ -311,9 +312,9 @@ func (a Archive) behindStanding(p Archiver) progress.Condition {
 	case p.Obstacle.Reason != "":
 		return progress.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
 	case p.CaughtUp:
-		return progress.Waiting.Because("ArchiveBehind", fmt.Sprintf("the archive is more than %s behind the cluster", limit))
+		return progress.Waiting.Because(reasons.ArchiveBehind, fmt.Sprintf("the archive is more than %s behind the cluster", limit))
 	}
-	return progress.Progressing.Because("ArchiverStarting", "the archiver is catching up")
+	return progress.Progressing.Because(reasons.ArchiverStarting, "the archiver is catching up")
 }
 
 // damage returns why stored changes cannot be restored, or nothing.
@@ -329,15 +330,15 @@ func (a Archive) damage(r ArchiveRecord) progress.Condition {
 	case a.LacksBase() && a.Obstacle.Reason != "":
 		return progress.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
 	case a.LacksBase() && a.best().Unlisted != "":
-		return progress.Waiting.Because("SnapshotNotListed", fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
+		return progress.Waiting.Because(reasons.SnapshotNotListed, fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
 			"restored: look for a rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
 	case isOpen && !r.Since.IsZero():
-		return progress.Waiting.Because("GapOpen", fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
+		return progress.Waiting.Because(reasons.GapOpen, fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
 			"restored %s", gap.After.Revision, gap.ResumedAt, until))
 	case a.LacksBase():
-		return progress.Progressing.Because("SnapshotNeeded", "changes are archived, but cannot be restored "+until)
+		return progress.Progressing.Because(reasons.SnapshotNeeded, "changes are archived, but cannot be restored "+until)
 	case r.Proof.Outcome == VerificationFailed:
-		return progress.Waiting.Because("ProofFailed", "the archive does not lead to the snapshot "+r.Proof.Message)
+		return progress.Waiting.Because(reasons.ProofFailed, "the archive does not lead to the snapshot "+r.Proof.Message)
 	}
 	return progress.Condition{}
 }
@@ -353,27 +354,18 @@ func (a Archive) followingStanding() progress.Condition {
 	}
 	for _, p := range a.onDuty() {
 		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
-			return progress.Ready.Because("ArchiverFailing", following+" with the earlier settings, because "+p.Name+" fails: "+why)
+			return progress.Ready.Because(reasons.ArchiverFailing, following+" with the earlier settings, because "+p.Name+" fails: "+why)
 		}
 	}
 	switch best, why := a.best(), a.pruneProblem(); {
 	case best.Rival != "":
-		return progress.Ready.Because(PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
+		return progress.Ready.Because(reasons.PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
 			"; give one of the schedules another prefix")
 	case !best.AheadUntil.IsZero():
-		return progress.Ready.Because(ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
+		return progress.Ready.Because(reasons.ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
 			best.AheadUntil.UTC().Format(time.RFC3339))
 	case why != "":
-		return progress.Ready.Because("PruningFailed", following+", but old ones cannot be deleted: "+why)
+		return progress.Ready.Because(reasons.PruningFailed, following+", but old ones cannot be deleted: "+why)
 	}
-	return progress.Ready.Because(Following, following)
+	return progress.Ready.Because(reasons.Following, following)
 }
-
-// Following is the reason of the condition Archiving while nothing is wrong.
-const Following = "Following"
-
-// The reasons of the condition Archiving for which the end can be restored, but people have to look.
-const (
-	PrefixShared = "PrefixShared"
-	ClockAhead   = "ClockAhead"
-)

@@ -95,7 +95,7 @@ func TestFailedProofOutlastsItsSnapshotUntilAnotherOnePasses(t *testing.T) {
 	for _, tc := range []struct {
 		outcome VerificationOutcome
 		want    string
-	}{{VerificationFailed, "ProofFailed"}, {VerificationInconclusive, "ProofFailed"}, {VerificationPassed, Following}} {
+	}{{VerificationFailed, "ProofFailed"}, {VerificationInconclusive, "ProofFailed"}, {VerificationPassed, "Following"}} {
 		a.Snapshots[0].Proof = Proof{Outcome: tc.outcome, At: a.Snapshots[0].EndedAt}
 		a.Recorded = a.NextRecord()
 		if got := a.Archiving(a.Recorded); got.Reason != tc.want {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Retention says which complete snapshots are kept. A snapshot is kept if at least one of the rules keeps it.
@@ -256,7 +257,7 @@ func verifyNewest(s Schedule) (ScheduleDecision, bool) {
 	if newest.Finding == VerificationPassed && len(s.activeSnapshots()) > 0 {
 		return ScheduleDecision{}, false // this one is verified, and a newer one is in progress
 	}
-	return ScheduleDecision{Step: RequestVerification{newest.Name}, Reason: "DrillRequested",
+	return ScheduleDecision{Step: RequestVerification{newest.Name}, Reason: reasons.DrillRequested,
 		Message: fmt.Sprintf("requesting the verification of %s: verify.period is %s", newest.Name, s.VerificationPeriod)}, true
 }
 
@@ -270,7 +271,7 @@ func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
 	for _, o := range slices.Backward(s.Completed()) {
 		isOlder := o.EndedAt.Before(s.StoreCreated) && o.Created.Before(s.StoreCreated)
 		if o.InStore && isOlder && o.Verification.StartedAt.Before(s.StoreCreated) && !s.isFuture(s.StoreCreated) {
-			return ScheduleDecision{Step: RequestVerification{o.Name}, Reason: "DrillRequested",
+			return ScheduleDecision{Step: RequestVerification{o.Name}, Reason: reasons.DrillRequested,
 				Message: "requesting the verification of " + o.Name + ": its PersistentVolumeClaim was created again"}, true
 		}
 	}

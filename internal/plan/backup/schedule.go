@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Overlap says what happens if a run is due while the snapshot of an earlier run is still in progress.
@@ -219,7 +220,7 @@ func deleteWithData(snapshot ScheduledSnapshot, why string) ScheduleDecision {
 	if !snapshot.DeletesData {
 		return ScheduleDecision{Step: MarkForDeletion{snapshot.Name}, Message: fmt.Sprintf("%s is about to be deleted: %s", snapshot.Name, why)}
 	}
-	return ScheduleDecision{Step: DeleteSnapshot{snapshot.Name}, Reason: "SnapshotDeleted",
+	return ScheduleDecision{Step: DeleteSnapshot{snapshot.Name}, Reason: reasons.SnapshotDeleted,
 		Message: fmt.Sprintf("deleting %s and its data: %s", snapshot.Name, why)}
 }
 
@@ -238,7 +239,7 @@ func providePVC(s Schedule) (ScheduleDecision, bool) {
 	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.Refused != "" {
 		return ScheduleDecision{}, false
 	}
-	return ScheduleDecision{Step: ProvidePVC{}, Reason: "ClaimCreated", Message: "creating a PersistentVolumeClaim for the snapshots"}, true
+	return ScheduleDecision{Step: ProvidePVC{}, Reason: reasons.ClaimCreated, Message: "creating a PersistentVolumeClaim for the snapshots"}, true
 }
 
 // updateAccess lets older snapshots outlive the Secrets that they were taken with. Without it they could neither be restored nor expire.
@@ -258,7 +259,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 	}
 	from, known := s.runsSince()
 	if !known {
-		return ScheduleDecision{Step: ResetRuns{}, Reason: "ClockSetBack",
+		return ScheduleDecision{Step: ResetRuns{}, Reason: reasons.ClockSetBack,
 			Message: "the creation time of the schedule is in the future, so the clock was set back: scheduling snapshots from now on"}, true
 	}
 	due, missed, found := progress.LastRun(s.Next, from, s.Now)
@@ -267,7 +268,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 	}
 	if why := s.runObstacle(due); why != "" {
 		message := fmt.Sprintf("the snapshot that was due at %s is skipped: %s", due.Format(time.RFC3339), why)
-		return ScheduleDecision{Step: SkipRun{due}, Reason: "RunLeftOut", Message: withMissed(message, missed), Missed: missed + 1}, true
+		return ScheduleDecision{Step: SkipRun{due}, Reason: reasons.RunLeftOut, Message: withMissed(message, missed), Missed: missed + 1}, true
 	}
 	if s.Overlap == OverlapReplace {
 		for _, a := range s.activeSnapshots() {
@@ -276,7 +277,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 			}
 		}
 	}
-	return ScheduleDecision{Step: TakeSnapshot{due}, Reason: "SnapshotCreated", Missed: missed,
+	return ScheduleDecision{Step: TakeSnapshot{due}, Reason: reasons.SnapshotCreated, Missed: missed,
 		Message: withMissed("taking the snapshot that is due at "+due.Format(time.RFC3339), missed)}, true
 }
 

@@ -7,13 +7,8 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
-
-// SnapshotRefused is the reason if Kubernetes refuses a new EtcdSnapshot, the PVC for it, or a change.
-const SnapshotRefused = "SnapshotRefused"
-
-// PrefixOfOriginal is the reason if a copy in another namespace would write among the backups of its original.
-const PrefixOfOriginal = "PrefixOfOriginal"
 
 // Standing returns whether snapshots are taken as declared, and otherwise the most important problem.
 func (s Schedule) Standing(record ScheduleRecord) progress.Condition {
@@ -21,26 +16,26 @@ func (s Schedule) Standing(record ScheduleRecord) progress.Condition {
 	case found:
 		return trouble
 	case s.Suspended:
-		return progress.Ready.Because("Suspended", "no snapshots are taken: spec.suspend is true")
+		return progress.Ready.Because(reasons.Suspended, "no snapshots are taken: spec.suspend is true")
 	case s.ClusterPaused:
-		return progress.Ready.Because("ClusterPaused", "no snapshots are taken while the cluster is paused")
+		return progress.Ready.Because(reasons.ClusterPaused, "no snapshots are taken while the cluster is paused")
 	case s.ClusterStandby:
-		return progress.Ready.Because("ClusterStandby", "no snapshots are taken until the standby is promoted")
+		return progress.Ready.Because(reasons.ClusterStandby, "no snapshots are taken until the standby is promoted")
 	case record.Success.Snapshot == "":
-		return progress.Ready.Because("NoSnapshotYet", "no snapshot is complete yet")
+		return progress.Ready.Because(reasons.NoSnapshotYet, "no snapshot is complete yet")
 	}
-	return progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: "+record.Success.Snapshot)
+	return progress.Ready.Because(reasons.SnapshotComplete, "the last snapshot is complete: "+record.Success.Snapshot)
 }
 
 // worstProblem returns the problem that people should know first.
 func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool) {
 	failing := func() (progress.Condition, bool) {
-		return progress.Waiting.Because("SnapshotFailed", fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
+		return progress.Waiting.Because(reasons.SnapshotFailed, fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
 			record.Failures, record.Failure)), record.Failures > 0
 	}
 	overdue := func() (progress.Condition, bool) {
 		due, _ := s.Due(record)
-		return progress.Waiting.Because("SnapshotOverdue", fmt.Sprintf("a snapshot was due at %s, and none has been completed since",
+		return progress.Waiting.Because(reasons.SnapshotOverdue, fmt.Sprintf("a snapshot was due at %s, and none has been completed since",
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
 	for _, check := range []func() (progress.Condition, bool){
@@ -62,10 +57,10 @@ func (s Schedule) deletionStanding() (progress.Condition, bool) {
 		}
 	}
 	if len(s.Snapshots) == 0 && s.HasArchive {
-		return progress.Progressing.Because("Deleting", "the archive is being deleted: see the condition Archiving; "+
+		return progress.Progressing.Because(reasons.Deleting, "the archive is being deleted: see the condition Archiving; "+
 			"to keep the archive, set deletionPolicy to Retain"), s.Deleting
 	}
-	return progress.Progressing.Because("Deleting", fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
+	return progress.Progressing.Because(reasons.Deleting, fmt.Sprintf("the schedule is being deleted; snapshots to delete first: %d",
 		len(s.Snapshots))), s.Deleting
 }
 
@@ -73,15 +68,15 @@ func (s Schedule) deletionStanding() (progress.Condition, bool) {
 func (s Schedule) obstacleStanding() (progress.Condition, bool) {
 	switch {
 	case s.Problem != "":
-		return progress.Stalled.Because("InvalidSchedule", s.Problem), true
+		return progress.Stalled.Because(reasons.InvalidSchedule, s.Problem), true
 	case s.takesRuns() && s.NextRun().IsZero():
-		return progress.Stalled.Because("NeverDue", "spec.schedule names a date that never comes"), true
+		return progress.Stalled.Because(reasons.NeverDue, "spec.schedule names a date that never comes"), true
 	case s.OfOriginal != "" && !s.Suspended:
-		return progress.Stalled.Because(PrefixOfOriginal, s.OfOriginal), true
+		return progress.Stalled.Because(reasons.PrefixOfOriginal, s.OfOriginal), true
 	case s.ClusterMissing:
-		return progress.Waiting.Because("ClusterMissing", "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
+		return progress.Waiting.Because(reasons.ClusterMissing, "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.Refused != "":
-		return progress.Waiting.Because(SnapshotRefused, s.Refused), true
+		return progress.Waiting.Because(reasons.SnapshotRefused, s.Refused), true
 	case !s.Suspended && s.Obstacle.Reason != "":
 		return progress.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
 	}
@@ -99,7 +94,7 @@ func (s Schedule) keyStanding() (progress.Condition, bool) {
 	if len(all) == 0 {
 		return progress.Condition{}, false
 	}
-	return progress.Waiting.Because("KeyMissing", fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
+	return progress.Waiting.Because(reasons.KeyMissing, fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
 		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
@@ -111,13 +106,13 @@ func (s Schedule) damageStanding() (progress.Condition, bool) {
 			latest = snapshot
 		}
 	}
-	return progress.Waiting.Because("VerificationFailed", "the verification of "+latest.Name+
+	return progress.Waiting.Because(reasons.VerificationFailed, "the verification of "+latest.Name+
 		" found that its data is wrong: see its condition Verified"), latest.Finding == VerificationFailed
 }
 
 // refusalStanding reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
 func (s Schedule) refusalStanding() (progress.Condition, bool) {
-	return progress.Waiting.Because(SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
+	return progress.Waiting.Because(reasons.SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
 }
 
 // undeletedStanding reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends
@@ -131,7 +126,7 @@ func (s Schedule) undeletedStanding() (progress.Condition, bool) {
 		if !strings.Contains(message, keepDataHint) {
 			message += "; " + keepDataHint
 		}
-		return progress.Waiting.Because("SnapshotNotDeleted", message), true
+		return progress.Waiting.Because(reasons.SnapshotNotDeleted, message), true
 	}
 	return progress.Condition{}, false
 }
@@ -144,6 +139,6 @@ func (s Schedule) unverifiedStanding() (progress.Condition, bool) {
 			last = snapshot
 		}
 	}
-	return progress.Waiting.Because("VerificationInconclusive", fmt.Sprintf("the last verification, of %s, was inconclusive: %s",
+	return progress.Waiting.Because(reasons.VerificationInconclusive, fmt.Sprintf("the last verification, of %s, was inconclusive: %s",
 		last.Name, last.Verification.Message)), s.VerificationPeriod > 0 && last.Verification.Outcome == VerificationInconclusive
 }

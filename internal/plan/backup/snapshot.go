@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Times for snapshots.
@@ -224,7 +225,7 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 	}
 	d := s.run(SaveAgent, s.countAttempts()+1, "")
 	d.Rule = "begin"
-	d.Reason = "Saving"
+	d.Reason = reasons.Saving
 	d.Message = fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, AnsweredRequest: s.Record.AnsweredRequest}
 	return d

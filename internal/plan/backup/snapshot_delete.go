@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 const keepDataHint = "to keep the data and delete only the EtcdSnapshot, set deletionPolicy to Retain"
@@ -20,18 +21,18 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 	// An attempt may have stored something. Once its Job is gone, only the record shows that.
 	if begun := s.countAttempts(); begun > s.Record.Attempts {
 		message := fmt.Sprintf("recording that attempt %d had begun to save the snapshot, so that any data it stored is deleted too", begun)
-		d := s.report(progress.Progressing, "Deleting", message, progress.CacheDelay)
+		d := s.report(progress.Progressing, reasons.Deleting, message, progress.CacheDelay)
 		d.Record.Attempts = begun
 		return d, true
 	}
-	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, s.Verifications), "Deleting", "stopping the running attempt")
+	return s.stopFirstRunning(slices.Concat(s.Inherited, s.Saves, s.Verifications), reasons.Deleting, "stopping the running attempt")
 }
 
 // stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
 // Job to end, because its node may never answer.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
 	endless := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
-	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), endless), "DeletionStopped",
+	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), endless), reasons.DeletionStopped,
 		"deletionPolicy is Retain now: stopping the deletion of the stored data, some of which may be gone")
 }
 
@@ -62,7 +63,7 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	case s.countAttempts() == 0 && !s.beganBefore(), s.Ending:
 		return s.take(RemoveSnapshotFinalizer{}), true
 	case s.NeededBy != "" && (t == nil || t.State != AttemptRunning):
-		return s.report(progress.Waiting, "InUse",
+		return s.report(progress.Waiting, reasons.InUse,
 			fmt.Sprintf("EtcdCluster %s is being restored from the stored data, which is deleted afterwards", s.NeededBy),
 			ObstacleRequeue), true
 	case s.canGiveUpDeletion(t):
@@ -126,7 +127,7 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 	}
 	d := s.run(DeleteAgent, number, "")
 	if number == 1 {
-		d.Reason = "Deleting"
+		d.Reason = reasons.Deleting
 		d.Message = "deleting the stored data"
 	}
 	return d
@@ -137,7 +138,7 @@ func (s Snapshot) runDelete(number int) SnapshotDecision {
 func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 	d := s.report(progress.Progressing, "", "", AgentRequeue)
 	if t.Number == 1 {
-		d.Reason = "Deleting"
+		d.Reason = reasons.Deleting
 		d.Message = fmt.Sprintf("deleting the stored data in Job %s", t.Job)
 		if t.Message != "" {
 			d.Message += ", which waits: " + t.Message

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // awaitInherited waits for a Job that version 0.5 of the operator created for this snapshot, because two Jobs must not write the same
@@ -14,7 +15,7 @@ func awaitInherited(s Snapshot) (SnapshotDecision, bool) {
 		return SnapshotDecision{}, false
 	}
 	t := s.Inherited[0]
-	d := s.report(progress.Progressing, "Saving",
+	d := s.report(progress.Progressing, reasons.Saving,
 		fmt.Sprintf("waiting for the end of Job %s, which version 0.5 of the operator has created; then attempt 1 begins", t.Job), AgentRequeue)
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}

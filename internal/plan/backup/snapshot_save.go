@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its log. This file has the rules of NextSnapshot
@@ -41,7 +42,7 @@ func (s Snapshot) currentSave() *Attempt {
 	case last.State == AttemptRunning && s.isHanging(last):
 		failed := *last
 		failed.State = AttemptFailed
-		failed.Reason = "Interrupted"
+		failed.Reason = reasons.Interrupted
 		failed.Message = "Job " + last.Job + " does not end"
 		failed.Ended = s.Now
 		return &failed
@@ -69,7 +70,7 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(progress.Progressing, "Saving", fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRequeue)
+	d := s.report(progress.Progressing, reasons.Saving, fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRequeue)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
 		d.Message = fmt.Sprintf("%s: attempt %d waits in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
@@ -85,7 +86,7 @@ func saveSucceeded(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptSucceeded {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(progress.Ready, "Complete", t.Message, 0)
+	d := s.report(progress.Ready, reasons.Complete, t.Message, 0)
 	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	d.Basis = t
 	return d, true
@@ -98,7 +99,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	}
 	t := s.currentSave()
 	if t == nil {
-		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: "Interrupted", Message: "its Job was deleted", Ended: s.Now}
+		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: reasons.Interrupted, Message: "its Job was deleted", Ended: s.Now}
 	}
 	d := s.report(progress.Waiting, t.Reason, "", AgentRequeue)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, AnsweredRequest: s.Record.AnsweredRequest}
@@ -129,7 +130,7 @@ func (s Snapshot) end() time.Time { return s.Created.Add(s.Deadline) }
 
 // giveUp returns the decision at the deadline.
 func (s Snapshot) giveUp(why string) SnapshotDecision {
-	d := s.report(progress.Stalled, "DeadlineExceeded", fmt.Sprintf("the snapshot was not complete within %s: %s", s.Deadline, why), 0)
+	d := s.report(progress.Stalled, reasons.DeadlineExceeded, fmt.Sprintf("the snapshot was not complete within %s: %s", s.Deadline, why), 0)
 	d.Record.Phase = SnapshotFailed
 	return d
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Policy is the state of an EtcdDefragPolicy in one reconcile.
@@ -60,14 +61,14 @@ func (p Policy) OpenWindow() time.Time {
 func (p Policy) WhyNotNow(due time.Time) (progress.Condition, bool) {
 	switch {
 	case p.Suspended:
-		return progress.Ready.Because("Suspended", "spec.suspend is true"), true
+		return progress.Ready.Because(reasons.Suspended, "spec.suspend is true"), true
 	case p.Unfinished != "" && (p.Next == nil || !p.MayOverlap):
-		return progress.Ready.Because("Defragmenting", "waiting until EtcdDefrag "+p.Unfinished+" has ended"), true
+		return progress.Ready.Because(reasons.Defragmenting, "waiting until EtcdDefrag "+p.Unfinished+" has ended"), true
 	case due.IsZero() && p.Next == nil:
-		return progress.Ready.Because("OutsideWindow", "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour "+
+		return progress.Ready.Because(reasons.OutsideWindow, "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour "+
 			"for the next one, or a day after a failure"), true
 	case due.IsZero():
-		return progress.Ready.Because("OutsideWindow", "waiting for the next scheduled time"), true
+		return progress.Ready.Because(reasons.OutsideWindow, "waiting for the next scheduled time"), true
 	}
 	return progress.Condition{}, false
 }

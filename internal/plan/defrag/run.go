@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Run is the state of an unfinished EtcdDefrag in one reconcile.
@@ -87,10 +88,8 @@ type Decision struct {
 // RunRequeue is the time between two reconciles of an EtcdDefrag if no watch reports a change.
 const RunRequeue = 10 * time.Second
 
-const reasonMemberGone = "MemberGone"
-
 // NothingToReclaim is the standing of an EtcdDefrag or a policy whose rule selects no member.
-var NothingToReclaim = progress.Ready.Because("NothingToReclaim",
+var NothingToReclaim = progress.Ready.Because(reasons.NothingToReclaim,
 	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
 
 // HasStarted reports whether the members are selected.
@@ -115,13 +114,13 @@ func Next(r Run) Decision {
 	d := Decision{Turns: r.Turns}
 	switch {
 	case !r.HasStarted() && r.isTooLate():
-		d.Condition = progress.Stalled.Because("DeadlineExceeded", "the defragmentation could not begin within spec.startingDeadlineSeconds")
+		d.Condition = progress.Stalled.Because(reasons.DeadlineExceeded, "the defragmentation could not begin within spec.startingDeadlineSeconds")
 	case r.earlierRun() != "":
-		d.Condition = progress.Waiting.Because("AwaitingDefrag", "waiting for the end of EtcdDefrag "+r.earlierRun())
+		d.Condition = progress.Waiting.Because(reasons.AwaitingDefrag, "waiting for the end of EtcdDefrag "+r.earlierRun())
 	case r.HasStarted():
 		return r.followTurns()
 	case r.Cluster == nil:
-		d.Condition = progress.Waiting.Because("ClusterMissing", "there is no EtcdCluster "+r.ClusterName)
+		d.Condition = progress.Waiting.Because(reasons.ClusterMissing, "there is no EtcdCluster "+r.ClusterName)
 	default:
 		return r.selectTurns()
 	}
@@ -165,7 +164,7 @@ func (r Run) followTurns() Decision {
 	d.Condition = summarizeTurns(d.Turns)
 	switch {
 	case d.Request == "" || r.Members[d.Request].Begun:
-	case r.Unready != "" && r.Unready != "Defragmenting":
+	case r.Unready != "" && r.Unready != reasons.Defragmenting:
 		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
 	case r.Activities.SnapshotRunning == plan.Yes:
 		d.Message += "; the next member waits for the end of EtcdSnapshot " + r.Activities.Snapshot
@@ -180,7 +179,7 @@ func (r Run) updatedTurn(t Turn) Turn {
 	case t.Outcome != Pending:
 	case !stays:
 		t.Outcome = Skipped
-		t.Reason = reasonMemberGone
+		t.Reason = reasons.MemberGone
 		t.Finished = r.Now
 	case !m.Finished.IsZero() && m.Reason != "":
 		t.Outcome = Failed
@@ -190,7 +189,7 @@ func (r Run) updatedTurn(t Turn) Turn {
 		t.Result = m.Result
 	case !m.Begun && r.isTooLate():
 		t.Outcome = Failed
-		t.Reason = "DeadlineExceeded"
+		t.Reason = reasons.DeadlineExceeded
 		t.Finished = r.Now
 		t.Message = "the defragmentation of this member could not begin within spec.startingDeadlineSeconds"
 	}
@@ -211,13 +210,13 @@ func summarizeTurns(turns []Turn) progress.Condition {
 	summary := fmt.Sprintf("%d of %d members defragmented, which freed %d MiB", count[Done], len(turns), reclaimed>>20)
 	switch {
 	case count[Pending] > 0:
-		return progress.Progressing.Because("Defragmenting", summary+" so far")
+		return progress.Progressing.Because(reasons.Defragmenting, summary+" so far")
 	case failure != "":
-		return progress.Stalled.Because("DefragFailed", summary+"; "+failure)
+		return progress.Stalled.Because(reasons.DefragFailed, summary+"; "+failure)
 	case count[Done] > 0:
-		return progress.Ready.Because("Defragmented", summary)
-	case slices.ContainsFunc(turns, func(t Turn) bool { return t.Reason == reasonMemberGone }):
-		return progress.Ready.Because(reasonMemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
+		return progress.Ready.Because(reasons.Defragmented, summary)
+	case slices.ContainsFunc(turns, func(t Turn) bool { return t.Reason == reasons.MemberGone }):
+		return progress.Ready.Because(reasons.MemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
 	}
 	return NothingToReclaim
 }

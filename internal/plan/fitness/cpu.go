@@ -1,11 +1,15 @@
 package fitness
 
-import "time"
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // Why a member waits for CPU. etcd counts that wait into its syncs and round trips. No step follows: the load would move with the clients.
 const (
-	CPULimit   Cause = "CPULimit"
-	Overloaded Cause = "Overloaded"
+	CPULimit   Cause = reasons.CPULimit
+	Overloaded Cause = reasons.Overloaded
 )
 
 // IsOfCPU reports whether the cause is a lack of CPU.

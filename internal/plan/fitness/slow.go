@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/quorum"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Why a member is slow.
 const (
-	SlowDisk    Cause = "SlowDisk"
-	SlowNetwork Cause = "SlowNetwork"
+	SlowDisk    Cause = reasons.SlowDisk
+	SlowNetwork Cause = reasons.SlowNetwork
 )
 
 const (

@@ -43,6 +43,3 @@ func JoinNames(s []string) string {
 	}
 	return strings.Join(s, ", ")
 }
-
-// AwaitingTurn is the reason of an object that waits because too many others do the same work.
-const AwaitingTurn = "AwaitingTurn"

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Step is one change for one member.
@@ -29,15 +30,6 @@ const (
 	SetVolumeAside   Step = "SetVolumeAside"
 	DeleteVolume     Step = "DeleteVolume"
 	ExpandVolume     Step = "ExpandVolume" // request the wanted size in its PVC
-)
-
-// Failures that follow from the state of the objects of one member.
-const (
-	VolumeMissing = "VolumeMissing"
-	RestoreFailed = "RestoreFailed"
-	VolumeLost    = "VolumeLost"
-	MemoryLost    = "MemoryLost"
-	NameTaken     = "NameTaken"
 )
 
 // Decision is the next step for one member.
@@ -98,7 +90,7 @@ func maintainMember(p Objects) Decision {
 	case p.Pod.OfPreviousMember:
 		return Decision{Message: "waiting until the Pod of an earlier EtcdMember with this name is gone"}
 	case p.nameConflict() != "":
-		return Decision{Failure: NameTaken, Message: p.nameConflict()}
+		return Decision{Failure: reasons.NameTaken, Message: p.nameConflict()}
 	case p.Volume.Bequeathed:
 		return Decision{Step: TakeOverVolume, Message: "the member keeps its data beside that of an earlier one"}
 	case p.Volume.needsLabels():
@@ -262,7 +254,7 @@ func createMissing(p Objects) Decision {
 	case p.awaitedObjects() != "":
 		return Decision{Message: "waiting until " + p.awaitedObjects()}
 	case p.MissingSource != "":
-		return Decision{Failure: RestoreFailed, Message: "fetching the snapshot needs a missing object: " + p.MissingSource}
+		return Decision{Failure: reasons.RestoreFailed, Message: "fetching the snapshot needs a missing object: " + p.MissingSource}
 	case p.mayStartEmpty():
 		return Decision{Step: CreateGrantedPod, Message: "the member starts for the first time"}
 	default:
@@ -331,18 +323,18 @@ func (p Objects) reportMissingVolume() Decision {
 	pvc := "the PersistentVolumeClaim " + p.Volume.Name
 	switch {
 	case p.Volume.SetAside:
-		return Decision{Failure: VolumeMissing, Message: pvc + " was set aside"}
+		return Decision{Failure: reasons.VolumeMissing, Message: pvc + " was set aside"}
 	case p.isVolumeReplaced() && !p.Volume.Deleting:
-		return Decision{Failure: VolumeMissing, Message: pvc + " was replaced by another one"}
+		return Decision{Failure: reasons.VolumeMissing, Message: pvc + " was replaced by another one"}
 	case p.Volume.Lost:
-		return Decision{Failure: VolumeLost, Message: "the PersistentVolume behind " + pvc + " is gone"}
+		return Decision{Failure: reasons.VolumeLost, Message: "the PersistentVolume behind " + pvc + " is gone"}
 	case p.Volume.Deleting:
-		return Decision{Failure: VolumeMissing, Message: pvc + " is being deleted"}
+		return Decision{Failure: reasons.VolumeMissing, Message: pvc + " is being deleted"}
 	default:
-		return Decision{Failure: VolumeMissing, Message: pvc + " is gone"}
+		return Decision{Failure: reasons.VolumeMissing, Message: pvc + " is gone"}
 	}
 }
 
 func reportMemoryLost() Decision {
-	return Decision{Failure: MemoryLost, Message: "the Pod is gone, and it kept the data in memory"}
+	return Decision{Failure: reasons.MemoryLost, Message: "the Pod is gone, and it kept the data in memory"}
 }

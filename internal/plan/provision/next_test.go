@@ -243,7 +243,7 @@ var memberDecisionClaims = []struct {
 	}},
 	{"a member whose volume was set aside or lost is reported as failed", func(p Objects, r Decision) bool {
 		rests := p.Wanted && !p.Disabled && !p.RemovalConfirmed && !p.ShouldPause && p.Volume.Ours && !p.Pod.Exists && r.Step == Nothing
-		return rests && (p.Volume.SetAside || p.Volume.Lost) && r.Failure != VolumeMissing && r.Failure != VolumeLost
+		return rests && (p.Volume.SetAside || p.Volume.Lost) && r.Failure != "VolumeMissing" && r.Failure != "VolumeLost"
 	}},
 	{"an adopted member never starts empty", func(p Objects, r Decision) bool {
 		return p.Adopted && (r.Step == CreateGrantedPod || r.Step == CreateVolume || r.Step == UseGrant && p.Pod.Gated)

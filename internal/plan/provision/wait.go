@@ -1,6 +1,10 @@
 package provision
 
-import "time"
+import (
+	"time"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
 
 // NewNodeTimeout is how long a Pod counts on a node that an autoscaler has announced (cluster autoscaler: --max-node-provision-time).
 const NewNodeTimeout = 15 * time.Minute
@@ -23,15 +27,15 @@ type Wait struct{ Reason, Message string }
 func ExplainWait(p PendingPod) Wait {
 	switch {
 	case p.Unschedulable && p.ScaleUp != "" && p.Age < NewNodeTimeout:
-		return Wait{"AwaitingNode", "the Pod waits for a new node" + p.ScaleUp}
+		return Wait{reasons.AwaitingNode, "the Pod waits for a new node" + p.ScaleUp}
 	case p.Unbound != "":
-		return Wait{"AwaitingBinding", p.Unbound}
+		return Wait{reasons.AwaitingBinding, p.Unbound}
 	case p.Unschedulable:
 		return Wait{}
 	case p.Node == "":
-		return Wait{"AwaitingBinding", "the Pod waits for the scheduler, or until its volume is provisioned"}
+		return Wait{reasons.AwaitingBinding, "the Pod waits for the scheduler, or until its volume is provisioned"}
 	case p.SandboxFailed:
-		return Wait{"SandboxFailed", "the node cannot create the sandbox of the Pod" + p.LastStep}
+		return Wait{reasons.SandboxFailed, "the node cannot create the sandbox of the Pod" + p.LastStep}
 	}
-	return Wait{"AwaitingKubelet", "the Pod waits for its volumes or images on " + p.Node + p.LastStep}
+	return Wait{reasons.AwaitingKubelet, "the Pod waits for its volumes or images on " + p.Node + p.LastStep}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // explain fills in the phase, status and message of a decision about certificates: how far the change is, and what it waits for.
@@ -26,15 +27,15 @@ func (t Plane) explain(d *Decision) {
 		t.explainRotation(d)
 	case len(d.Publish)+len(d.Restart) > 0 && len(retired) > 0:
 		d.Phase = PhaseDropping
-		d.Reason = "DroppingOldCA"
+		d.Reason = reasons.DroppingOldCA
 		d.Message = fmt.Sprintf("no certificate in use needs CA %s any more: %s", retired.Short(), t.bundleMessage(d))
 	case len(d.Publish)+len(d.Restart) > 0:
 		d.Phase = PhaseBundle
-		d.Reason = "PublishingBundle"
+		d.Reason = reasons.PublishingBundle
 		d.Message = t.bundleMessage(d)
 	case len(d.Give) > 0, len(t.awaitedMembers()) > 0, len(t.membersLacking()) > 0:
 		d.Phase = PhaseRenewing
-		d.Reason = "RenewingCertificates"
+		d.Reason = reasons.RenewingCertificates
 		d.Message = t.certificatesMessage(d)
 	default:
 		t.reportSettled(d)
@@ -58,7 +59,7 @@ func (t Plane) allExpired() bool {
 
 func (t Plane) explainExpired(d *Decision) {
 	d.Phase = PhaseExpired
-	d.Reason = "CertificatesExpired"
+	d.Reason = reasons.CertificatesExpired
 	var helpless []string
 	for _, m := range t.Members {
 		if !t.isAccepted(m.Given.Leaf) && t.chooseOffer(m) < 0 {
@@ -88,7 +89,7 @@ func (t Plane) explainExpired(d *Decision) {
 // explainRotation describes a change of the CA while certificates of the old one may still be in use.
 func (t Plane) explainRotation(d *Decision) {
 	d.Phase = PhaseBundle
-	d.Reason = "TrustingBothCAs"
+	d.Reason = reasons.TrustingBothCAs
 	fresh, left := t.newCAs()
 	switch {
 	case t.hasMemoryMember() && t.rejectsRestartedMember():
@@ -102,7 +103,7 @@ func (t Plane) explainRotation(d *Decision) {
 		d.RequeueAfter = min(left, progress.RepairDelay)
 	default:
 		d.Phase = PhaseLeaves
-		d.Reason = "ReplacingCertificates"
+		d.Reason = reasons.ReplacingCertificates
 		d.Message = t.certificatesMessage(d)
 		if c, waiting := t.clientInGracePeriod(); waiting && len(d.Give)+len(t.awaitedMembers())+len(t.membersLacking()) == 0 {
 			d.Message += fmt.Sprintf("; client %s has until %s to use its new certificate", c.Name, t.formatTimeIn(t.Grace-c.For))
@@ -235,7 +236,7 @@ func (t Plane) retiredCAs(bundle TrustedCAs) (old TrustedCAs) {
 func (t Plane) reportSettled(d *Decision) {
 	d.Phase = PhaseSettled
 	d.Status = progress.Ready
-	d.Reason = "CertificatesValid"
+	d.Reason = reasons.CertificatesValid
 	d.RequeueAfter = progress.IdleDelay
 	var first, renew time.Time
 	for _, m := range t.Members {

@@ -24,6 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/ownership"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
@@ -189,7 +190,7 @@ func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1al
 	case ownership.AwaitOwner:
 		if waited >= overlapAfter && !w.warned {
 			w.warned = true
-			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, "ShardsOverlap", "Take",
+			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.ShardsOverlap, "Take",
 				"shard %s selects this cluster, but shard %s keeps it", k.Name, kube.OwnerOf(c))
 		}
 		return progress.RetryDelay, nil
@@ -267,11 +268,11 @@ func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step
 		return errors.New("record the shard of the cluster: Kubernetes drops status.shard: upgrade the CustomResourceDefinitions")
 	}
 	if step == ownership.Release {
-		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "ShardReleased", "Release",
+		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardReleased, "Release",
 			"shard %s does not select this cluster; its status is not updated until another shard takes it", k.Name)
 	}
 	if step == ownership.Take {
-		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, "ShardChanged", "Take", "shard %s manages this cluster now", k.Name)
+		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardChanged, "Take", "shard %s manages this cluster now", k.Name)
 	}
 	return nil
 }

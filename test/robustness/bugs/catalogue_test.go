@@ -100,8 +100,8 @@ var bugs = []bug{
 	{
 		name:   "unbudgeted",
 		breaks: "Replacements are started without being recorded, so their limit per hour is never reached.",
-		edits: []edit{{planner + "member_replace.go", `return takeStep(RecordReplacement{m.Name, reason}, "ReplacingMember",`,
-			`return takeStep(MarkLeaving{m.Name, reason, m.RecordedVoter}, "ReplacingMember",`}},
+		edits: []edit{{planner + "member_replace.go", `return takeStep(RecordReplacement{m.Name, reason}, reasons.ReplacingMember,`,
+			`return takeStep(MarkLeaving{m.Name, reason, m.RecordedVoter}, reasons.ReplacingMember,`}},
 		suite: scripted, caughtBy: "internal/plan: scenarios",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},

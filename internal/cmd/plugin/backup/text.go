@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Text renders a table of snapshots, and a table of their schedules.
@@ -74,7 +75,7 @@ func schedulesText(schedules []Schedule, p ui.Page, now time.Time, all bool) str
 			painted = ui.Yellow
 		case s.Archive != nil:
 			status, painted = s.Archive.Sentence()
-		case s.Reason != "SnapshotComplete":
+		case s.Reason != reasons.SnapshotComplete:
 			status = s.Message
 			painted = ui.Plain
 		}

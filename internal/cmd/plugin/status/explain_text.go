@@ -6,7 +6,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
-	"github.com/cozystack/etcd-operator/internal/reason"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // Text renders an Explanation as text.
@@ -37,8 +37,8 @@ func decisionText(out *strings.Builder, d Decision, p ui.Page) {
 	}
 	out.WriteString(p.Field("Step", step, ui.Plain))
 	out.WriteString(p.Field("Next", nextText(d), ui.Plain))
-	if known, _ := reason.Find("Clusters", d.Reason); known.Do != "" {
-		out.WriteString(p.Field("Advice", reason.Plain(known.Do), ui.Plain))
+	if known, _ := reasons.Find("Clusters", d.Reason); known.Do != "" {
+		out.WriteString(p.Field("Advice", reasons.Plain(known.Do), ui.Plain))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // notServing is the state of a member that runs, but fails its clients.
@@ -63,7 +64,7 @@ func failingState(p plan.Member, quorumServes bool) string {
 
 // followsFromMeasurements reports whether a is a step that depends on a comparison of the members' speed, which the status does not have.
 func (a Answer) followsFromMeasurements() bool {
-	return slices.Contains([]string{"RelievingLeader", "WithholdingClients", "FreeingClients"}, a.Reason)
+	return slices.Contains([]string{reasons.RelievingLeader, reasons.WithholdingClients, reasons.FreeingClients}, a.Reason)
 }
 
 // measurementNotes say where the decision of the plugin may differ from that of the operator, because only the operator measures.

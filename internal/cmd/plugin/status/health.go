@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
@@ -74,9 +75,9 @@ func healthWithoutQuorum(v healthInputs) Health {
 		return Degraded
 	case v.available.Reason == v1alpha2.ReasonStandby && v.status != progress.Stalled:
 		return Forming
-	case v.reason == "Starting", v.reason == "Resuming":
+	case v.reason == reasons.Starting, v.reason == reasons.Resuming:
 		return Starting
-	case v.unknown, v.available.Reason == "CertificateRefused", v.available.Reason == v1alpha2.ReasonAuthRequired:
+	case v.unknown, v.available.Reason == reasons.CertificateRefused, v.available.Reason == v1alpha2.ReasonAuthRequired:
 		return Unknown
 	}
 	return Unavailable

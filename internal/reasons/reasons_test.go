@@ -1,4 +1,4 @@
-package reason
+package reasons
 
 import (
 	"flag"
@@ -20,7 +20,7 @@ var rewrite = flag.Bool("rewrite", false, "write docs/reference/reasons.md")
 func TestThePageIsUpToDate(t *testing.T) {
 	const file = "../../docs/reference/reasons.md"
 	var b strings.Builder
-	b.WriteString("<!-- Generated from internal/reason: go test ./internal/reason -rewrite -->\n\n# Reasons\n\n" +
+	b.WriteString("<!-- Generated from internal/reasons: go test ./internal/reasons -rewrite -->\n\n# Reasons\n\n" +
 		"The reasons in conditions and Events, what they mean, and what to do. " +
 		"Without an entry in the last column the operator continues by itself.\n")
 	for _, topic := range Topics {
@@ -35,7 +35,7 @@ func TestThePageIsUpToDate(t *testing.T) {
 		}
 	}
 	if have, err := os.ReadFile(file); err != nil || string(have) != b.String() {
-		t.Errorf("%s differs from the code (%v): go test ./internal/reason -rewrite", file, err)
+		t.Errorf("%s differs from the code (%v): go test ./internal/reasons -rewrite", file, err)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestEachReasonOfTheOperatorIsExplained(t *testing.T) {
 	}
 	for name, place := range used {
 		if _, known := Find("", name); !known {
-			t.Errorf("%s (%s) has no explanation in internal/reason", name, place)
+			t.Errorf("%s (%s) has no explanation in internal/reasons", name, place)
 		}
 	}
 }

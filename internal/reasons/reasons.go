@@ -1,8 +1,8 @@
-// Package reason explains the reasons in conditions and Events, and how to solve the problems behind them.
+// Package reasons explains the reasons in conditions and Events, and how to solve the problems behind them.
 //
 // docs/reference/reasons.md is generated from these lists, and "kubectl etcd explain" shows the entry of the current reason.
 // A test fails if the operator uses a reason that has no entry here.
-package reason
+package reasons
 
 import (
 	"regexp"

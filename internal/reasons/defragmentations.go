@@ -1,0 +1,34 @@
+package reasons
+
+// defragmentations explains the reasons of EtcdDefrags and EtcdDefragPolicies. Each entry has a name, a meaning, and what to do.
+var defragmentations = []Reason{
+	{Defragmenting, "Members are being defragmented.", ""},
+	{Defragmented, "The selected members were defragmented.", ""},
+	{NothingToReclaim, "No database has enough free space for `spec.rule` to select its member.",
+		"If keys were deleted, drop the history first: `kubectl etcd compact CLUSTER`."},
+	{AwaitingDefrag, "An earlier EtcdDefrag of the same cluster is unfinished.", ""},
+	{ClusterMissing, "The EtcdCluster does not exist.", "Correct `spec.clusterRef`."},
+	{ClusterNotReady, "Not all members are healthy.", "See the EtcdCluster."},
+	{CorruptAlarm, "etcd has raised CORRUPT, so no member is defragmented.", "See the EtcdCluster."},
+	{DefragFailed, "At least one member was not defragmented, or Kubernetes refuses new EtcdDefrags.", "See the message."},
+
+	// Policies.
+	{OutsideWindow, "The policy waits for the next time of `spec.schedule`. Without a schedule, it waits until an hour after its last " +
+		"EtcdDefrag.", ""},
+	{Paused, "The cluster is paused.", ""},
+	{DeadlineExceeded, "The defragmentation of some members could not begin within `spec.startingDeadlineSeconds`.",
+		"See what the EtcdCluster was waiting for."},
+	{Suspended, "`spec.suspend` is true.", ""},
+	{InvalidSchedule, "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},
+
+	// Members.
+	{BelowThreshold, "`rule` of the EtcdDefrag does not select the member. Without a rule, members with more than 200 MiB of free " +
+		"space are selected.", ""},
+	{NotNamed, "`members` of the EtcdDefrag does not name the member.", ""},
+	{MemberGone, "The member has left the cluster in the meantime.", ""},
+	{Interrupted, "The container of etcd restarted before the defragmentation was done. The database is as before.",
+		"See why it restarted, then create another EtcdDefrag. With large values, it may need more memory."},
+	{RefusedByEtcd, "etcd returned an error, and the database is as before.", "See the message."},
+	{FaultyVersion, "etcd before 3.5.6 can damage its data if it crashes while it is defragmented.", "Update `spec.version`."},
+	{NoRoomForCopy, "The volume has no room for a copy of the data, which a defragmentation needs.", "Raise `spec.storage.size`."},
+}

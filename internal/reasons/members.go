@@ -1,0 +1,113 @@
+package reasons
+
+// members explains the reasons in the conditions, failures and Events of an EtcdMember. Each entry has a name, a meaning, and what to do.
+var members = []Reason{
+	// Conditions.
+	{Serving, "The member serves clients.", ""},
+	{NotServing, "etcd runs, but cannot answer reads that need a majority. If a majority serves without the member, the operator " +
+		"restarts it, and replaces it if that does not help.",
+		"See the conditions `Available` and `Ready` of the EtcdCluster. They name the cause."},
+	{Starting, "The member is starting.", ""},
+	{Dormant, "The cluster is paused, and the member's Pod is stopped.", ""},
+	{Leaving, "The member is being removed.", ""},
+	{Voter, "The member is a voter, and the operator has recorded its member ID and its volume.", ""},
+	{NotYetVoter, "The member is a learner, or has not joined yet.", ""},
+	{AsDesired, "The member runs the version of the spec.", ""},
+	{Differs, "The member's version differs from the one in its spec. Members restart one by one.", ""},
+
+	// The Pod is pending.
+	{AwaitingNode, "An autoscaler adds a node for the Pod.", ""},
+	{AwaitingBinding, "The Pod waits for the scheduler, or until its volume is provisioned.",
+		"If this continues, see the Events of the PersistentVolumeClaim."},
+	{AwaitingKubelet, "The node attaches and mounts the Pod's volumes, or pulls its images.",
+		"If this continues, correct the cause that the message quotes."},
+	{SandboxFailed, "The node cannot create the sandbox of the Pod, which includes its network.",
+		"Correct the cause that the message quotes."},
+
+	// Events.
+	{PodCreated, "The operator created the member's Pod.", ""},
+	{PodDeleted, "The operator deleted the member's Pod. The message gives the cause.", ""},
+	{PersistentVolumeClaimCreated, "The operator created the member's volume.", ""},
+	{PersistentVolumeClaimDeleted, "The operator deleted the member's volume. The message gives the cause.", ""},
+
+	// The volume grows.
+	{Requested, "In `status.failure`: a replacement of the member was requested with the annotation `etcd-operator.cozystack.io/replace`." +
+		" In the condition `VolumeExpanding`: the expansion of the volume was requested.", ""},
+	{Resizing, "The storage enlarges the volume.", ""},
+	{FileSystemResizePending, "The node still has to enlarge the file system.", ""},
+	{Refused, "Kubernetes refuses to enlarge the volume.", "Correct the cause that the message quotes."},
+	{Failed, "The storage or the node failed to enlarge the volume.", "See the message, and the Events of the PersistentVolumeClaim."},
+	{VolumeExpanded, "The volume has its new size.", ""},
+	{VolumeExpansionRefused, "Kubernetes refuses to enlarge the volume.", "Correct the cause that the message quotes."},
+	{VolumeExpansionFailed, "The storage or the node failed to enlarge the volume.", "See the Events of the PersistentVolumeClaim."},
+
+	// The data is gone or damaged: the operator replaces the member.
+	{
+		VolumeMissing, "The PersistentVolumeClaim was deleted, or replaced by another one with the same name.",
+		"Do not restore it from a backup: a new member copies the data from the others.",
+	},
+	{
+		VolumeTerminating, "The PersistentVolumeClaim was deleted, but exists as long as the Pod does.",
+		"Do not delete the Pod: the operator first adds a new member.",
+	},
+	{VolumeLost, "The PersistentVolume behind the claim is gone.", ""},
+	{MemoryLost, "The Pod that held the data in memory is gone.", ""},
+	{DataLost, "The volume is empty or lacks etcd's log, although the member has run on it.", "Find out what changed the volume."},
+	{ForeignData, "The volume holds the data of another member or cluster.", "Find out what changed the volume."},
+	{CorruptLog, "etcd cannot read its write-ahead log.", "If this happens again, check the disk of the node."},
+	{CorruptDatabase, "etcd cannot read its database.", "If this happens again, check the disk of the node."},
+	{DataInconsistent, "When the member started, it found that its data differs from that of its peers.",
+		"If this happens again, check the disk of the node."},
+	{DataDiverged, "The member's data differs from that of the majority.", "If this happens again, check the disk of the node."},
+	{MembershipMoved, "Members joined or left before this one started for the first time, so its configuration is outdated.", ""},
+	{PeerURLMismatch, "etcd lists the new member under another peer URL.", ""},
+	{RemovedFromEtcd, "etcd reports that the member was removed.", ""},
+
+	// The node or the network.
+	{NodeLost, "The node is gone or down, and no other node can access the data of the member.",
+		"Repair the node, or start one in the volume's zone. Otherwise the member is replaced after `nodeLossGracePeriodSeconds`."},
+	{NodeDown, "The node is down. The member can move to another node, but only after you confirm that this one is off.",
+		"If the node is off, taint it with `node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`."},
+	{Unreachable, "etcd runs, but neither the operator nor the leader reaches it.", "Check the network of the node, and network policies."},
+
+	// The environment: the member continues when it is repaired.
+	{Crashing, "etcd exits repeatedly.", "See the message, and `kubectl logs --previous`."},
+	{DataUnreadable, "The volume cannot be read or written.", "Give it the owner and mode that the message names, or check mount and disk."},
+	{DiskFull, "The database and the write-ahead log have filled the volume.",
+		"Raise `spec.storage.size`. With large values, also lower `options.snapshotCount`."},
+	{OutOfMemory, "The container reached its memory limit.",
+		"Raise the memory limit in `spec.resources`. With large values, also lower `options.snapshotCatchUpEntries`."},
+	{AddressInUse, "Another process uses one of etcd's ports.",
+		"Find that process. It must run in the member's Pod, because members do not use the network of the node."},
+	{
+		VersionRefused, "This version of etcd does not start on the data of another one.",
+		"Set `spec.version` to the version that the message names.",
+	},
+	{ConfigurationRefused, "etcd does not accept its flags.", "Correct the option that the message names."},
+	{
+		Unschedulable, "No node accepts the Pod.",
+		"See the scheduler's explanation in the message: resources, affinity, taints or the zone of the volume.",
+	},
+	{ImageUnavailable, "The image cannot be pulled.", "Check the registry, the image's name and `spec.imagePullSecrets`."},
+	{
+		ContainerNotCreated, "The node cannot create or start a container of the Pod.",
+		"Correct the cause that the message quotes, such as a missing Secret.",
+	},
+	{
+		SidecarFailing, "A container that something else has added to the Pod fails, such as the proxy of a service mesh. " +
+			"The Service sends no clients to this member.",
+		"See the logs of the container that the message names.",
+	},
+	{
+		WebhookUnavailable, "Kubernetes cannot create the Pod or the volume, because an admission webhook does not answer.",
+		"Repair the webhook that the message names.",
+	},
+	{
+		PodRefused, "Kubernetes refuses the Pod or the volume, for example because of a quota or a policy.",
+		"Correct the cause that the message quotes.",
+	},
+	{
+		NameTaken, "The member needs an object whose name is already used by an object that does not belong to it.",
+		"Check what uses the object that the message names. Then delete it.",
+	},
+}
