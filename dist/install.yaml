@@ -137,7 +137,7 @@ spec:
                 type: object
               affinity:
                 description: |-
-                  Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+                  Affinity defines on which nodes member Pods can run. Members are spread over nodes and zones where
                   possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
                   status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
@@ -652,7 +652,7 @@ spec:
                     description: |-
                       RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
                       changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-                      bytes. Unset means that root logs in only with a certificate: clients must then need certificates.
+                      bytes. Unset means that root authenticates only with a certificate: tls.client must then require client certificates.
                     properties:
                       key:
                         description: Key in the Secret. Default password.
@@ -672,18 +672,19 @@ spec:
                     x-kubernetes-map-type: atomic
                   signedTokens:
                     description: |-
-                      SignedTokens lets logins survive restarts and replacements of members. Any change of a user or role then ends all
-                      logins. Changing this field restarts the members.
+                      SignedTokens uses JWTs, which stay valid when members restart or are replaced. Any change of a user or role then revokes all
+                      tokens. Changing this field restarts the members.
                     properties:
                       keyVersion:
                         description: KeyVersion numbers the key. Raise it to replace
-                          the key, which ends all logins. Default 0.
+                          the key, which revokes all tokens. Default 0.
                         format: int32
                         minimum: 0
                         type: integer
                       lifetime:
-                        description: Lifetime is how long a token is valid after the
-                          login. Using the token does not extend it. Default 24h.
+                        description: Lifetime is how long a token is valid after it
+                          was issued. Using the token does not extend it. Default
+                          24h.
                         maxLength: 32
                         pattern: ^([0-9]+(s|m|h))+$
                         type: string
@@ -719,7 +720,7 @@ spec:
                         passwordSecretRef:
                           description: |-
                             PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
-                            changes, the operator changes it in etcd too. Unset means that the user logs in only with a certificate.
+                            changes, the operator changes it in etcd too. Unset means that the user authenticates only with a certificate.
                           properties:
                             key:
                               description: Key in the Secret. Default password.
@@ -782,8 +783,8 @@ spec:
                     properties:
                       orEmpty:
                         description: |-
-                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
-                          the first day and the day after a disaster. A running cluster can get it too.
+                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
+                          first deployment and for disaster recovery. It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -791,8 +792,8 @@ spec:
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
                           Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-                          floor from the clock, so that two restores of one snapshot share none.
+                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
+                          revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -831,7 +832,7 @@ spec:
                                 type: string
                                 x-kubernetes-validations:
                                 - message: 'container must be a name such as etcd:
-                                    folders belong in key'
+                                    a path belongs in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -873,8 +874,8 @@ spec:
                                   rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                     && self == oldSelf.value()
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   clientID:
                                     description: ClientID is the ID of the managed
@@ -907,7 +908,7 @@ spec:
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           encryptionSecretRef:
                             description: |-
-                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                               leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
@@ -935,7 +936,7 @@ spec:
                                 type: string
                                 x-kubernetes-validations:
                                 - message: 'bucket must be a name such as etcd, without
-                                    gs://: folders belong in key'
+                                    gs://: a path belongs in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -976,8 +977,8 @@ spec:
                                   rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                     && self == oldSelf.value()
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   provider:
                                     description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -1095,7 +1096,7 @@ spec:
                                 - message: 'endpoint must be a URL of scheme http
                                     or https without a path, for example https://s3.example.com:9000:
                                     the name of the bucket belongs in bucket, and
-                                    folders in key'
+                                    a path in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^https?://[^/?#@]+/?$')) ||
                                     oldSelf.hasValue() && self == oldSelf.value()
@@ -1147,9 +1148,9 @@ spec:
                             || has(self.encryptionSecretRef)) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       until:
-                        description: Until restores a point from the archive of a
-                          continuous backup. Source is then the destination of its
-                          schedule. {} is the end.
+                        description: Until restores a point in time from a continuous
+                          backup. Source must be the schedule's destination. {} means
+                          the latest point.
                         properties:
                           revision:
                             description: Revision is the last revision to restore.
@@ -1163,8 +1164,8 @@ spec:
                             type: string
                           timeline:
                             description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several fit. "kubectl etcd
-                              archive" lists them.
+                              to use. It is needed only if several timelines match.
+                              "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -1375,7 +1376,7 @@ spec:
                         rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
                           || oldSelf.hasValue() && self == oldSelf.value()
                       - message: 'set feature-gates in extraArgs: etcd does not accept
-                          this variable beside the operator''s flag'
+                          this variable together with the operator''s flag'
                         optionalOldSelf: true
                         rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
                           && self == oldSelf.value()
@@ -1405,8 +1406,8 @@ spec:
                   rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
                     && self == oldSelf.value()
                 - message: 'extraArgs has a flag that the operator manages: names,
-                    directories, addresses, membership, certificates, tokens, the
-                    log''s output, or config-file'
+                    directories, addresses, membership, certificates, tokens, log
+                    output, or config-file'
                   optionalOldSelf: true
                   rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -1440,8 +1441,8 @@ spec:
                   rule: (self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               imagePullSecrets:
-                description: ImagePullSecrets are the Secrets that the Pods of members
-                  use to pull images.
+                description: ImagePullSecrets are the Secrets that member Pods use
+                  to pull images.
                 items:
                   description: |-
                     LocalObjectReference contains enough information to let you locate the
@@ -1487,13 +1488,13 @@ spec:
                   it over. "etcd-migrate join" writes this field.
                 properties:
                   clusterID:
-                    description: ClusterID is its ID in hexadecimal.
+                    description: ClusterID is the ID of the external cluster, in hexadecimal.
                     maxLength: 16
                     pattern: ^0*[1-9a-f][0-9a-f]*$
                     type: string
                   endpoints:
-                    description: Endpoints are client URLs of its members. To those
-                      with http://, root's password travels unencrypted.
+                    description: Endpoints are client URLs of the external members.
+                      With http://, root's password is sent unencrypted.
                     items:
                       maxLength: 270
                       type: string
@@ -1505,12 +1506,13 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   peerAutoTLS:
-                    description: PeerAutoTLS says that its members run with --peer-auto-tls.
+                    description: PeerAutoTLS says that the external members run with
+                      --peer-auto-tls.
                     type: boolean
                   stage:
                     default: Learn
                     description: Stage is Learn (one learner), Vote (all members vote),
-                      Own (outside members are removed once they stop), or Leave.
+                      Own (external members are removed once they stop), or Leave.
                     enum:
                     - Learn
                     - Vote
@@ -1538,7 +1540,7 @@ spec:
                     default: 5
                     description: |-
                       MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-                      ReplacementBudgetSpent. One more is allowed to return from new settings that fail to those that members run with.
+                      ReplacementBudgetSpent. One more is allowed to roll back a failed configuration.
                     format: int32
                     minimum: 1
                     type: integer
@@ -1562,13 +1564,13 @@ spec:
                     type: integer
                   spare:
                     description: |-
-                      Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+                      Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
                       more replicas. Clients must not use the headless Service, which lists the spare too.
                     type: boolean
                   spareGracePeriodSeconds:
                     description: |-
-                      SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
-                      takes its place. Default 15.
+                      SpareGracePeriodSeconds is how long a voter may be unreachable, for the operator and for etcd's leader, before a ready spare
+                      replaces it. Default 15.
                     format: int32
                     minimum: 10
                     type: integer
@@ -1585,8 +1587,8 @@ spec:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1627,8 +1629,8 @@ spec:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1664,14 +1666,14 @@ spec:
                     type: array
                   stores:
                     description: |-
-                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's login. Default: anywhere. An empty
+                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's token service. Default: anywhere. An empty
                       list allows none.
                     items:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1710,7 +1712,7 @@ spec:
                 additionalProperties:
                   type: string
                 description: NodeSelector limits members to nodes with these labels.
-                  The Pods of startup checks and snapshots get it too.
+                  Startup check and snapshot Pods inherit it.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
@@ -1723,7 +1725,7 @@ spec:
                 properties:
                   authTokenTTLSeconds:
                     description: |-
-                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                       auth.signedTokens.
                     format: int32
                     minimum: 10
@@ -1740,13 +1742,13 @@ spec:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                       number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                      If it is unset, the operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
                     description: |-
                       BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                      together. They are in the write-ahead log before that. Default 100ms.
+                      together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1762,8 +1764,8 @@ spec:
                     minimum: 1
                     type: integer
                   bcryptCost:
-                    description: BcryptCost is the cost of the hashes of new passwords.
-                      Each step doubles the time of a login. Default 10.
+                    description: BcryptCost is the cost of hashing new passwords.
+                      Each step doubles the authentication time. Default 10.
                     format: int32
                     maximum: 12
                     minimum: 4
@@ -1874,7 +1876,7 @@ spec:
                         && self == oldSelf.value()
                   grpcKeepAliveTimeout:
                     description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                       20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1931,8 +1933,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxWALs:
-                    description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
+                    description: MaxWALs is how many WAL files etcd keeps. 0 means
+                      all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1948,7 +1950,7 @@ spec:
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                       QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
@@ -1956,15 +1958,15 @@ spec:
                     type: integer
                   snapshotCatchUpEntries:
                     description: |-
-                      SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the log. Default 5000.
+                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                      the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
                     description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                      its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1988,7 +1990,7 @@ spec:
                         && self == oldSelf.value()
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -2033,8 +2035,8 @@ spec:
                   rule: (!has(self.cipherSuites) || !has(self.tlsMinVersion) || self.tlsMinVersion
                     != 'TLS1.3') || oldSelf.hasValue() && self == oldSelf.value()
               priorityClassName:
-                description: PriorityClassName is the PriorityClass of the Pods of
-                  members. The Pods of startup checks and snapshots get it too.
+                description: PriorityClassName is the PriorityClass of member Pods.
+                  Startup check and snapshot Pods inherit it.
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
@@ -2052,7 +2054,7 @@ spec:
                 type: integer
               recovery:
                 description: |-
-                  Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
+                  Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
                   It needs a token, and each token works once. "kubectl etcd recover" writes this field.
                 properties:
                   cancel:
@@ -2062,11 +2064,11 @@ spec:
                   force:
                     description: |-
                       Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-                      It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
+                      It also stops the members early if no node has capacity for one more, and stops in-memory members whose data cannot be saved.
                     type: boolean
                   nodesOff:
                     description: |-
-                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                      NodesOff are nodes that you know to be powered off, although Kubernetes only sees that they do not respond. The
                       recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                     items:
                       type: string
@@ -2105,8 +2107,8 @@ spec:
                             maxLength: 63
                             type: string
                             x-kubernetes-validations:
-                            - message: 'container must be a name such as etcd: folders
-                                belong in key'
+                            - message: 'container must be a name such as etcd: a path
+                                belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -2148,8 +2150,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               clientID:
                                 description: ClientID is the ID of the managed identity
@@ -2182,7 +2184,7 @@ spec:
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
                         description: |-
-                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                           leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                         properties:
                           name:
@@ -2210,7 +2212,7 @@ spec:
                             type: string
                             x-kubernetes-validations:
                             - message: 'bucket must be a name such as etcd, without
-                                gs://: folders belong in key'
+                                gs://: a path belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -2251,8 +2253,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               provider:
                                 description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -2369,7 +2371,7 @@ spec:
                             x-kubernetes-validations:
                             - message: 'endpoint must be a URL of scheme http or https
                                 without a path, for example https://s3.example.com:9000:
-                                the name of the bucket belongs in bucket, and folders
+                                the name of the bucket belongs in bucket, and a path
                                 in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
@@ -2428,7 +2430,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After a loss of quorum, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
                       restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
@@ -2439,9 +2441,9 @@ spec:
                       rule: (self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$'))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   until:
-                    description: Until restores a point from the archive of a continuous
-                      backup. Source is then the destination of its schedule. {} is
-                      the end.
+                    description: Until restores a point in time from a continuous
+                      backup. Source must be the schedule's destination. {} means
+                      the latest point.
                     properties:
                       revision:
                         description: Revision is the last revision to restore.
@@ -2455,8 +2457,8 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several fit. "kubectl etcd archive"
-                          lists them.
+                          use. It is needed only if several timelines match. "kubectl
+                          etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2473,9 +2475,9 @@ spec:
                         && self == oldSelf.value()
                   volumes:
                     description: |-
-                      Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                      Volumes are PersistentVolumeClaims of current or earlier members of this cluster. The one with the newest data is used. If
                       snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-                      <claim>/<directory> names data that was set aside on a volume that a later member uses.
+                      <pvc>/<directory> names data that was set aside on a volume that a later member uses.
                     items:
                       type: string
                     maxItems: 16
@@ -2574,8 +2576,8 @@ spec:
                     type: object
                 type: object
               schedulerName:
-                description: 'SchedulerName is the scheduler for the Pods of members,
-                  startup checks and snapshots. Default: that of Kubernetes.'
+                description: SchedulerName is the scheduler for member, startup check
+                  and snapshot Pods. Unset means the default scheduler.
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
@@ -2597,7 +2599,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: MaxSize lets volumes grow by themselves up to this
+                    description: MaxSize lets volumes grow automatically up to this
                       size, if their StorageClass allows expansion. Unset turns that
                       off.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
@@ -2675,7 +2677,7 @@ spec:
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
@@ -3095,8 +3097,8 @@ spec:
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
                 type: object
               tolerations:
-                description: Tolerations let the Pods of members run on nodes with
-                  taints. The Pods of startup checks and snapshots get them too.
+                description: Tolerations let member Pods run on nodes with taints.
+                  Startup check and snapshot Pods inherit them.
                 items:
                   description: |-
                     The pod this Toleration is attached to tolerates any taint that matches
@@ -3149,7 +3151,7 @@ spec:
                 type: array
               topologySpreadConstraints:
                 description: |-
-                  TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+                  TopologySpreadConstraints define how member Pods are spread over nodes and zones. They replace the
                   default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
@@ -3336,8 +3338,8 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
-                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
+                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
                       etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
@@ -3451,8 +3453,8 @@ spec:
               it.
             properties:
               ancestors:
-                description: Ancestors are the points from which the timeline in restoredFrom
-                  and those before it began, the newest first.
+                description: Ancestors are the points at which the timeline in restoredFrom
+                  and its predecessors branched off, newest first.
                 items:
                   description: ArchivePoint is a point in an archive that can be restored.
                   properties:
@@ -3485,8 +3487,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Held has the users, roles and passwords in which spec.auth differed from the primary at a promotion, each with what was declared.
-                      The operator leaves each one alone until its declaration changes.
+                      Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
+                      time. The operator does not reconcile an entry until its declaration changes.
                     type: object
                   keptOn:
                     description: |-
@@ -3550,8 +3552,9 @@ spec:
                 description: Autoscaling is the state of spec.verticalAutoscaling.
                 properties:
                   autoscaler:
-                    description: Autoscaler is the name of the one that the operator
-                      follows. It is unset while members only keep what they have.
+                    description: Autoscaler names the VerticalPodAutoscaler that the
+                      operator follows. While it is unset, members keep their current
+                      resources.
                     type: string
                   current:
                     description: Current is the recommendation that members get.
@@ -3571,11 +3574,11 @@ spec:
                         type: boolean
                     type: object
                   failure:
-                    description: Failure says why the last recommendation was withdrawn.
+                    description: Failure says why the last recommendation was rolled
+                      back.
                     type: string
                   failures:
-                    description: Failures counts the recommendations that were withdrawn
-                      in a row.
+                    description: Failures counts consecutive rollbacks.
                     format: int32
                     type: integer
                   message:
@@ -3583,7 +3586,7 @@ spec:
                       or says why it follows none.
                     type: string
                   method:
-                    description: 'Method is how members get it: InPlaceOrRestart,
+                    description: 'Method is how the recommendation is applied: InPlaceOrRestart,
                       InPlace or NextPod.'
                     type: string
                   policyHash:
@@ -3613,8 +3616,8 @@ spec:
                       It is unset once they have changed.
                     type: string
                   time:
-                    description: Time is when the operator last took or withdrew a
-                      recommendation.
+                    description: Time is when the operator last applied or rolled
+                      back a recommendation.
                     format: date-time
                     type: string
                 type: object
@@ -3635,13 +3638,13 @@ spec:
               clusterVersion:
                 description: |-
                   ClusterVersion is the minor version that the members have last agreed on, for example 3.6. It is recorded because an
-                  older etcd does not start on their data, which matters even when no member answers any more.
+                  older etcd does not start on their data, which matters even when no member responds any more.
                 maxLength: 32
                 type: string
               compaction:
                 description: |-
                   Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
-                  while the database has much room.
+                  while the database is well below its quota.
                 properties:
                   bytesInUse:
                     description: BytesInUse is how much of the database was in use
@@ -3649,7 +3652,7 @@ spec:
                     format: int64
                     type: integer
                   done:
-                    description: Done is true once the history is gone.
+                    description: Done is true once the compaction is complete.
                     type: boolean
                   revision:
                     description: |-
@@ -3736,7 +3739,7 @@ spec:
                     format: date-time
                     type: string
                   compared:
-                    description: Compared are the member IDs of the voters that answered,
+                    description: Compared are the member IDs of the voters that responded,
                       in hexadecimal, sorted.
                     items:
                       type: string
@@ -3767,9 +3770,9 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: SnapshotsReceived maps each voter's ID to the number
-                      of raft snapshots since its start. One more makes it a copy
-                      of the sender.
+                    description: |-
+                      SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
+                      means that its data is a copy of the sender's.
                     type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
@@ -3781,7 +3784,7 @@ spec:
                 type: object
               containerRestart:
                 description: ContainerRestart is set while the operator restarts the
-                  container of a member, until that is ready again.
+                  container of a member, until the member is ready again.
                 properties:
                   member:
                     description: Member is the name of the member.
@@ -3790,8 +3793,7 @@ spec:
                     description: PodUID is the UID of the member's Pod.
                     type: string
                   restartCount:
-                    description: RestartCount is that of the container before this
-                      restart.
+                    description: RestartCount of the container before this restart.
                     format: int32
                     type: integer
                   time:
@@ -3811,12 +3813,12 @@ spec:
                   type: array
                 description: |-
                   CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-                  in comparisons, until one has agreed.
+                  in comparisons, until a comparison ends with Agreed.
                 type: object
               corruptSince:
                 description: |-
                   CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
-                  later comparison of the data ends the alarm.
+                  later comparison of the data clears the alarm.
                 format: date-time
                 type: string
               dbSize:
@@ -3845,8 +3847,8 @@ spec:
                     properties:
                       orEmpty:
                         description: |-
-                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
-                          the first day and the day after a disaster. A running cluster can get it too.
+                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
+                          first deployment and for disaster recovery. It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -3854,8 +3856,8 @@ spec:
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
                           Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-                          floor from the clock, so that two restores of one snapshot share none.
+                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
+                          revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -3913,8 +3915,8 @@ spec:
                                 maxLength: 800
                                 type: string
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   clientID:
                                     description: ClientID is the ID of the managed
@@ -3941,7 +3943,7 @@ spec:
                             type: object
                           encryptionSecretRef:
                             description: |-
-                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                               leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
@@ -3988,8 +3990,8 @@ spec:
                                 maxLength: 800
                                 type: string
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   provider:
                                     description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -4108,9 +4110,9 @@ spec:
                             type: object
                         type: object
                       until:
-                        description: Until restores a point from the archive of a
-                          continuous backup. Source is then the destination of its
-                          schedule. {} is the end.
+                        description: Until restores a point in time from a continuous
+                          backup. Source must be the schedule's destination. {} means
+                          the latest point.
                         properties:
                           revision:
                             description: Revision is the last revision to restore.
@@ -4124,8 +4126,8 @@ spec:
                             type: string
                           timeline:
                             description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several fit. "kubectl etcd
-                              archive" lists them.
+                              to use. It is needed only if several timelines match.
+                              "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
@@ -4169,31 +4171,32 @@ spec:
                         x-kubernetes-list-type: set
                     type: object
                   uid:
-                    description: UID is that of the EtcdCluster, so that the choice
-                      does not apply to a copy.
+                    description: UID of the EtcdCluster, so that the choice does not
+                      apply to a copy.
                     type: string
                   version:
-                    description: Version is the first version of etcd, if the spec
+                    description: Version is the initial etcd version, if the spec
                       names none.
                     type: string
                 required:
                 - uid
                 type: object
               firstDataChosen:
-                description: FirstDataChosen is true if a person has decided with
-                  which data the cluster starts.
+                description: FirstDataChosen is true if a user has chosen the initial
+                  data of the cluster.
                 type: boolean
               grownVolumeSize:
                 anyOf:
                 - type: integer
                 - type: string
                 description: GrownVolumeSize is the size to which volumes have grown
-                  by themselves. New volumes get at least this size.
+                  automatically. New volumes get at least this size.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               heldUp:
-                description: HeldUp is true while a change waits for a node, a disk,
-                  a quota or a person. Other clusters get its turn meanwhile.
+                description: HeldUp is true while a change is blocked on a node, a
+                  disk, a quota or manual action. Its concurrency slot is released
+                  meanwhile.
                 type: boolean
               highestRevision:
                 description: |-
@@ -4220,19 +4223,20 @@ spec:
                     description: Members are the members that the cluster had before
                       the join.
                     items:
-                      description: OutsideMember is a member of etcd that the operator
-                        does not run.
+                      description: 'OutsideMember is an external member: an etcd member
+                        that the operator does not manage.'
                       properties:
                         clientURL:
-                          description: ClientURL is where it last answered.
+                          description: ClientURL is the URL at which the member last
+                            responded.
                           type: string
                         healthy:
-                          description: Healthy is true if it has just answered a linearizable
+                          description: Healthy is true if it has just served a linearizable
                             read.
                           type: boolean
                         mayStop:
-                          description: MayStop is true if it may be the next to stop.
-                            Stop one, and wait until it is unlisted.
+                          description: MayStop is true if the member can safely be
+                            stopped next. Stop one member, and wait until it is unlisted.
                           type: boolean
                         memberID:
                           description: MemberID in hexadecimal.
@@ -4241,12 +4245,13 @@ spec:
                           description: Name in etcd.
                           type: string
                         peerURL:
-                          description: PeerURL identifies it, even if it returns with
-                            another ID.
+                          description: PeerURL identifies the member, even if it returns
+                            with another ID.
                           type: string
                         remote:
-                          description: Remote is true if its peer URL led to no Pod
-                            or Service in this namespace when it was first listed.
+                          description: Remote is true if its peer URL resolved to
+                            no Pod or Service in this namespace when it was first
+                            listed.
                           type: boolean
                         role:
                           description: Role is voter, learner, or unlisted after its
@@ -4261,12 +4266,12 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   obstacle:
-                    description: Obstacle is what a person has to mend before the
-                      join goes on.
+                    description: Obstacle is the problem that you must fix before
+                      the join continues.
                     type: string
                   reached:
-                    description: 'Reached is spec.join.stage while all its work is
-                      done. Own is final: no outside member is left.'
+                    description: 'Reached is spec.join.stage while that stage is complete.
+                      Own is final: no external member is left.'
                     enum:
                     - Learn
                     - Vote
@@ -4274,14 +4279,14 @@ spec:
                     - Leave
                     type: string
                   revision:
-                    description: Revision is one that the cluster has reached. A lower
-                      one reveals members that have started again without data.
+                    description: Revision is a revision that the cluster has reached.
+                      A lower one reveals members that restarted without data.
                     format: int64
                     type: integer
                 type: object
               lastHandover:
-                description: LastHandover is the last attempt to take the lead from
-                  a slow member.
+                description: LastHandover is the last attempt to transfer leadership
+                  away from a slow member.
                 properties:
                   from:
                     description: From is the name of that member.
@@ -4355,8 +4360,9 @@ spec:
                         type: string
                       type: array
                     currentAt:
-                      description: 'CurrentAt is a time at which the member had every
-                        acknowledged write: the last one that is known, if it is unhealthy.'
+                      description: CurrentAt is a time at which the member had every
+                        acknowledged write. For an unhealthy member, it is the last
+                        such time known.
                       format: date-time
                       type: string
                     dbSize:
@@ -4377,31 +4383,32 @@ spec:
                       x-kubernetes-int-or-string: true
                     delays:
                       description: Delays are set while a voter's disk or network
-                        takes longer than is recommended.
+                        latency is higher than recommended.
                       properties:
                         databaseMilliseconds:
-                          description: DatabaseMilliseconds is the time of a write
-                            to the database, from 25 on.
+                          description: DatabaseMilliseconds is the backend commit
+                            latency, if 25 or more.
                           format: int64
                           type: integer
                         elections:
-                          description: Elections counts the changes of the leader
-                            in about a quarter of an hour, from 5 on.
+                          description: Elections is the number of leader changes in
+                            about 15 minutes, if 5 or more.
                           format: int64
                           type: integer
                         logMilliseconds:
-                          description: LogMilliseconds is the time of a write to the
-                            log, from 10 on.
+                          description: LogMilliseconds is the WAL fsync latency, if
+                            10 or more.
                           format: int64
                           type: integer
                         networkMilliseconds:
-                          description: NetworkMilliseconds is the time to the nearest
-                            voter and back, from half the heartbeat interval on.
+                          description: NetworkMilliseconds is the round-trip time
+                            to the nearest voter, if half the heartbeat interval or
+                            more.
                           format: int64
                           type: integer
                       type: object
                     healthy:
-                      description: 'Healthy is true if the member has just answered
+                      description: 'Healthy is true if the member has just served
                         a linearizable read (a learner: any read).'
                       type: boolean
                     memberID:
@@ -4427,8 +4434,8 @@ spec:
                             or Hangs.
                           type: string
                         since:
-                          description: Since is when the operator found that. A restart
-                            of the member does not change it.
+                          description: Since is when the operator detected the failure.
+                            A restart of the member does not change it.
                           format: date-time
                           type: string
                       required:
@@ -4436,13 +4443,13 @@ spec:
                       - since
                       type: object
                     raftIndexLag:
-                      description: RaftIndexLag is how many log entries the member
+                      description: RaftIndexLag is how many Raft entries the member
                         is behind the leader.
                       format: int64
                       type: integer
                     reason:
-                      description: Reason names the problem of the member in one word,
-                        if it has a name.
+                      description: Reason is the member's problem in one word, if
+                        it is known.
                       type: string
                     role:
                       description: Role is voter, learner or unlisted.
@@ -4486,7 +4493,7 @@ spec:
                 type: integer
               oldestClusterVersion:
                 description: |-
-                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' logs may still have entries
+                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' WALs may still have entries
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
@@ -4495,7 +4502,7 @@ spec:
                 properties:
                   keepsAccess:
                     description: 'KeepsAccess is true if the primary''s users and
-                      roles count for more than spec.auth: see status.auth.held.'
+                      roles take precedence over spec.auth: see status.auth.held.'
                     type: boolean
                   time:
                     description: Time of the promotion.
@@ -4555,7 +4562,7 @@ spec:
                   members:
                     description: Members are the voters, and the state of each.
                     items:
-                      description: RemainingMember is a voter after a loss of quorum.
+                      description: RemainingMember is a voter after quorum loss.
                       properties:
                         message:
                           description: Message describes the problem of the member.
@@ -4628,7 +4635,7 @@ spec:
                     type: string
                   token:
                     description: |-
-                      Token permits the recovery from this loss, as spec.recovery.token. It changes when it was used, and when data
+                      Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
                       gets worse.
                     type: string
                 required:
@@ -4643,7 +4650,7 @@ spec:
                 description: Recovery is the progress of the last recovery.
                 properties:
                   data:
-                    description: Data is the copy that was agreed to and, from the
+                    description: Data is the copy that was confirmed and, from the
                       phase Replacing on, the one that the operator has used.
                     properties:
                       clusterID:
@@ -4679,8 +4686,8 @@ spec:
                     - name
                     type: object
                   expiresAt:
-                    description: ExpiresAt is when the operator gives the recovery
-                      up, unless it has reached its next phase.
+                    description: ExpiresAt is when the operator aborts the recovery,
+                      unless it has reached its next phase.
                     format: date-time
                     type: string
                   followsSpec:
@@ -4702,7 +4709,7 @@ spec:
                     type: string
                   obstacle:
                     description: Obstacle is NoEffect while the operator refuses the
-                      request, NoUsableData while it advises another restore, and
+                      request, NoUsableData while it recommends another restore, and
                       otherwise None.
                     type: string
                   origin:
@@ -4757,8 +4764,9 @@ spec:
                       recovery.
                     type: string
                   provenSettings:
-                    description: ProvenSettings is true while that member gets the
-                      settings in status.template, and not those of the spec.
+                    description: ProvenSettings is true while the first new member
+                      uses the last known good configuration, status.template, instead
+                      of the spec.
                     type: boolean
                   request:
                     description: Request is the part of the spec that the operator
@@ -5183,8 +5191,9 @@ spec:
                     description: Successor is the first new member.
                     properties:
                       beside:
-                        description: Beside is the PersistentVolumeClaim that it shares
-                          with the previous data. It is unset if it has its own.
+                        description: Beside is the PVC that the member shares with
+                          the previous data. It is unset if the member has its own
+                          PVC.
                         type: string
                       grant:
                         description: Grant names its Pod and the volume with its data.
@@ -5204,16 +5213,16 @@ spec:
                         - state
                         type: object
                       ordinal:
-                        description: Ordinal is the number from which its name is
-                          derived.
+                        description: Ordinal is the number from which the member's
+                          name is derived.
                         format: int64
                         type: integer
                       since:
-                        description: Since is when the operator chose it.
+                        description: Since is when the operator chose the member.
                         format: date-time
                         type: string
                       tried:
-                        description: Tried are volumes that had no room for it.
+                        description: Tried are volumes that had too little free space.
                         items:
                           type: string
                         type: array
@@ -5227,22 +5236,22 @@ spec:
                 - startedAt
                 type: object
               remedies:
-                description: Remedies has the last step of each kind against slowness
-                  or a lack of space, and whether it has helped.
+                description: Remedies has the last remediation of each kind, and whether
+                  it helped.
                 items:
-                  description: RemedyRecord is a step that the operator has taken
-                    against slowness or a lack of space, with its result.
+                  description: RemedyRecord is a remediation of slowness or of low
+                    free space, with its result.
                   properties:
                     after:
-                      description: After is that figure at the outcome.
+                      description: After is the value when the outcome was determined.
                       format: int64
                       type: integer
                     attempts:
-                      description: Attempts counts those since the last outcome.
+                      description: Attempts counts the attempts since the last outcome.
                       format: int32
                       type: integer
                     before:
-                      description: Before is that figure before the step.
+                      description: Before is the value of that metric before the step.
                       format: int64
                       type: integer
                     bytesInUse:
@@ -5250,21 +5259,21 @@ spec:
                       format: int64
                       type: integer
                     figure:
-                      description: 'Figure names what the step should lower: SlowLeaders,
-                        SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.'
+                      description: 'Figure names the metric that the step should lower:
+                        SlowLeaders, SlowMembersInService, DatabaseBytes, BytesInUse
+                        or HashingMembers.'
                       type: string
                     limitsHash:
                       description: LimitsHash covers the members with their CPU, memory,
                         quota and volume size, at the time of the step.
                       type: string
                     member:
-                      description: Member is the name of the member that it concerned,
-                        if any.
+                      description: Member is the name of the affected member, if any.
                       type: string
                     outcome:
-                      description: Outcome is Pending, Helped, NoEffect or OOMKilled.
-                        After the last two, the step waits until limitsHash or bytesInUse
-                        have changed.
+                      description: |-
+                        Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
+                        bytesInUse changes.
                       type: string
                     step:
                       description: Step is MoveLeader, MoveClients, Defragment, Compact
@@ -5293,8 +5302,8 @@ spec:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
                     givenUp:
-                      description: GivenUp says why the operator gave up moving the
-                        member to another node. The member then stays where it is.
+                      description: GivenUp says why the operator aborted the member's
+                        move to another node. The member then stays where it is.
                       type: string
                     lastOrdinal:
                       description: 'LastOrdinal is status.lastOrdinal at that time:
@@ -5323,7 +5332,7 @@ spec:
                 type: array
               restoredFrom:
                 description: RestoredFrom is the point of an archive, or the snapshot,
-                  from which the present cluster ID began.
+                  from which the current cluster ID began.
                 properties:
                   revision:
                     description: Revision is the last revision that the point contains.
@@ -5453,21 +5462,21 @@ spec:
                   scale subresource uses it.
                 type: string
               shard:
-                description: Shard is absent while the default installation has the
-                  cluster.
+                description: Shard is the operator installation that manages the cluster.
+                  It is absent for the default installation.
                 properties:
                   claimant:
-                    description: Claimant is about to take over from an owner that
-                      has stopped.
+                    description: Claimant is the shard that is about to take over
+                      from an owner that has stopped.
                     type: string
                   owner:
-                    description: Owner is that shard. It is empty while none selects
-                      the cluster.
+                    description: Owner is the shard that manages the cluster. It is
+                      empty while no shard selects the cluster.
                     type: string
                 type: object
               spare:
                 description: Spare is the learner of memberReplacement.spare. Its
-                  unhealthySince also counts a lag.
+                  unhealthySince is also set while it lags.
                 properties:
                   alarms:
                     description: 'Alarms that the member has raised: NOSPACE or CORRUPT.'
@@ -5475,8 +5484,9 @@ spec:
                       type: string
                     type: array
                   currentAt:
-                    description: 'CurrentAt is a time at which the member had every
-                      acknowledged write: the last one that is known, if it is unhealthy.'
+                    description: CurrentAt is a time at which the member had every
+                      acknowledged write. For an unhealthy member, it is the last
+                      such time known.
                     format: date-time
                     type: string
                   dbSize:
@@ -5495,33 +5505,33 @@ spec:
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   delays:
-                    description: Delays are set while a voter's disk or network takes
-                      longer than is recommended.
+                    description: Delays are set while a voter's disk or network latency
+                      is higher than recommended.
                     properties:
                       databaseMilliseconds:
-                        description: DatabaseMilliseconds is the time of a write to
-                          the database, from 25 on.
+                        description: DatabaseMilliseconds is the backend commit latency,
+                          if 25 or more.
                         format: int64
                         type: integer
                       elections:
-                        description: Elections counts the changes of the leader in
-                          about a quarter of an hour, from 5 on.
+                        description: Elections is the number of leader changes in
+                          about 15 minutes, if 5 or more.
                         format: int64
                         type: integer
                       logMilliseconds:
-                        description: LogMilliseconds is the time of a write to the
-                          log, from 10 on.
+                        description: LogMilliseconds is the WAL fsync latency, if
+                          10 or more.
                         format: int64
                         type: integer
                       networkMilliseconds:
-                        description: NetworkMilliseconds is the time to the nearest
-                          voter and back, from half the heartbeat interval on.
+                        description: NetworkMilliseconds is the round-trip time to
+                          the nearest voter, if half the heartbeat interval or more.
                         format: int64
                         type: integer
                     type: object
                   healthy:
-                    description: 'Healthy is true if the member has just answered
-                      a linearizable read (a learner: any read).'
+                    description: 'Healthy is true if the member has just served a
+                      linearizable read (a learner: any read).'
                     type: boolean
                   memberID:
                     description: MemberID is etcd's member ID in hexadecimal.
@@ -5546,8 +5556,8 @@ spec:
                           or Hangs.
                         type: string
                       since:
-                        description: Since is when the operator found that. A restart
-                          of the member does not change it.
+                        description: Since is when the operator detected the failure.
+                          A restart of the member does not change it.
                         format: date-time
                         type: string
                     required:
@@ -5555,13 +5565,13 @@ spec:
                     - since
                     type: object
                   raftIndexLag:
-                    description: RaftIndexLag is how many log entries the member is
-                      behind the leader.
+                    description: RaftIndexLag is how many Raft entries the member
+                      is behind the leader.
                     format: int64
                     type: integer
                   reason:
-                    description: Reason names the problem of the member in one word,
-                      if it has a name.
+                    description: Reason is the member's problem in one word, if it
+                      is known.
                     type: string
                   role:
                     description: Role is voter, learner or unlisted.
@@ -5590,7 +5600,7 @@ spec:
                 type: object
               spreadWithNodeAffinity:
                 description: |-
-                  SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+                  SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
                   is created. Clusters that an earlier operator created do not have it.
                 type: boolean
               standby:
@@ -5604,8 +5614,8 @@ spec:
                     description: Comparison is how the standby differs from its primary.
                     properties:
                       ancestors:
-                        description: Ancestors are the points from which it and those
-                          before it began.
+                        description: Ancestors are the points at which the followed
+                          timeline and its predecessors branched off.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -5630,8 +5640,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       authOff:
-                        description: AuthOff is true if the primary's clients need
-                          no login.
+                        description: AuthOff is true if authentication is disabled
+                          on the primary.
                         type: boolean
                       differences:
                         description: Differences do not prevent a promotion.
@@ -5666,8 +5676,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       obstacle:
-                        description: Obstacle is why a promotion would not serve the
-                          primary's clients, with the edit that removes it.
+                        description: Obstacle says why the promoted standby could
+                          not serve the primary's clients, and how to fix that.
                         type: string
                       since:
                         description: Since is when the followed timeline began.
@@ -5684,7 +5694,7 @@ spec:
                     format: int64
                     type: integer
                   message:
-                    description: Message says why it cannot.
+                    description: Message says why the standby cannot follow.
                     type: string
                   reached:
                     description: Reached is the newest point that the standby has.
@@ -5719,7 +5729,7 @@ spec:
                     properties:
                       authTokenTTLSeconds:
                         description: |-
-                          AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                          AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                           auth.signedTokens.
                         format: int32
                         minimum: 10
@@ -5736,13 +5746,13 @@ spec:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                           number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                          If it is unset, the operator compacts when 70 % of the quota is in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
                         description: |-
                           BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                          together. They are in the write-ahead log before that. Default 100ms.
+                          together. They are in the WAL before that. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5754,8 +5764,8 @@ spec:
                         minimum: 1
                         type: integer
                       bcryptCost:
-                        description: BcryptCost is the cost of the hashes of new passwords.
-                          Each step doubles the time of a login. Default 10.
+                        description: BcryptCost is the cost of hashing new passwords.
+                          Each step doubles the authentication time. Default 10.
                         format: int32
                         maximum: 12
                         minimum: 4
@@ -5830,7 +5840,7 @@ spec:
                         type: string
                       grpcKeepAliveTimeout:
                         description: |-
-                          GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                          GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                           20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5882,9 +5892,8 @@ spec:
                         minimum: 1
                         type: integer
                       maxWALs:
-                        description: MaxWALs is how many files of the write-ahead
-                          log etcd keeps. 0 means all. Default 5; 2 on volumes below
-                          4Gi.
+                        description: MaxWALs is how many WAL files etcd keeps. 0 means
+                          all. Default 5; 2 on volumes below 4Gi.
                         format: int32
                         minimum: 0
                         type: integer
@@ -5900,7 +5909,7 @@ spec:
                           QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                          volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                          volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                           QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
@@ -5908,15 +5917,15 @@ spec:
                         type: integer
                       snapshotCatchUpEntries:
                         description: |-
-                          SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                          the log. Default 5000.
+                          SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                          the Raft log. Default 5000.
                         format: int64
                         minimum: 1
                         type: integer
                       snapshotCount:
                         description: |-
-                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                          its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                          its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -5935,7 +5944,7 @@ spec:
                         type: string
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5966,8 +5975,8 @@ spec:
                 type: object
               template:
                 description: |-
-                  Template is the last set of settings that all members had while they were healthy. Members that are added or
-                  repaired get these settings while those of the spec cannot be applied.
+                  Template is the last known good configuration: all members were healthy with it. Members that are added or repaired use it
+                  while the spec cannot be applied.
                 properties:
                   affinity:
                     properties:
@@ -6760,9 +6769,9 @@ spec:
                             should trust.
                           properties:
                             clientsOnly:
-                              description: ClientsOnly is true if the CA only vouches
-                                for clients. Clients do not trust servers of this
-                                CA.
+                              description: ClientsOnly is true if the CA is trusted
+                                only for client certificates. Clients do not trust
+                                servers of this CA.
                               type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
@@ -6820,7 +6829,7 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: UnfitForNewMembers is true if a certificate names
-                          only the present members.
+                          only the current members.
                         type: boolean
                     type: object
                   peer:
@@ -6843,9 +6852,9 @@ spec:
                             should trust.
                           properties:
                             clientsOnly:
-                              description: ClientsOnly is true if the CA only vouches
-                                for clients. Clients do not trust servers of this
-                                CA.
+                              description: ClientsOnly is true if the CA is trusted
+                                only for client certificates. Clients do not trust
+                                servers of this CA.
                               type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
@@ -6903,14 +6912,14 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: UnfitForNewMembers is true if a certificate names
-                          only the present members.
+                          only the current members.
                         type: boolean
                     type: object
                 type: object
               updatedMembers:
                 description: |-
-                  UpdatedMembers is the number of members that have the settings of the spec. A member without a Pod, as in a paused
-                  cluster, counts if it will start with them.
+                  UpdatedMembers is the number of members that have the desired configuration. A member without a Pod, as in a paused
+                  cluster, counts if it will start with it.
                 format: int32
                 type: integer
               version:
@@ -6938,8 +6947,8 @@ spec:
         type: object
         x-kubernetes-validations:
         - message: 'metadata.name must be a DNS-1035 label of at most 56 characters
-            (lower-case letters, digits and ''-'', starting with a letter): Services
-            and Pods carry it'
+            (lower-case letters, digits and ''-'', starting with a letter): it is
+            part of Service and Pod names'
           optionalOldSelf: true
           rule: self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
             || oldSelf.hasValue()
@@ -6961,7 +6970,7 @@ spec:
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
             ''VolumesFromBackup'', ''VolumesRetained''])'
         - fieldPath: .spec.headlessService
-          message: headlessService must not be the name of the Service for clients
+          message: headlessService must not be the name of the client Service
           optionalOldSelf: true
           rule: '!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name
             + ''-client'' || oldSelf.hasValue()'
@@ -7033,7 +7042,7 @@ spec:
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]7[.][01]$'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.matches(''^3[.]7[.][01]$''))'
-        - message: 'version: a cluster in memory cannot be downgraded, because no
+        - message: 'version: an in-memory cluster cannot be downgraded, because no
             member can join during a downgrade of etcd: change storage.medium to ""
             first'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
@@ -7047,8 +7056,8 @@ spec:
             && oldSelf.spec.version.startsWith(''3.7.''))))'
         - fieldPath: .spec.join
           message: join can be set only at creation, and removed only once status.join.reached
-            is Own or status.quorumLoss is set. To give up while etcd serves, set
-            join.stage to Leave
+            is Own or status.quorumLoss is set. To abort while etcd is available,
+            set join.stage to Leave
           rule: has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join)
             && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())
             || has(self.spec.join) && oldSelf.?status.?join.hasValue() && oldSelf.status.join.?reached.orValue('-')
@@ -7165,7 +7174,7 @@ spec:
               concurrencyPolicy:
                 default: Forbid
                 description: |-
-                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
+                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
                   Allow creates the next EtcdDefrag, which then waits for the earlier one.
                 enum:
                 - Allow
@@ -7262,7 +7271,7 @@ spec:
                 type: integer
               suspend:
                 description: Suspend stops the creation of EtcdDefrags. Existing ones
-                  go on.
+                  continue.
                 type: boolean
               timeZone:
                 description: 'TimeZone is a name of the IANA database, for example
@@ -7553,14 +7562,14 @@ spec:
                     || oldSelf.hasValue() && self == oldSelf.value()
               startingDeadlineSeconds:
                 description: |-
-                  StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members whose
-                  turn comes later are skipped. Unset means no limit.
+                  StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members that
+                  have not started by then are skipped. Unset means no limit.
                 format: int64
                 minimum: 1
                 type: integer
               ttlSecondsAfterFinished:
                 description: TTLSecondsAfterFinished is how long the EtcdDefrag is
-                  kept after it has ended. Unset means for ever.
+                  kept after it has finished. Unset means forever.
                 format: int32
                 minimum: 0
                 type: integer
@@ -8730,8 +8739,8 @@ spec:
                   follow the volume.
                 properties:
                   crowdedZones:
-                    description: CrowdedZones take the Pod only if no other zone has
-                      room, even with Strict.
+                    description: CrowdedZones are used only if no other zone has capacity.
+                      Strict does not exclude them.
                     items:
                       type: string
                     type: array
@@ -8743,7 +8752,7 @@ spec:
                   strict:
                     description: |-
                       Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
-                      other node has room.
+                      other node has capacity.
                     type: boolean
                   zones:
                     description: Zones as in the node label topology.kubernetes.io/zone.
@@ -8766,17 +8775,17 @@ spec:
                   member, so that its clients connect to others.
                 properties:
                   start:
-                    description: Start is the value of spec.start that asked for the
+                    description: Start is the value of spec.start that requested the
                       last of these Pods.
                     format: int64
                     type: integer
                   time:
-                    description: Time of the last one.
+                    description: Time of the last restart.
                     format: date-time
                     type: string
                   times:
-                    description: Times counts those that took a new Pod, and followed
-                      each other within an hour.
+                    description: Times counts the restarts that needed a new Pod,
+                      each within an hour of the previous one.
                     format: int32
                     type: integer
                   withdrawn:
@@ -8846,7 +8855,7 @@ spec:
                         rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
                           || oldSelf.hasValue() && self == oldSelf.value()
                       - message: 'set feature-gates in extraArgs: etcd does not accept
-                          this variable beside the operator''s flag'
+                          this variable together with the operator''s flag'
                         optionalOldSelf: true
                         rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
                           && self == oldSelf.value()
@@ -8876,8 +8885,8 @@ spec:
                   rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
                     && self == oldSelf.value()
                 - message: 'extraArgs has a flag that the operator manages: names,
-                    directories, addresses, membership, certificates, tokens, the
-                    log''s output, or config-file'
+                    directories, addresses, membership, certificates, tokens, log
+                    output, or config-file'
                   optionalOldSelf: true
                   rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -8950,8 +8959,8 @@ spec:
                     && self == oldSelf.value()
               initialAuth:
                 description: |-
-                  InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
-                  in. All initial members of a cluster have the same value.
+                  InitialAuth enables authentication in the data of an initial member before etcd accepts clients. The value says how root
+                  authenticates. All initial members of a cluster have the same value.
                 enum:
                 - Password
                 - Certificate
@@ -8971,7 +8980,7 @@ spec:
                 properties:
                   authTokenTTLSeconds:
                     description: |-
-                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                       auth.signedTokens.
                     format: int32
                     minimum: 10
@@ -8988,13 +8997,13 @@ spec:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                       number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                      If it is unset, the operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
                     description: |-
                       BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                      together. They are in the write-ahead log before that. Default 100ms.
+                      together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -9005,8 +9014,8 @@ spec:
                     minimum: 1
                     type: integer
                   bcryptCost:
-                    description: BcryptCost is the cost of the hashes of new passwords.
-                      Each step doubles the time of a login. Default 10.
+                    description: BcryptCost is the cost of hashing new passwords.
+                      Each step doubles the authentication time. Default 10.
                     format: int32
                     maximum: 12
                     minimum: 4
@@ -9081,7 +9090,7 @@ spec:
                     type: string
                   grpcKeepAliveTimeout:
                     description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                       20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -9132,8 +9141,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxWALs:
-                    description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
+                    description: MaxWALs is how many WAL files etcd keeps. 0 means
+                      all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -9149,7 +9158,7 @@ spec:
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                       QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
@@ -9157,15 +9166,15 @@ spec:
                     type: integer
                   snapshotCatchUpEntries:
                     description: |-
-                      SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the log. Default 5000.
+                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                      the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
                     description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                      its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -9184,7 +9193,7 @@ spec:
                     type: string
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -9339,8 +9348,8 @@ spec:
                           reading the snapshot back.
                         type: string
                       encryptedFor:
-                        description: EncryptedFor is the public key of age whose private
-                          key opens the stored object. It is empty without encryption.
+                        description: EncryptedFor is the age public key that the stored
+                          object is encrypted for. It is empty without encryption.
                         type: string
                       etcdVersion:
                         description: EtcdVersion is the version of the member that
@@ -9375,7 +9384,7 @@ spec:
                         type: integer
                       uri:
                         description: URI is s3://<bucket>/<key>, az://<container>/<key>,
-                          gs://<bucket>/<key> or pvc://<claim>/<path>.
+                          gs://<bucket>/<key> or pvc://<pvc>/<path>.
                         type: string
                     required:
                     - checksum
@@ -9392,8 +9401,8 @@ spec:
                     format: int64
                     type: integer
                   orEmpty:
-                    description: OrEmpty is true if the member starts without data
-                      where the prefix is empty.
+                    description: OrEmpty is true if the member starts empty when the
+                      prefix is empty.
                     type: boolean
                   prepared:
                     description: Prepared is true if a recovery has restored the data
@@ -9421,8 +9430,8 @@ spec:
                             maxLength: 63
                             type: string
                             x-kubernetes-validations:
-                            - message: 'container must be a name such as etcd: folders
-                                belong in key'
+                            - message: 'container must be a name such as etcd: a path
+                                belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -9464,8 +9473,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               clientID:
                                 description: ClientID is the ID of the managed identity
@@ -9498,7 +9507,7 @@ spec:
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
                         description: |-
-                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                           leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                         properties:
                           name:
@@ -9526,7 +9535,7 @@ spec:
                             type: string
                             x-kubernetes-validations:
                             - message: 'bucket must be a name such as etcd, without
-                                gs://: folders belong in key'
+                                gs://: a path belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -9567,8 +9576,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               provider:
                                 description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -9685,7 +9694,7 @@ spec:
                             x-kubernetes-validations:
                             - message: 'endpoint must be a URL of scheme http or https
                                 without a path, for example https://s3.example.com:9000:
-                                the name of the bucket belongs in bucket, and folders
+                                the name of the bucket belongs in bucket, and a path
                                 in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
@@ -9751,8 +9760,8 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several fit. "kubectl etcd archive"
-                          lists them.
+                          use. It is needed only if several timelines match. "kubectl
+                          etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -9768,15 +9777,14 @@ spec:
                       rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   upload:
-                    description: Upload is the name of the file that a person sends.
+                    description: Upload is the name of the file that the user uploads.
                     type: string
                 type: object
               schedulerName:
                 description: SchedulerName of the member's Pod.
                 type: string
               signedTokens:
-                description: SignedTokens is set if the member signs the tokens of
-                  logins.
+                description: SignedTokens is set if the member issues JWTs.
                 properties:
                   keySecretName:
                     description: KeySecretName is the name of the Secret with the
@@ -9784,13 +9792,13 @@ spec:
                     type: string
                   keyVersion:
                     description: KeyVersion numbers the key. Raise it to replace the
-                      key, which ends all logins. Default 0.
+                      key, which revokes all tokens. Default 0.
                     format: int32
                     minimum: 0
                     type: integer
                   lifetime:
-                    description: Lifetime is how long a token is valid after the login.
-                      Using the token does not extend it. Default 24h.
+                    description: Lifetime is how long a token is valid after it was
+                      issued. Using the token does not extend it. Default 24h.
                     maxLength: 32
                     pattern: ^([0-9]+(s|m|h))+$
                     type: string
@@ -9809,7 +9817,8 @@ spec:
                 type: boolean
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
-                  keeps the default spreading. It comes from the cluster's status.
+                  does not disable the default spreading. It comes from the cluster's
+                  status.
                 type: boolean
               start:
                 description: |-
@@ -9827,7 +9836,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: MaxSize lets volumes grow by themselves up to this
+                    description: MaxSize lets volumes grow automatically up to this
                       size, if their StorageClass allows expansion. Unset turns that
                       off.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
@@ -9905,14 +9914,14 @@ spec:
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
                     'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               subdirectory:
-                description: Subdirectory is the directory of the volume with everything
-                  of this member, if the volume had another member before a recovery.
+                description: Subdirectory holds all files of this member, if a recovery
+                  reused the volume of an earlier member.
                 maxLength: 63
                 pattern: ^member-[0-9]+$
                 type: string
@@ -10216,7 +10225,7 @@ spec:
                 type: array
               updateStrategy:
                 description: |-
-                  UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a person
+                  UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a user
                   deletes it.
                 properties:
                   type:
@@ -10227,8 +10236,8 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
-                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
+                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
                       etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
@@ -10247,8 +10256,7 @@ spec:
                     - type: integer
                     - type: string
                     description: Reached is the last requested size that the volume
-                      has got. The default quota and the default length of the log
-                      follow it.
+                      has got. The default quota and the default WAL size follow it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   requested:
@@ -10272,7 +10280,7 @@ spec:
                     minLength: 1
                     type: string
                   since:
-                    description: Since is when the operator decided that.
+                    description: Since is when the operator excluded the voter.
                     format: date-time
                     type: string
                 required:
@@ -10390,7 +10398,7 @@ spec:
                     format: int64
                     type: integer
                   finishedAt:
-                    description: FinishedAt is when the member answered again.
+                    description: FinishedAt is when the member responded again.
                     format: date-time
                     type: string
                   message:
@@ -10422,7 +10430,7 @@ spec:
                       found no data on it at all.
                     type: string
                   exitCode:
-                    description: ExitCode of the etcd container, if it ended.
+                    description: ExitCode of the etcd container, if it exited.
                     format: int32
                     type: integer
                   message:
@@ -10452,9 +10460,9 @@ spec:
                     format: date-time
                     type: string
                   times:
-                    description: |-
-                      Times is how often in a row the etcd container has ended for this reason. It is 0 if the failure is not about the
-                      end of a container.
+                    description: Times is how often in a row the etcd container has
+                      exited for this reason. It is 0 if the failure is not a container
+                      exit.
                     format: int32
                     type: integer
                 required:
@@ -10689,8 +10697,8 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'container must be a name such as etcd: folders
-                            belong in key'
+                        - message: 'container must be a name such as etcd: a path
+                            belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -10732,7 +10740,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           clientID:
                             description: ClientID is the ID of the managed identity
@@ -10765,7 +10774,7 @@ spec:
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
                     description: |-
-                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                       leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                     properties:
                       name:
@@ -10793,7 +10802,7 @@ spec:
                         type: string
                         x-kubernetes-validations:
                         - message: 'bucket must be a name such as etcd, without gs://:
-                            folders belong in key'
+                            a path belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -10833,7 +10842,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           provider:
                             description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -10948,8 +10958,8 @@ spec:
                         x-kubernetes-validations:
                         - message: 'endpoint must be a URL of scheme http or https
                             without a path, for example https://s3.example.com:9000:
-                            the name of the bucket belongs in bucket, and folders
-                            in key'
+                            the name of the bucket belongs in bucket, and a path in
+                            key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
@@ -10985,31 +10995,31 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint
                     == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket
                     && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key)
                     || self.s3.key == oldSelf.s3.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.azure) == has(oldSelf.azure) && (!has(self.azure)
                     || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container
                     == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key)
                     && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint)
                     == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint
                     == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket
                     && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key)
                     || self.gcs.key == oldSelf.gcs.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc
                     == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)
                 - message: name exactly one of s3, azure, gcs and pvc
@@ -11098,7 +11108,7 @@ spec:
               acceptedAt:
                 description: |-
                   AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it. A wait for its turn moves it by the length of that wait.
+                  counts from it. Time spent queued for a concurrency slot is added to it.
                 format: date-time
                 type: string
               artifact:
@@ -11122,8 +11132,8 @@ spec:
                       the snapshot back.
                     type: string
                   encryptedFor:
-                    description: EncryptedFor is the public key of age whose private
-                      key opens the stored object. It is empty without encryption.
+                    description: EncryptedFor is the age public key that the stored
+                      object is encrypted for. It is empty without encryption.
                     type: string
                   etcdVersion:
                     description: EtcdVersion is the version of the member that the
@@ -11158,7 +11168,7 @@ spec:
                     type: integer
                   uri:
                     description: URI is s3://<bucket>/<key>, az://<container>/<key>,
-                      gs://<bucket>/<key> or pvc://<claim>/<path>.
+                      gs://<bucket>/<key> or pvc://<pvc>/<path>.
                     type: string
                 required:
                 - checksum
@@ -11244,8 +11254,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               heldUp:
-                description: HeldUp is true while a Job of the snapshot waits for
-                  a node, a disk or a quota. Other snapshots get its turn meanwhile.
+                description: HeldUp is true while a snapshot Job is blocked on a node,
+                  a disk or a quota. Its concurrency slot is released meanwhile.
                 type: boolean
               lastAttemptEndedAt:
                 description: LastAttemptEndedAt is when the last attempt failed. The
@@ -11254,7 +11264,7 @@ spec:
                 type: string
               lastProblem:
                 description: |-
-                  LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+                  LastProblem is why a snapshot Job last waited or failed. It is unset while the first attempt works, and after a
                   success.
                 properties:
                   job:
@@ -11316,7 +11326,7 @@ spec:
                 type: string
               verification:
                 description: Verification is the last verification of the snapshot.
-                  The condition Verified has the result that counts.
+                  The condition Verified has the authoritative result.
                 properties:
                   completedAt:
                     description: CompletedAt is when the verification ended.
@@ -11499,7 +11509,7 @@ spec:
                 type: string
               continuous:
                 description: |-
-                  Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+                  Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
                   {} is enough.
                 properties:
                   period:
@@ -11525,7 +11535,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with room for the snapshots
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
                   that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
                   schedule or the cluster is deleted.
                 properties:
@@ -11537,8 +11547,8 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'container must be a name such as etcd: folders
-                            belong in key'
+                        - message: 'container must be a name such as etcd: a path
+                            belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -11580,7 +11590,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           clientID:
                             description: ClientID is the ID of the managed identity
@@ -11613,7 +11624,7 @@ spec:
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
                     description: |-
-                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                       leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                     properties:
                       name:
@@ -11641,7 +11652,7 @@ spec:
                         type: string
                         x-kubernetes-validations:
                         - message: 'bucket must be a name such as etcd, without gs://:
-                            folders belong in key'
+                            a path belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -11681,7 +11692,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           provider:
                             description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -11796,8 +11808,8 @@ spec:
                         x-kubernetes-validations:
                         - message: 'endpoint must be a URL of scheme http or https
                             without a path, for example https://s3.example.com:9000:
-                            the name of the bucket belongs in bucket, and folders
-                            in key'
+                            the name of the bucket belongs in bucket, and a path in
+                            key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
@@ -11962,7 +11974,7 @@ spec:
                 type: string
               verify:
                 description: |-
-                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also verifies the
                   archive, and the default period is 24h.
                 properties:
                   period:
@@ -12072,8 +12084,8 @@ spec:
                 properties:
                   end:
                     description: |-
-                      End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
-                      example after a loss of quorum or during a pause.
+                      End is the newest point that is known to be restorable. It is set only while archiving is interrupted, for example after
+                      quorum loss or during a pause.
                     properties:
                       revision:
                         description: Revision is the last revision that the point
@@ -12136,13 +12148,12 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   keys:
-                    description: Keys are the keys that the archive is encrypted for.
+                    description: Keys are the encryption keys of the archive.
                     items:
-                      description: ArchiveKey is a key that changes of a timeline
-                        are encrypted for.
+                      description: ArchiveKey is an encryption key of a timeline.
                       properties:
                         publicKey:
-                          description: PublicKey is the public key of age.
+                          description: PublicKey is the age public key.
                           type: string
                         timeline:
                           description: Timeline is the cluster ID of the changes.
@@ -12159,8 +12170,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   proof:
-                    description: Proof is the last conclusive comparison of the archive
-                      with a snapshot.
+                    description: Proof is the last conclusive verification of the
+                      archive against a snapshot.
                     properties:
                       message:
                         description: Message describes the result.
@@ -12181,8 +12192,8 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: PrunedFor is a digest of the oldest snapshots at
-                      the time when older changes were last deleted.
+                    description: PrunedFor is a digest of the oldest snapshots when
+                      the archive was last pruned.
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -12235,7 +12246,7 @@ spec:
                 format: int64
                 type: integer
               neededKeys:
-                description: NeededKeys are the public keys of age whose private keys
+                description: NeededKeys are the age public keys whose private keys
                   the stored data still needs.
                 items:
                   type: string

@@ -16,7 +16,7 @@ type ArchiveTarget struct {
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
 
-	// Timeline is the cluster ID of the history to use. It is needed only if several fit. "kubectl etcd archive" lists them.
+	// Timeline is the cluster ID of the history to use. It is needed only if several timelines match. "kubectl etcd archive" lists them.
 	//
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9a-f]+$')",message="timeline must be a cluster ID in hexadecimal, such as 5e73a2b78ca5c273"
@@ -57,29 +57,29 @@ type ContinuousStatus struct {
 	// +listType=atomic
 	// +optional
 	Gaps []ArchiveGap `json:"gaps,omitempty"`
-	// End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
-	// example after a loss of quorum or during a pause.
+	// End is the newest point that is known to be restorable. It is set only while archiving is interrupted, for example after
+	// quorum loss or during a pause.
 	// +optional
 	End *ArchivePoint `json:"end,omitempty"`
 	// Sealed is true if the cluster is paused, and the archive records that it has all changes.
 	// +optional
 	Sealed bool `json:"sealed,omitempty"`
-	// Keys are the keys that the archive is encrypted for.
+	// Keys are the encryption keys of the archive.
 	//
 	// +listType=atomic
 	// +optional
 	Keys []ArchiveKey `json:"keys,omitempty"`
-	// PrunedFor is a digest of the oldest snapshots at the time when older changes were last deleted.
+	// PrunedFor is a digest of the oldest snapshots when the archive was last pruned.
 	// +optional
 	PrunedFor string `json:"prunedFor,omitempty"`
-	// Proof is the last conclusive comparison of the archive with a snapshot.
+	// Proof is the last conclusive verification of the archive against a snapshot.
 	// +optional
 	Proof *ArchiveProof `json:"proof,omitempty"`
 }
 
-// ArchiveKey is a key that changes of a timeline are encrypted for.
+// ArchiveKey is an encryption key of a timeline.
 type ArchiveKey struct {
-	// PublicKey is the public key of age.
+	// PublicKey is the age public key.
 	PublicKey string `json:"publicKey"`
 	// Timeline is the cluster ID of the changes.
 	Timeline string `json:"timeline"`
@@ -88,7 +88,7 @@ type ArchiveKey struct {
 	UsedUntil *metav1.Time `json:"usedUntil,omitempty"`
 }
 
-// ArchiveProof says whether an earlier snapshot and the archived changes give the same data as a later snapshot.
+// ArchiveProof says whether replaying the archive on an earlier snapshot reproduces a later snapshot.
 type ArchiveProof struct {
 	// Outcome is Verified (the data is equal), Failed (it differs, or the archive is damaged) or Inconclusive.
 	Outcome VerificationOutcome `json:"outcome"`
@@ -114,10 +114,10 @@ type ArchiveGap struct {
 // ConditionArchiving of an EtcdSnapshotSchedule is True while the newest changes can be restored from the archive.
 const ConditionArchiving = "Archiving"
 
-// AnnotationArchiveBase with the value "true" on an EtcdSnapshot enters it into the archive at its destination, so that restores to
-// later points can begin with it. Schedules with spec.continuous set it.
+// AnnotationArchiveBase with the value "true" registers an EtcdSnapshot as a base snapshot of the archive at its destination. A
+// point-in-time restore replays changes on a base snapshot. Schedules with spec.continuous set it.
 const AnnotationArchiveBase = "etcd-operator.cozystack.io/archive-base"
 
-// AnnotationExtraBase with the value "true" marks an EtcdSnapshot that a schedule has taken for its archive, outside its times. It does
-// not count for retention.keepLast.
+// AnnotationExtraBase with the value "true" marks an unscheduled base snapshot that a schedule took for its archive. It does not count
+// towards retention.keepLast.
 const AnnotationExtraBase = "etcd-operator.cozystack.io/extra-base"

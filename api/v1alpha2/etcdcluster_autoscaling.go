@@ -6,17 +6,17 @@ import (
 )
 
 const (
-	// AnnotationKeepMemory on an EtcdMember records that it got more memory after a kill, so that no rollback lowers it.
+	// AnnotationKeepMemory on an EtcdMember records that it got more memory after an OOM kill, so that no rollback lowers it.
 	AnnotationKeepMemory = "etcd-operator.cozystack.io/keep-memory"
-	// AnnotationResize on an EtcdMember records that its running Pod has yet to get the member's CPU and memory.
+	// AnnotationResize on an EtcdMember records that an in-place resize of its Pod is pending.
 	AnnotationResize = "etcd-operator.cozystack.io/resize"
-	// AnnotationResizedTemplate on a Pod is the hash of its settings after a resize. AnnotationTemplate keeps those of its creation.
+	// AnnotationResizedTemplate on a Pod is the hash of its settings after a resize. AnnotationTemplate keeps the original hash.
 	AnnotationResizedTemplate = "etcd-operator.cozystack.io/resized-template"
 )
 
-// AutoscalingStatus is what the operator has taken from a VerticalPodAutoscaler.
+// AutoscalingStatus records the VerticalPodAutoscaler recommendations that the operator has applied.
 type AutoscalingStatus struct {
-	// Autoscaler is the name of the one that the operator follows. It is unset while members only keep what they have.
+	// Autoscaler names the VerticalPodAutoscaler that the operator follows. While it is unset, members keep their current resources.
 	// +optional
 	Autoscaler string `json:"autoscaler,omitempty"`
 	// Message names the autoscaler that the operator follows, or says why it follows none.
@@ -28,10 +28,10 @@ type AutoscalingStatus struct {
 	// Previous is the recommendation that members return to if the current one fails.
 	// +optional
 	Previous Recommendation `json:"previous,omitzero"`
-	// Method is how members get it: InPlaceOrRestart, InPlace or NextPod.
+	// Method is how the recommendation is applied: InPlaceOrRestart, InPlace or NextPod.
 	// +optional
 	Method string `json:"method,omitempty"`
-	// Time is when the operator last took or withdrew a recommendation.
+	// Time is when the operator last applied or rolled back a recommendation.
 	// +optional
 	Time *metav1.Time `json:"time,omitempty"`
 	// PolicyHash identifies the spec of the autoscaler at that time.
@@ -40,10 +40,10 @@ type AutoscalingStatus struct {
 	// ResourcesHash identifies spec.resources at that time. It is unset once they have changed.
 	// +optional
 	ResourcesHash string `json:"resourcesHash,omitempty"`
-	// Failure says why the last recommendation was withdrawn.
+	// Failure says why the last recommendation was rolled back.
 	// +optional
 	Failure string `json:"failure,omitempty"`
-	// Failures counts the recommendations that were withdrawn in a row.
+	// Failures counts consecutive rollbacks.
 	// +optional
 	Failures int32 `json:"failures,omitempty"`
 }

@@ -9,16 +9,16 @@ type BootstrapSpec struct {
 	Restore *RestoreSpec `json:"restore,omitempty"`
 }
 
-// FirstData is the data that a person has chosen for a waiting cluster. It takes the place of spec.bootstrap.
+// FirstData is the initial data that a user chose for a cluster that waited for this decision. It overrides spec.bootstrap.
 type FirstData struct {
-	// UID is that of the EtcdCluster, so that the choice does not apply to a copy.
+	// UID of the EtcdCluster, so that the choice does not apply to a copy.
 	UID string `json:"uid"`
 
 	// Restore is the snapshot or archive. Without it, the cluster starts empty.
 	// +optional
 	Restore *RestoreSpec `json:"restore,omitempty"`
 
-	// Version is the first version of etcd, if the spec names none.
+	// Version is the initial etcd version, if the spec names none.
 	// +optional
 	Version string `json:"version,omitempty"`
 }
@@ -40,12 +40,12 @@ type RestoreSpec struct {
 	// +optional
 	Source *SnapshotLocation `json:"source,omitempty"`
 
-	// Until restores a point from the archive of a continuous backup. Source is then the destination of its schedule. {} is the end.
+	// Until restores a point in time from a continuous backup. Source must be the schedule's destination. {} means the latest point.
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
-	// OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
-	// the first day and the day after a disaster. A running cluster can get it too.
+	// OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
+	// first deployment and for disaster recovery. It can be added to a running cluster.
 	// +optional
 	OrEmpty bool `json:"orEmpty,omitempty"`
 
@@ -74,8 +74,8 @@ type RestoreSpec struct {
 	// RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 	//
 	// Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-	// revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-	// floor from the clock, so that two restores of one snapshot share none.
+	// revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
+	// revision, so that two restores of one snapshot never share a revision.
 	//
 	// +kubebuilder:default=1000000000
 	// +kubebuilder:validation:Minimum=0

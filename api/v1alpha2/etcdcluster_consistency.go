@@ -6,18 +6,18 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type ConsistencyVerdict string
 
 const (
-	// ConsistencyAgreed: all voters that answered have the same data, and they are a majority.
+	// ConsistencyAgreed: all voters that responded have the same data, and they are a majority.
 	ConsistencyAgreed ConsistencyVerdict = "Agreed"
 	// ConsistencyDiverged: a majority has the same data, and the members in Diverged have other data.
 	ConsistencyDiverged ConsistencyVerdict = "Diverged"
-	// ConsistencyUnclear: no majority has the same data, too few members answered, or the result has expired.
+	// ConsistencyUnclear: no majority has the same data, too few members responded, or the result has expired.
 	ConsistencyUnclear ConsistencyVerdict = "Unclear"
 )
 
 const (
 	// ConditionComparisonRequested is present once a planned replacement has requested a comparison of the members' data.
 	ConditionComparisonRequested = "ComparisonRequested"
-	// ReplaceDiverged is a value of AnnotationReplace. It gives up a member's data although no majority shows that it is wrong.
+	// ReplaceDiverged is a value of AnnotationReplace. It discards a member's data although no majority shows that it is wrong.
 	ReplaceDiverged = "diverged"
 )
 
@@ -29,7 +29,7 @@ type ConsistencyCheck struct {
 	Revision int64 `json:"revision"`
 	// Verdict is Agreed, Diverged or Unclear.
 	Verdict ConsistencyVerdict `json:"verdict"`
-	// Compared are the member IDs of the voters that answered, in hexadecimal, sorted.
+	// Compared are the member IDs of the voters that responded, in hexadecimal, sorted.
 	// +optional
 	Compared []string `json:"compared,omitempty"`
 	// Diverged are the member IDs of the voters whose data differs from that of a majority.
@@ -38,7 +38,8 @@ type ConsistencyCheck struct {
 	// Groups are the member IDs of the voters with equal data, if the data differs and no group has a majority.
 	// +optional
 	Groups [][]string `json:"groups,omitempty"`
-	// SnapshotsReceived maps each voter's ID to the number of raft snapshots since its start. One more makes it a copy of the sender.
+	// SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
+	// means that its data is a copy of the sender's.
 	// +optional
 	SnapshotsReceived map[string]int64 `json:"snapshotsReceived,omitempty"`
 	// Message describes the result.

@@ -11,7 +11,7 @@ type MemberRole string
 const (
 	// MemberRoleVoter is a member that votes.
 	MemberRoleVoter MemberRole = "voter"
-	// MemberRoleLearner is a member that receives the log but does not vote.
+	// MemberRoleLearner is a member that replicates the Raft log but does not vote.
 	MemberRoleLearner MemberRole = "learner"
 	// MemberRoleUnlisted is a member that is not in etcd's member list, or for which this is unknown.
 	MemberRoleUnlisted MemberRole = "unlisted"
@@ -30,12 +30,12 @@ type MemberSummary struct {
 	// Version of etcd that the member runs.
 	// +optional
 	Version string `json:"version,omitempty"`
-	// Healthy is true if the member has just answered a linearizable read (a learner: any read).
+	// Healthy is true if the member has just served a linearizable read (a learner: any read).
 	Healthy bool `json:"healthy"`
 	// UnhealthySince is when a voter stopped being healthy.
 	// +optional
 	UnhealthySince *metav1.Time `json:"unhealthySince,omitempty"`
-	// CurrentAt is a time at which the member had every acknowledged write: the last one that is known, if it is unhealthy.
+	// CurrentAt is a time at which the member had every acknowledged write. For an unhealthy member, it is the last such time known.
 	// +optional
 	CurrentAt *metav1.Time `json:"currentAt,omitempty"`
 	// MissedSince is when both the operator and the leader lost contact with the member.
@@ -47,7 +47,7 @@ type MemberSummary struct {
 	// Slow is SlowDisk, SlowNetwork, CPULimit or Overloaded while a voter is slow.
 	// +optional
 	Slow string `json:"slow,omitempty"`
-	// Delays are set while a voter's disk or network takes longer than is recommended.
+	// Delays are set while a voter's disk or network latency is higher than recommended.
 	// +optional
 	Delays *MemberDelays `json:"delays,omitempty"`
 	// DBSize is the size of the member's database on disk.
@@ -59,13 +59,13 @@ type MemberSummary struct {
 	// VolumeSize is the capacity of the member's volume.
 	// +optional
 	VolumeSize *resource.Quantity `json:"volumeSize,omitempty"`
-	// RaftIndexLag is how many log entries the member is behind the leader.
+	// RaftIndexLag is how many Raft entries the member is behind the leader.
 	// +optional
 	RaftIndexLag *int64 `json:"raftIndexLag,omitempty"`
 	// Alarms that the member has raised: NOSPACE or CORRUPT.
 	// +optional
 	Alarms []string `json:"alarms,omitempty"`
-	// Reason names the problem of the member in one word, if it has a name.
+	// Reason is the member's problem in one word, if it is known.
 	// +optional
 	Reason string `json:"reason,omitempty"`
 	// Message describes the problem of the member. It is empty if there is none.

@@ -15,7 +15,7 @@ type NetworkPolicySpec struct {
 	// +optional
 	Metrics []NetworkPeer `json:"metrics,omitzero"`
 
-	// Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's login. Default: anywhere. An empty
+	// Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's token service. Default: anywhere. An empty
 	// list allows none.
 	//
 	// +kubebuilder:validation:MaxItems=32
@@ -47,7 +47,7 @@ type NetworkPeer struct {
 	// +optional
 	PodLabels map[string]string `json:"podLabels,omitempty"`
 
-	// CIDR is a range of addresses outside the network of Pods, for example 192.0.2.0/24.
+	// CIDR is a range of addresses outside the Pod network, for example 192.0.2.0/24.
 	//
 	// +kubebuilder:validation:MaxLength=43
 	// +kubebuilder:validation:Pattern=`^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$`
@@ -55,7 +55,7 @@ type NetworkPeer struct {
 	CIDR string `json:"cidr,omitempty"`
 }
 
-// LabelSnapshotOf on the Pod of an EtcdSnapshot is the name of the EtcdCluster. NetworkPolicies select the Pod by it.
+// LabelSnapshotOf on a snapshot Pod is the name of the EtcdCluster. NetworkPolicies select the Pod by it.
 const LabelSnapshotOf = "etcd-operator.cozystack.io/snapshot-of"
 
 // ConditionNetworkPolicyReady is True when the NetworkPolicies of a cluster match spec.networkPolicy. It is absent once the field and

@@ -52,7 +52,7 @@ type EtcdOptions struct {
 	// QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 	//
 	// Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-	// volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+	// volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
 	// QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
 	// against more than 8 GiB.
 	//
@@ -67,14 +67,14 @@ type EtcdOptions struct {
 
 	// AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
 	// number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-	// If it is unset, the operator drops the older history when 70 % of the quota are in use.
+	// If it is unset, the operator compacts when 70 % of the quota is in use.
 	//
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	AutoCompactionRetention string `json:"autoCompactionRetention,omitempty"`
 
-	// SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-	// its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+	// SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+	// its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +optional
@@ -122,15 +122,15 @@ type EtcdOptions struct {
 	// +optional
 	MaxConcurrentStreams *int64 `json:"maxConcurrentStreams,omitempty"`
 
-	// AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+	// AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
 	// auth.signedTokens.
 	//
 	// +kubebuilder:validation:Minimum=10
 	// +optional
 	AuthTokenTTLSeconds *int32 `json:"authTokenTTLSeconds,omitempty"`
 
-	// SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-	// the log. Default 5000.
+	// SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+	// the Raft log. Default 5000.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +optional
@@ -142,7 +142,7 @@ type EtcdOptions struct {
 	// +optional
 	MaxSnapshots *int32 `json:"maxSnapshots,omitempty"`
 
-	// MaxWALs is how many files of the write-ahead log etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
+	// MaxWALs is how many WAL files etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +optional
@@ -164,7 +164,7 @@ type EtcdOptions struct {
 	CompactionSleepInterval *metav1.Duration `json:"compactionSleepInterval,omitempty"`
 
 	// BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-	// together. They are in the write-ahead log before that. Default 100ms.
+	// together. They are in the WAL before that. Default 100ms.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
@@ -198,7 +198,7 @@ type EtcdOptions struct {
 	// +optional
 	GRPCKeepAliveInterval *metav1.Duration `json:"grpcKeepAliveInterval,omitempty"`
 
-	// GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+	// GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
 	// 20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
 	//
 	// +kubebuilder:validation:Type=string
@@ -227,7 +227,7 @@ type EtcdOptions struct {
 	// +optional
 	WarningApplyDuration *metav1.Duration `json:"warningApplyDuration,omitempty"`
 
-	// WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+	// WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
 	// does not support it.
 	//
 	// +kubebuilder:validation:Type=string
@@ -279,7 +279,7 @@ type EtcdOptions struct {
 	// +optional
 	CipherSuites *[]string `json:"cipherSuites,omitempty"` // a pointer, so that programs can still compare options with ==
 
-	// BcryptCost is the cost of the hashes of new passwords. Each step doubles the time of a login. Default 10.
+	// BcryptCost is the cost of hashing new passwords. Each step doubles the authentication time. Default 10.
 	//
 	// +kubebuilder:validation:Minimum=4
 	// +kubebuilder:validation:Maximum=12

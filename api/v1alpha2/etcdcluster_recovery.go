@@ -5,9 +5,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// RecoverySpec asks the operator, once, to form the cluster again from one copy of its data.
+// RecoverySpec is a one-time request to rebuild the cluster from one copy of its data.
 //
-// The operator prepares a new member with that data, and stops the present members last. The cluster keeps its name, Services,
+// The operator prepares a new member with that data, and stops the current members last. The cluster keeps its name, Services,
 // certificates and users, and gets new members and a new cluster ID. The previous data is set aside: unused, and deleted later.
 // To withdraw the request, remove it before the phase is Replacing.
 //
@@ -17,7 +17,7 @@ import (
 type RecoverySpec struct {
 	// Token permits one recovery of one cluster, so that an old manifest never starts another one.
 	//
-	// After a loss of quorum, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
+	// After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
 	// restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
 	//
 	// +kubebuilder:validation:MaxLength=128
@@ -34,13 +34,13 @@ type RecoverySpec struct {
 	// +optional
 	Source *SnapshotLocation `json:"source,omitempty"`
 
-	// Until restores a point from the archive of a continuous backup. Source is then the destination of its schedule. {} is the end.
+	// Until restores a point in time from a continuous backup. Source must be the schedule's destination. {} means the latest point.
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
-	// Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+	// Volumes are PersistentVolumeClaims of current or earlier members of this cluster. The one with the newest data is used. If
 	// snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-	// <claim>/<directory> names data that was set aside on a volume that a later member uses.
+	// <pvc>/<directory> names data that was set aside on a volume that a later member uses.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
@@ -48,7 +48,7 @@ type RecoverySpec struct {
 	// +optional
 	Volumes []string `json:"volumes,omitempty"`
 
-	// NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+	// NodesOff are nodes that you know to be powered off, although Kubernetes only sees that they do not respond. The
 	// recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
 	//
 	// +kubebuilder:validation:MaxItems=64
@@ -57,7 +57,7 @@ type RecoverySpec struct {
 	NodesOff []string `json:"nodesOff,omitempty"`
 
 	// Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-	// It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
+	// It also stops the members early if no node has capacity for one more, and stops in-memory members whose data cannot be saved.
 	// +optional
 	Force bool `json:"force,omitempty"`
 
@@ -74,9 +74,9 @@ type RecoverySpec struct {
 	Cancel bool `json:"cancel,omitempty"`
 }
 
-// QuorumLossStatus describes a loss of quorum: the remaining members, and the data that a recovery can save.
+// QuorumLossStatus describes quorum loss: the remaining members, and the data that a recovery can save.
 type QuorumLossStatus struct {
-	// Token permits the recovery from this loss, as spec.recovery.token. It changes when it was used, and when data
+	// Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
 	// gets worse.
 	Token string `json:"token"`
 	// Since is when the operator noticed the loss.
@@ -98,13 +98,13 @@ type QuorumLossStatus struct {
 	Others []RecoveryData `json:"others,omitempty"`
 }
 
-// RemainingState is the state of a voter after a loss of quorum.
+// RemainingState is the state of a voter after quorum loss.
 //
 // +kubebuilder:validation:Enum=Running;Startable;Lost
 type RemainingState string
 
 const (
-	// MemberRunning: the member answers.
+	// MemberRunning: the member responds.
 	MemberRunning RemainingState = "Running"
 	// MemberStartable: the member has its data, and can serve again once its problem is repaired.
 	MemberStartable RemainingState = "Startable"
@@ -112,7 +112,7 @@ const (
 	MemberLost RemainingState = "Lost"
 )
 
-// RemainingMember is a voter after a loss of quorum.
+// RemainingMember is a voter after quorum loss.
 type RemainingMember struct {
 	// Name of the member.
 	Name string `json:"name"`
@@ -127,13 +127,13 @@ type RemainingMember struct {
 type RecoveryDataKind string
 
 const (
-	// DataOnVolume: on the volume of a present or earlier member.
+	// DataOnVolume: on the volume of a current or earlier member.
 	DataOnVolume RecoveryDataKind = "Volume"
 	// DataInSnapshot: in a snapshot.
 	DataInSnapshot RecoveryDataKind = "Snapshot"
 	// DataInArchive: in the archive of a continuous backup.
 	DataInArchive RecoveryDataKind = "Archive"
-	// DataInMember: in a running member that loses it when it stops, such as one in memory.
+	// DataInMember: in a running member that loses it when it stops, such as an in-memory member.
 	DataInMember RecoveryDataKind = "Member"
 )
 
@@ -189,12 +189,12 @@ type RecoveryStatus struct {
 	Request RecoverySpec `json:"request"`
 	// Phase is the progress.
 	Phase RecoveryPhase `json:"phase"`
-	// Obstacle is NoEffect while the operator refuses the request, NoUsableData while it advises another restore, and otherwise None.
+	// Obstacle is NoEffect while the operator refuses the request, NoUsableData while it recommends another restore, and otherwise None.
 	// +optional
 	Obstacle RecoveryObstacle `json:"obstacle,omitempty"`
 	// StartedAt is when the operator accepted the request.
 	StartedAt metav1.Time `json:"startedAt"`
-	// ExpiresAt is when the operator gives the recovery up, unless it has reached its next phase.
+	// ExpiresAt is when the operator aborts the recovery, unless it has reached its next phase.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
 	// FollowsSpec is true if the removal of spec.recovery withdraws the request. Earlier versions of kubectl etcd remove it at once.
@@ -206,7 +206,7 @@ type RecoveryStatus struct {
 	// ServingSince is when the cluster had formed again.
 	// +optional
 	ServingSince *metav1.Time `json:"servingSince,omitempty"`
-	// Data is the copy that was agreed to and, from the phase Replacing on, the one that the operator has used.
+	// Data is the copy that was confirmed and, from the phase Replacing on, the one that the operator has used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
 	// Restore is how the first member gets this data.
@@ -215,7 +215,7 @@ type RecoveryStatus struct {
 	// Successor is the first new member.
 	// +optional
 	Successor *RecoverySuccessor `json:"successor,omitempty"`
-	// ProvenSettings is true while that member gets the settings in status.template, and not those of the spec.
+	// ProvenSettings is true while the first new member uses the last known good configuration, status.template, instead of the spec.
 	// +optional
 	ProvenSettings bool `json:"provenSettings,omitempty"`
 	// Origin is the copy that an earlier recovery has used. The cluster keeps that data if this recovery fails.
@@ -238,16 +238,16 @@ type RecoveryStatus struct {
 	Message string `json:"message,omitempty"`
 }
 
-// RecoverySuccessor is the member that forms the cluster again. Its Pod gets the data before its EtcdMember exists.
+// RecoverySuccessor is the member that the new cluster is bootstrapped from. Its Pod gets the data before its EtcdMember exists.
 type RecoverySuccessor struct {
-	// Ordinal is the number from which its name is derived.
+	// Ordinal is the number from which the member's name is derived.
 	Ordinal int64 `json:"ordinal"`
-	// Since is when the operator chose it.
+	// Since is when the operator chose the member.
 	Since metav1.Time `json:"since"`
-	// Beside is the PersistentVolumeClaim that it shares with the previous data. It is unset if it has its own.
+	// Beside is the PVC that the member shares with the previous data. It is unset if the member has its own PVC.
 	// +optional
 	Beside string `json:"beside,omitempty"`
-	// Tried are volumes that had no room for it.
+	// Tried are volumes that had too little free space.
 	// +optional
 	Tried []string `json:"tried,omitempty"`
 	// Grant names its Pod and the volume with its data.
@@ -267,7 +267,7 @@ const (
 	AnnotationUnusedData = "etcd-operator.cozystack.io/unused-data"
 	// AnnotationClusterToken on a volume that was set aside is the cluster token of its member. Each recovery changes that token.
 	AnnotationClusterToken = "etcd-operator.cozystack.io/cluster-token" //nolint:gosec // the name of an annotation
-	// AnnotationRecovery on a Pod that reads a copy of the data is the token of the recovery that it was created for. It is
+	// AnnotationRecovery on an inspection Pod is the token of the recovery that it was created for. It is
 	// empty before a recovery.
 	AnnotationRecovery = "etcd-operator.cozystack.io/recovery"
 	// SetAsideRecovered is the value of LabelSetAside on the volumes of members that a recovery has replaced.
@@ -291,7 +291,7 @@ const (
 	ReasonSingleCopy = "SingleCopy"
 )
 
-// RecoveryObstacle is why a recovery waits for a person.
+// RecoveryObstacle is why a recovery needs manual action.
 type RecoveryObstacle string
 
 // The values of RecoveryObstacle.

@@ -2,25 +2,26 @@ package v1alpha2
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// RemedyRecord is a step that the operator has taken against slowness or a lack of space, with its result.
+// RemedyRecord is a remediation of slowness or of low free space, with its result.
 type RemedyRecord struct {
 	// Step is MoveLeader, MoveClients, Defragment, Compact or EndHashing.
 	Step string `json:"step"`
-	// Member is the name of the member that it concerned, if any.
+	// Member is the name of the affected member, if any.
 	// +optional
 	Member string `json:"member,omitempty"`
 	// Time of the last attempt.
 	Time metav1.Time `json:"time"`
-	// Attempts counts those since the last outcome.
+	// Attempts counts the attempts since the last outcome.
 	Attempts int32 `json:"attempts"`
-	// Figure names what the step should lower: SlowLeaders, SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.
+	// Figure names the metric that the step should lower: SlowLeaders, SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.
 	Figure string `json:"figure"`
-	// Before is that figure before the step.
+	// Before is the value of that metric before the step.
 	Before int64 `json:"before"`
-	// After is that figure at the outcome.
+	// After is the value when the outcome was determined.
 	// +optional
 	After *int64 `json:"after,omitempty"`
-	// Outcome is Pending, Helped, NoEffect or OOMKilled. After the last two, the step waits until limitsHash or bytesInUse have changed.
+	// Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
+	// bytesInUse changes.
 	Outcome string `json:"outcome"`
 	// LimitsHash covers the members with their CPU, memory, quota and volume size, at the time of the step.
 	LimitsHash string `json:"limitsHash"`

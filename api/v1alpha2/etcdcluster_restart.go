@@ -3,9 +3,9 @@ package v1alpha2
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 const (
-	// AnnotationRestartBefore on the Pod of a member asks its launcher to end the container, unless this time has passed.
+	// AnnotationRestartBefore on a member Pod asks its launcher to stop the container, unless this time has passed.
 	AnnotationRestartBefore = "etcd-operator.cozystack.io/restart-before"
-	// AnnotationRestartRequests on the Pod of a member counts these requests. That many of its restarts were no crashes.
+	// AnnotationRestartRequests on a member Pod counts these requests. These restarts do not count as crashes.
 	AnnotationRestartRequests = "etcd-operator.cozystack.io/restart-requests"
 )
 
@@ -17,6 +17,6 @@ type ContainerRestart struct {
 	Time metav1.Time `json:"time"`
 	// PodUID is the UID of the member's Pod.
 	PodUID string `json:"podUID"`
-	// RestartCount is that of the container before this restart.
+	// RestartCount of the container before this restart.
 	RestartCount int32 `json:"restartCount"`
 }

@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// UpdateStrategyType defines whether the operator or a person restarts members that need new settings.
+// UpdateStrategyType defines whether the operator or a user restarts members that need new settings.
 //
 // +kubebuilder:validation:Enum=RollingUpdate;OnDelete
 type UpdateStrategyType string
@@ -14,7 +14,7 @@ type UpdateStrategyType string
 const (
 	// UpdateRolling: the operator restarts one member at a time.
 	UpdateRolling UpdateStrategyType = "RollingUpdate"
-	// UpdateOnDelete: members get new settings when a person deletes their Pod, or requests their replacement.
+	// UpdateOnDelete: members get new settings when a user deletes their Pod, or requests their replacement.
 	UpdateOnDelete UpdateStrategyType = "OnDelete"
 )
 
@@ -25,8 +25,8 @@ type UpdateStrategy struct {
 	// With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
 	// settings when you delete their Pods.
 	//
-	// Some changes need new members instead of a restart: another storage class, for example, or any such change of a
-	// cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+	// Some changes need new members instead of a restart: another storage class, for example, or any such change of an
+	// in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
 	// etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
 	//
 	// +kubebuilder:default=RollingUpdate

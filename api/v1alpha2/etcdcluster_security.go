@@ -143,7 +143,7 @@ const (
 // TLSPhase is the phase of a change of certificates.
 type TLSPhase string
 
-// PlaneTLSStatus is the state of TLS for one kind of connections: from clients, or between members.
+// PlaneTLSStatus is the state of TLS for client traffic or peer traffic.
 type PlaneTLSStatus struct {
 	// Stage defines how members accept connections. While it changes, members are restarted one at a time.
 	//
@@ -186,7 +186,7 @@ type PlaneTLSStatus struct {
 	// RootsNotAfter is when the first CA in the bundle expires.
 	// +optional
 	RootsNotAfter *metav1.Time `json:"rootsNotAfter,omitempty"`
-	// UnfitForNewMembers is true if a certificate names only the present members.
+	// UnfitForNewMembers is true if a certificate names only the current members.
 	// +optional
 	UnfitForNewMembers bool `json:"unfitForNewMembers,omitempty"`
 	// Message describes the state.
@@ -201,7 +201,7 @@ type TrustedCA struct {
 	// Since is the time since which the CA has been published to clients without interruption. Members use certificates
 	// of a new CA only after clients have had time to trust it.
 	Since metav1.Time `json:"since"`
-	// ClientsOnly is true if the CA only vouches for clients. Clients do not trust servers of this CA.
+	// ClientsOnly is true if the CA is trusted only for client certificates. Clients do not trust servers of this CA.
 	// +optional
 	ClientsOnly bool `json:"clientsOnly,omitempty"`
 }
@@ -216,7 +216,7 @@ type AuthSpec struct {
 	Enabled bool `json:"enabled,omitempty"`
 	// RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
 	// changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-	// bytes. Unset means that root logs in only with a certificate: clients must then need certificates.
+	// bytes. Unset means that root authenticates only with a certificate: tls.client must then require client certificates.
 	// +optional
 	RootCredentialsSecretRef *corev1.LocalObjectReference `json:"rootCredentialsSecretRef,omitempty"`
 	// RootPasswordKey is rootCredentialsSecretRef.key in a manifest.
@@ -236,8 +236,8 @@ type AuthSpec struct {
 	// +listMapKey=name
 	// +optional
 	Roles []AuthRole `json:"roles,omitempty"`
-	// SignedTokens lets logins survive restarts and replacements of members. Any change of a user or role then ends all
-	// logins. Changing this field restarts the members.
+	// SignedTokens uses JWTs, which stay valid when members restart or are replaced. Any change of a user or role then revokes all
+	// tokens. Changing this field restarts the members.
 	// +optional
 	SignedTokens *SignedTokens `json:"signedTokens,omitempty"`
 }
@@ -253,7 +253,7 @@ type AuthUser struct {
 	// +kubebuilder:validation:XValidation:rule="self != 'root'",message="user root is the operator's: set its password in the Secret of auth.rootCredentialsSecretRef"
 	Name string `json:"name"`
 	// PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
-	// changes, the operator changes it in etcd too. Unset means that the user logs in only with a certificate.
+	// changes, the operator changes it in etcd too. Unset means that the user authenticates only with a certificate.
 	//
 	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="passwordSecretRef needs the name of a Secret with the key password"
 	// +optional
@@ -342,8 +342,8 @@ type AuthStatus struct {
 	// spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
-	// Held has the users, roles and passwords in which spec.auth differed from the primary at a promotion, each with what was declared.
-	// The operator leaves each one alone until its declaration changes.
+	// Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
+	// time. The operator does not reconcile an entry until its declaration changes.
 	// +optional
 	Held map[string]string `json:"held,omitempty"`
 }

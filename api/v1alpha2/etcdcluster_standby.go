@@ -16,7 +16,7 @@ type StandbyStatus struct {
 	// BehindSince is set while the standby cannot follow.
 	// +optional
 	BehindSince *metav1.Time `json:"behindSince,omitempty"`
-	// Message says why it cannot.
+	// Message says why the standby cannot follow.
 	// +optional
 	Message string `json:"message,omitempty"`
 	// Comparison is how the standby differs from its primary.
@@ -24,22 +24,22 @@ type StandbyStatus struct {
 	Comparison *StandbyComparison `json:"comparison,omitempty"`
 }
 
-// StandbyComparison is what a person has to know before a promotion.
+// StandbyComparison lists the differences between a standby and its primary that matter for a promotion.
 type StandbyComparison struct {
-	// Obstacle is why a promotion would not serve the primary's clients, with the edit that removes it.
+	// Obstacle says why the promoted standby could not serve the primary's clients, and how to fix that.
 	// +optional
 	Obstacle string `json:"obstacle,omitempty"`
 	// Differences do not prevent a promotion.
 	// +listType=atomic
 	// +optional
 	Differences []string `json:"differences,omitempty"`
-	// AuthOff is true if the primary's clients need no login.
+	// AuthOff is true if authentication is disabled on the primary.
 	// +optional
 	AuthOff bool `json:"authOff,omitempty"`
 	// Since is when the followed timeline began.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Ancestors are the points from which it and those before it began.
+	// Ancestors are the points at which the followed timeline and its predecessors branched off.
 	// +listType=atomic
 	// +optional
 	Ancestors []ArchivePoint `json:"ancestors,omitempty"`
@@ -53,12 +53,12 @@ type StandbyComparison struct {
 type PromotionStatus struct {
 	// Time of the promotion.
 	Time metav1.Time `json:"time"`
-	// KeepsAccess is true if the primary's users and roles count for more than spec.auth: see status.auth.held.
+	// KeepsAccess is true if the primary's users and roles take precedence over spec.auth: see status.auth.held.
 	// +optional
 	KeepsAccess bool `json:"keepsAccess,omitempty"`
 }
 
-// Overwrite says what spec.auth and its Secrets replace of the access that a standby has from its primary.
+// Overwrite says which of the credentials that a standby inherited from its primary are replaced by spec.auth and its Secrets.
 type Overwrite string
 
 const (
@@ -69,7 +69,7 @@ const (
 )
 
 const (
-	// AnnotationPromote on a standby promotes it, if the value is the UID of the EtcdCluster. So it does not apply to a later one.
+	// AnnotationPromote on a standby promotes it, if the value is the UID of the EtcdCluster. A recreated cluster ignores it.
 	AnnotationPromote = "etcd-operator.cozystack.io/promote"
 	// AnnotationOverwriteAccess on a standby or a promoted cluster is "root-UID" or "all-UID": see Overwrite.
 	AnnotationOverwriteAccess = "etcd-operator.cozystack.io/overwrite-access"
@@ -85,8 +85,8 @@ const (
 	// ReasonAccessKept of the condition AuthReady: status.auth.held is not empty.
 	ReasonAccessKept = "AccessKept"
 
-	// ConditionTwoPrimaries is True while the former primary of a promoted cluster runs too. It is absent without spec.bootstrap.
+	// ConditionTwoPrimaries is True in a split brain: the former primary still runs. It is absent without spec.bootstrap.
 	ConditionTwoPrimaries = "TwoPrimaries"
-	// ReasonFormerPrimaryRuns is its reason then.
+	// ReasonFormerPrimaryRuns is the reason while ConditionTwoPrimaries is True.
 	ReasonFormerPrimaryRuns = "FormerPrimaryRuns"
 )

@@ -26,8 +26,8 @@ type EtcdClusterStatus struct {
 	// +optional
 	ReadyMembers int32 `json:"readyMembers"`
 
-	// UpdatedMembers is the number of members that have the settings of the spec. A member without a Pod, as in a paused
-	// cluster, counts if it will start with them.
+	// UpdatedMembers is the number of members that have the desired configuration. A member without a Pod, as in a paused
+	// cluster, counts if it will start with it.
 	// +optional
 	UpdatedMembers int32 `json:"updatedMembers"`
 
@@ -58,7 +58,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
-	// SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+	// SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
 	// is created. Clusters that an earlier operator created do not have it.
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
@@ -97,13 +97,13 @@ type EtcdClusterStatus struct {
 	Version string `json:"version,omitempty"`
 
 	// ClusterVersion is the minor version that the members have last agreed on, for example 3.6. It is recorded because an
-	// older etcd does not start on their data, which matters even when no member answers any more.
+	// older etcd does not start on their data, which matters even when no member responds any more.
 	//
 	// +kubebuilder:validation:MaxLength=32
 	// +optional
 	ClusterVersion string `json:"clusterVersion,omitempty"`
 
-	// OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' logs may still have entries
+	// OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' WALs may still have entries
 	// of that version, which some newer versions of etcd cannot read.
 	//
 	// +kubebuilder:validation:MaxLength=32
@@ -122,7 +122,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	VolumeSize *resource.Quantity `json:"volumeSize,omitempty"`
 
-	// GrownVolumeSize is the size to which volumes have grown by themselves. New volumes get at least this size.
+	// GrownVolumeSize is the size to which volumes have grown automatically. New volumes get at least this size.
 	// +optional
 	GrownVolumeSize *resource.Quantity `json:"grownVolumeSize,omitempty"`
 
@@ -132,7 +132,7 @@ type EtcdClusterStatus struct {
 	// +listMapKey=name
 	// +optional
 	Members []MemberSummary `json:"members,omitempty"`
-	// Spare is the learner of memberReplacement.spare. Its unhealthySince also counts a lag.
+	// Spare is the learner of memberReplacement.spare. Its unhealthySince is also set while it lags.
 	// +optional
 	Spare *MemberSummary `json:"spare,omitempty"`
 
@@ -142,15 +142,15 @@ type EtcdClusterStatus struct {
 	// +optional
 	Replacements []ReplacementRecord `json:"replacements,omitempty"`
 
-	// Remedies has the last step of each kind against slowness or a lack of space, and whether it has helped.
+	// Remedies has the last remediation of each kind, and whether it helped.
 	// +optional
 	Remedies []RemedyRecord `json:"remedies,omitempty"`
 
-	// ContainerRestart is set while the operator restarts the container of a member, until that is ready again.
+	// ContainerRestart is set while the operator restarts the container of a member, until the member is ready again.
 	// +optional
 	ContainerRestart *ContainerRestart `json:"containerRestart,omitempty"`
 
-	// LastHandover is the last attempt to take the lead from a slow member.
+	// LastHandover is the last attempt to transfer leadership away from a slow member.
 	// +optional
 	LastHandover *Handover `json:"lastHandover,omitempty"`
 
@@ -159,22 +159,22 @@ type EtcdClusterStatus struct {
 	Consistency *ConsistencyCheck `json:"consistency,omitempty"`
 
 	// CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-	// in comparisons, until one has agreed.
+	// in comparisons, until a comparison ends with Agreed.
 	// +optional
 	CopiedFrom map[string][]string `json:"copiedFrom,omitempty"`
 
 	// CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
-	// later comparison of the data ends the alarm.
+	// later comparison of the data clears the alarm.
 	// +optional
 	CorruptSince *metav1.Time `json:"corruptSince,omitempty"`
 
 	// Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
-	// while the database has much room.
+	// while the database is well below its quota.
 	// +optional
 	Compaction *HistoryCompaction `json:"compaction,omitempty"`
 
-	// Template is the last set of settings that all members had while they were healthy. Members that are added or
-	// repaired get these settings while those of the spec cannot be applied.
+	// Template is the last known good configuration: all members were healthy with it. Members that are added or repaired use it
+	// while the spec cannot be applied.
 	// +optional
 	Template *MemberTemplate `json:"template,omitempty"`
 
@@ -186,7 +186,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Autoscaling *AutoscalingStatus `json:"autoscaling,omitempty"`
 
-	// HeldUp is true while a change waits for a node, a disk, a quota or a person. Other clusters get its turn meanwhile.
+	// HeldUp is true while a change is blocked on a node, a disk, a quota or manual action. Its concurrency slot is released meanwhile.
 	// +optional
 	HeldUp bool `json:"heldUp,omitempty"`
 
@@ -213,11 +213,11 @@ type EtcdClusterStatus struct {
 	// +optional
 	Recovery *RecoveryStatus `json:"recovery,omitempty"`
 
-	// RestoredFrom is the point of an archive, or the snapshot, from which the present cluster ID began.
+	// RestoredFrom is the point of an archive, or the snapshot, from which the current cluster ID began.
 	// +optional
 	RestoredFrom *ArchivePoint `json:"restoredFrom,omitempty"`
 
-	// Ancestors are the points from which the timeline in restoredFrom and those before it began, the newest first.
+	// Ancestors are the points at which the timeline in restoredFrom and its predecessors branched off, newest first.
 	//
 	// +listType=atomic
 	// +optional
@@ -231,7 +231,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Promotion *PromotionStatus `json:"promotion,omitempty"`
 
-	// FirstDataChosen is true if a person has decided with which data the cluster starts.
+	// FirstDataChosen is true if a user has chosen the initial data of the cluster.
 	// +optional
 	FirstDataChosen bool `json:"firstDataChosen,omitempty"`
 
@@ -273,12 +273,12 @@ type EtcdClusterStatus struct {
 	// +optional
 	LastProgressTime *metav1.Time `json:"lastProgressTime,omitempty"`
 
-	// Shard is absent while the default installation has the cluster.
+	// Shard is the operator installation that manages the cluster. It is absent for the default installation.
 	// +optional
 	Shard *ShardStatus `json:"shard,omitempty"`
 }
 
-// HistoryCompaction says up to which revision the operator drops the history of the keys.
+// HistoryCompaction is a compaction by the operator.
 type HistoryCompaction struct {
 	// Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
 	// then from the database.
@@ -288,7 +288,7 @@ type HistoryCompaction struct {
 	// BytesInUse is how much of the database was in use at that revision.
 	// +optional
 	BytesInUse int64 `json:"bytesInUse,omitempty"`
-	// Done is true once the history is gone.
+	// Done is true once the compaction is complete.
 	// +optional
 	Done bool `json:"done,omitempty"`
 }
@@ -377,7 +377,7 @@ type ReplacementRecord struct {
 	// LastOrdinal is status.lastOrdinal at that time: the new member gets the next one.
 	// +optional
 	LastOrdinal int64 `json:"lastOrdinal,omitempty"`
-	// GivenUp says why the operator gave up moving the member to another node. The member then stays where it is.
+	// GivenUp says why the operator aborted the member's move to another node. The member then stays where it is.
 	// +optional
 	GivenUp string `json:"givenUp,omitempty"`
 }

@@ -8,7 +8,7 @@ type VolumeRetention string
 const (
 	// VolumeDelete: the volume is deleted.
 	VolumeDelete VolumeRetention = "Delete"
-	// VolumeRetain: the volume stays until a person deletes it.
+	// VolumeRetain: the volume stays until a user deletes it.
 	VolumeRetain VolumeRetention = "Retain"
 )
 

@@ -20,9 +20,9 @@ import (
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Leader",type=string,priority=1,JSONPath=`.status.leader`
 // +kubebuilder:printcolumn:name="DB size",type=string,priority=1,JSONPath=`.status.dbSize`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') || oldSelf.hasValue()",optionalOldSelf=true,message="metadata.name must be a DNS-1035 label of at most 56 characters (lower-case letters, digits and '-', starting with a letter): Services and Pods carry it"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') || oldSelf.hasValue()",optionalOldSelf=true,message="metadata.name must be a DNS-1035 label of at most 56 characters (lower-case letters, digits and '-', starting with a letter): it is part of Service and Pod names"
 // +kubebuilder:validation:XValidation:rule="(has(self.spec.bootstrap) ? has(oldSelf.spec.bootstrap) && self.spec.bootstrap == oldSelf.spec.bootstrap : !has(oldSelf.spec.bootstrap) || has(oldSelf.status.clusterID)) || has(oldSelf.status.clusterID) && self.spec.?bootstrap.?restore.?orEmpty.orValue(false) || (has(oldSelf.status.clusterID) || has(oldSelf.status.recovery)) && (has(oldSelf.status.promotion) || has(oldSelf.status.firstDataChosen)) || (has(oldSelf.status.standby) || has(oldSelf.status.promotion)) && has(self.spec.bootstrap) && has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.restore.until) && (self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until || has(oldSelf.spec.standby) && has(self.spec.standby) && self.spec.standby && has(oldSelf.status.standby) && !has(oldSelf.status.standby.reached)) || !has(oldSelf.status.initialMembers) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason in ['ClusterFromBackup', 'VolumesFromBackup', 'VolumesRetained'])",fieldPath=".spec.bootstrap",message="bootstrap cannot be changed: it defines the initial data of the cluster; create another EtcdCluster instead. You can remove it once the cluster has formed (status.clusterID is set), or set one with restore.orEmpty"
-// +kubebuilder:validation:XValidation:rule="!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name + '-client' || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.headlessService",message="headlessService must not be the name of the Service for clients"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name + '-client' || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.headlessService",message="headlessService must not be the name of the client Service"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.tls) || has(self.spec.tls.client) || has(self.spec.tls.peer) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.tls",message="tls is empty, so nothing would be encrypted: set tls.client, tls.peer or both, or remove tls"
 // +kubebuilder:validation:XValidation:rule="!quantity(string(self.spec.storage.size)).isLessThan(quantity('1Mi')) || oldSelf.hasValue()",optionalOldSelf=true,fieldPath=".spec.storage.size",message="storage.size is less than 1Mi: is the unit missing? For example 8Gi"
 // +kubebuilder:validation:XValidation:rule="!quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size))) || !has(self.status) || (has(self.status.volumeSize) ? !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(self.status.volumeSize))) : !has(self.status.clusterID))",message="spec.storage.size cannot be less than status.volumeSize, the size of the largest volume: volumes cannot shrink. Create a new cluster with smaller volumes and move the data instead"
@@ -33,8 +33,8 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches('^3[.]5[.]([0-9]|[12][0-9]|3[01])$') || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches('^3[.]5[.]([0-9]|[12][0-9]|3[01])$') : has(oldSelf.spec.version) && oldSelf.spec.version.matches('^3[.]5[.]([0-9]|[12][0-9]|3[01])$'))",message="version: a running cluster cannot change to a patch of etcd 3.5 before 3.5.32: set version to 3.5.36"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches('^3[.]6[.]([0-9]|10)$') || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches('^3[.]6[.]([0-9]|10)$') : has(oldSelf.spec.version) && oldSelf.spec.version.matches('^3[.]6[.]([0-9]|10)$'))",message="version: a running cluster cannot change to a patch of etcd 3.6 before 3.6.11: set version to 3.6.17"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !self.spec.version.matches('^3[.]7[.][01]$') || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.matches('^3[.]7[.][01]$') : has(oldSelf.spec.version) && oldSelf.spec.version.matches('^3[.]7[.][01]$'))",message="version: a running cluster cannot change to a patch of etcd 3.7 before 3.7.2: set version to 3.7.4"
-// +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium) && self.spec.storage.medium == 'Memory' && (self.spec.version.startsWith('3.5.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.6.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.6.')) || self.spec.version.startsWith('3.6.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.7.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.7.'))))",message="version: a cluster in memory cannot be downgraded, because no member can join during a downgrade of etcd: change storage.medium to \"\" first"
-// +kubebuilder:validation:XValidation:rule="has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join) && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue()) || has(self.spec.join) && oldSelf.?status.?join.hasValue() && oldSelf.status.join.?reached.orValue('-') != 'Own'",fieldPath=".spec.join",message="join can be set only at creation, and removed only once status.join.reached is Own or status.quorumLoss is set. To give up while etcd serves, set join.stage to Leave"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version == oldSelf.spec.version || !has(oldSelf.status.clusterID) || !(has(self.spec.storage.medium) && self.spec.storage.medium == 'Memory' && (self.spec.version.startsWith('3.5.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.6.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.6.')) || self.spec.version.startsWith('3.6.') && (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ? oldSelf.status.version.startsWith('3.7.') : has(oldSelf.spec.version) && oldSelf.spec.version.startsWith('3.7.'))))",message="version: an in-memory cluster cannot be downgraded, because no member can join during a downgrade of etcd: change storage.medium to \"\" first"
+// +kubebuilder:validation:XValidation:rule="has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join) && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue()) || has(self.spec.join) && oldSelf.?status.?join.hasValue() && oldSelf.status.join.?reached.orValue('-') != 'Own'",fieldPath=".spec.join",message="join can be set only at creation, and removed only once status.join.reached is Own or status.quorumLoss is set. To abort while etcd is available, set join.stage to Leave"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.join) || self.?status.?join.?reached.orValue('-') == 'Own' || has(self.spec.version) && self.spec.replicas >= 3 && !has(self.spec.bootstrap) && !has(self.spec.recovery) && !(self.spec.join.?peerAutoTLS.orValue(false) && self.spec.?tls.?peer.hasValue())",fieldPath=".spec.join",message="until it is complete, a join needs version and at least 3 replicas, and excludes bootstrap and recovery; peerAutoTLS excludes tls.peer"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.standby) || !self.spec.standby || has(oldSelf.spec.standby) && oldSelf.spec.standby || has(oldSelf.status.standby) || has(oldSelf.status.promotion)",fieldPath=".spec.standby",message="standby cannot be turned on: create another EtcdCluster instead"
 type EtcdCluster struct {
@@ -150,7 +150,7 @@ type EtcdClusterSpec struct {
 	// +optional
 	Join *JoinSpec `json:"join,omitempty"`
 
-	// Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
+	// Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
 	// It needs a token, and each token works once. "kubectl etcd recover" writes this field.
 	// +optional
 	Recovery *RecoverySpec `json:"recovery,omitempty"`
@@ -175,18 +175,18 @@ type EtcdClusterSpec struct {
 	// +optional
 	AdditionalMetadata *AdditionalMetadata `json:"additionalMetadata,omitempty"`
 
-	// Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+	// Affinity defines on which nodes member Pods can run. Members are spread over nodes and zones where
 	// possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
 	// status.spreadWithNodeAffinity, any affinity turns that off.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`
 
-	// TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+	// TopologySpreadConstraints define how member Pods are spread over nodes and zones. They replace the
 	// default spreading.
 	// +optional
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 
-	// Tolerations let the Pods of members run on nodes with taints. The Pods of startup checks and snapshots get them too.
+	// Tolerations let member Pods run on nodes with taints. Startup check and snapshot Pods inherit them.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:XValidation:rule="has(self.key) && self.key.size() > 0 || has(self.operator) && self.operator == 'Exists'",message="a toleration without a key needs the operator Exists, and then tolerates every taint"
@@ -195,21 +195,21 @@ type EtcdClusterSpec struct {
 	// +optional
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
 
-	// PriorityClassName is the PriorityClass of the Pods of members. The Pods of startup checks and snapshots get it too.
+	// PriorityClassName is the PriorityClass of member Pods. Startup check and snapshot Pods inherit it.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="priorityClassName must be the name of a PriorityClass"
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
 
-	// NodeSelector limits members to nodes with these labels. The Pods of startup checks and snapshots get it too.
+	// NodeSelector limits members to nodes with these labels. Startup check and snapshot Pods inherit it.
 	//
 	// +kubebuilder:validation:MaxProperties=64
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$'))",message="the keys of nodeSelector must be names of labels"
 	// +optional
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 
-	// SchedulerName is the scheduler for the Pods of members, startup checks and snapshots. Default: that of Kubernetes.
+	// SchedulerName is the scheduler for member, startup check and snapshot Pods. Unset means the default scheduler.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="schedulerName must be the name of a scheduler"
@@ -220,7 +220,7 @@ type EtcdClusterSpec struct {
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
 
-	// ImagePullSecrets are the Secrets that the Pods of members use to pull images.
+	// ImagePullSecrets are the Secrets that member Pods use to pull images.
 	// +optional
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 
@@ -272,20 +272,20 @@ type MemberReplacement struct {
 	NodeLossGracePeriodSeconds *int32 `json:"nodeLossGracePeriodSeconds,omitempty"`
 
 	// MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-	// ReplacementBudgetSpent. One more is allowed to return from new settings that fail to those that members run with.
+	// ReplacementBudgetSpent. One more is allowed to roll back a failed configuration.
 	//
 	// +kubebuilder:default=5
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	MaxPerHour *int32 `json:"maxPerHour,omitempty"`
 
-	// Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+	// Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
 	// more replicas. Clients must not use the headless Service, which lists the spare too.
 	// +optional
 	Spare bool `json:"spare,omitempty"`
 
-	// SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
-	// takes its place. Default 15.
+	// SpareGracePeriodSeconds is how long a voter may be unreachable, for the operator and for etcd's leader, before a ready spare
+	// replaces it. Default 15.
 	//
 	// +kubebuilder:validation:Minimum=10
 	// +optional
@@ -308,7 +308,7 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="quantity(string(self.size)).isGreaterThan(quantity('0'))",message="storage.size must be greater than zero, for example 1Gi"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size)))",message="storage.maxSize must not be less than storage.size"
-// +kubebuilder:validation:XValidation:rule="!has(self.maxSize) || !has(self.medium) || self.medium != 'Memory'",message="storage.maxSize needs volumes: storage in memory cannot grow"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxSize) || !has(self.medium) || self.medium != 'Memory'",message="storage.maxSize needs volumes: in-memory storage cannot grow"
 type StorageSpec struct {
 	// Size is the size of each member's volume; with medium Memory, the limit of the tmpfs. Default 1Gi.
 	//
@@ -319,7 +319,7 @@ type StorageSpec struct {
 	// +optional
 	Size resource.Quantity `json:"size,omitzero"`
 
-	// MaxSize lets volumes grow by themselves up to this size, if their StorageClass allows expansion. Unset turns that off.
+	// MaxSize lets volumes grow automatically up to this size, if their StorageClass allows expansion. Unset turns that off.
 	// +optional
 	MaxSize *resource.Quantity `json:"maxSize,omitempty"`
 

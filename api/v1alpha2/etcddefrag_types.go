@@ -61,14 +61,14 @@ type EtcdDefragSpec struct {
 	// +optional
 	Members []string `json:"members,omitempty"`
 
-	// StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members whose
-	// turn comes later are skipped. Unset means no limit.
+	// StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members that
+	// have not started by then are skipped. Unset means no limit.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	StartingDeadlineSeconds *int64 `json:"startingDeadlineSeconds,omitempty"`
 
-	// TTLSecondsAfterFinished is how long the EtcdDefrag is kept after it has ended. Unset means for ever.
+	// TTLSecondsAfterFinished is how long the EtcdDefrag is kept after it has finished. Unset means forever.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +optional

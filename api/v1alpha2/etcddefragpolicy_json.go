@@ -23,10 +23,11 @@ func (s *EtcdDefragPolicySpec) UnmarshalJSON(data []byte) error {
 		Cron     string `json:"cron"`
 		Timezone string `json:"timezone"`
 	}
-	// An object without cron must not pass for a missing schedule, which means at any time.
+	// An object without cron must not be mistaken for a missing schedule, which means at any time.
 	if json.Unmarshal(spec.Schedule, &object) != nil || object.Cron == "" {
 		return fmt.Errorf(`%s is not a schedule: use a string such as "0 2 * * *"`, spec.Schedule)
 	}
-	s.Schedule, s.TimeZone = object.Cron, cmp.Or(object.Timezone, s.TimeZone)
+	s.Schedule = object.Cron
+	s.TimeZone = cmp.Or(object.Timezone, s.TimeZone)
 	return nil
 }

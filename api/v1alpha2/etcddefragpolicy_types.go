@@ -48,8 +48,8 @@ type EtcdDefragPolicySpec struct {
 	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="clusterRef.name must name an EtcdCluster"
 	ClusterRef corev1.LocalObjectReference `json:"clusterRef"`
 
-	// The definition gives the next field no type (see crd-compat), so rules need dyn to find it, and cannot read it. A pattern has no
-	// message, so its second half carries one.
+	// The next field is untyped in the CRD (see crd-compat), so CEL rules need dyn to find it, and cannot read it. A pattern cannot have
+	// an error message, so the second half of the pattern serves as one.
 
 	// Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
 	// EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
@@ -75,11 +75,11 @@ type EtcdDefragPolicySpec struct {
 	// +optional
 	StartingDeadlineSeconds *int64 `json:"startingDeadlineSeconds,omitempty"`
 
-	// Suspend stops the creation of EtcdDefrags. Existing ones go on.
+	// Suspend stops the creation of EtcdDefrags. Existing ones continue.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 
-	// ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
+	// ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
 	// Allow creates the next EtcdDefrag, which then waits for the earlier one.
 	//
 	// +kubebuilder:validation:Enum=Allow;Forbid

@@ -1,6 +1,6 @@
 package v1alpha2
 
-// RootLogin says how etcd's user root logs in.
+// RootLogin says how etcd's user root authenticates.
 //
 // +kubebuilder:validation:Enum=Password;Certificate
 type RootLogin string

@@ -11,7 +11,7 @@ type MemberDefragmentation struct {
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
 	// DBSizeBefore is the size of the database before the defragmentation, in bytes.
 	DBSizeBefore int64 `json:"dbSizeBefore"`
-	// FinishedAt is when the member answered again.
+	// FinishedAt is when the member responded again.
 	// +optional
 	FinishedAt *metav1.Time `json:"finishedAt,omitempty"`
 	// DBSizeAfter is the size of the database after the defragmentation, in bytes.

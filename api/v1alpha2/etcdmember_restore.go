@@ -11,7 +11,7 @@ type MemberRestore struct {
 	// +optional
 	Until *ArchiveTarget `json:"until,omitempty"`
 
-	// OrEmpty is true if the member starts without data where the prefix is empty.
+	// OrEmpty is true if the member starts empty when the prefix is empty.
 	// +optional
 	OrEmpty bool `json:"orEmpty,omitempty"`
 
@@ -19,7 +19,7 @@ type MemberRestore struct {
 	// +optional
 	Standby bool `json:"standby,omitempty"`
 
-	// Upload is the name of the file that a person sends.
+	// Upload is the name of the file that the user uploads.
 	// +optional
 	Upload string `json:"upload,omitempty"`
 
@@ -67,7 +67,7 @@ const (
 )
 
 const (
-	// AnnotationStoreAccess on the Pod of a member identifies the Secrets for downloading the snapshot, in the versions
+	// AnnotationStoreAccess on a member Pod identifies the Secrets for downloading the snapshot, in the versions
 	// that they had when the Pod was created.
 	AnnotationStoreAccess = "etcd-operator.cozystack.io/store-access"
 

@@ -113,8 +113,7 @@ type MemberFailure struct {
 	// Since is when this failure was first seen. Grace periods count from it.
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Times is how often in a row the etcd container has ended for this reason. It is 0 if the failure is not about the
-	// end of a container.
+	// Times is how often in a row the etcd container has exited for this reason. It is 0 if the failure is not a container exit.
 	// +optional
 	Times int32 `json:"times,omitempty"`
 	// Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
@@ -124,7 +123,7 @@ type MemberFailure struct {
 	// RestartCount of the etcd container when Times was last updated.
 	// +optional
 	RestartCount int32 `json:"restartCount,omitempty"`
-	// ExitCode of the etcd container, if it ended.
+	// ExitCode of the etcd container, if it exited.
 	// +optional
 	ExitCode *int32 `json:"exitCode,omitempty"`
 	// NodeOff is true if the member's data is only on nodes that were deleted or are shut down.

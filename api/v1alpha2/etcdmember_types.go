@@ -76,7 +76,7 @@ type EtcdMemberSpec struct {
 	// Affinity of the member's Pod.
 	// +optional
 	Affinity *corev1.Affinity `json:"affinity,omitempty"`
-	// SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading. It comes from the cluster's status.
+	// SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading. It comes from the cluster's status.
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 	// TopologySpreadConstraints of the member's Pod.
@@ -108,7 +108,7 @@ type EtcdMemberSpec struct {
 	// +optional
 	RestartedAt string `json:"restartedAt,omitempty"`
 
-	// UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a person
+	// UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a user
 	// deletes it.
 	// +optional
 	UpdateStrategy *UpdateStrategy `json:"updateStrategy,omitempty"`
@@ -117,8 +117,8 @@ type EtcdMemberSpec struct {
 	// +optional
 	Bootstrap bool `json:"bootstrap,omitempty"`
 
-	// InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
-	// in. All initial members of a cluster have the same value.
+	// InitialAuth enables authentication in the data of an initial member before etcd accepts clients. The value says how root
+	// authenticates. All initial members of a cluster have the same value.
 	//
 	// +optional
 	InitialAuth RootLogin `json:"initialAuth,omitempty"`
@@ -155,7 +155,7 @@ type EtcdMemberSpec struct {
 	// +optional
 	DataDirectory string `json:"dataDirectory,omitempty"`
 
-	// Subdirectory is the directory of the volume with everything of this member, if the volume had another member before a recovery.
+	// Subdirectory holds all files of this member, if a recovery reused the volume of an earlier member.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^member-[0-9]+$`
@@ -202,7 +202,7 @@ type EtcdMemberSpec struct {
 	// TLS defines which certificates and trusted CAs the member mounts.
 	// +optional
 	TLS *EtcdMemberTLS `json:"tls,omitempty"`
-	// SignedTokens is set if the member signs the tokens of logins.
+	// SignedTokens is set if the member issues JWTs.
 	// +optional
 	SignedTokens *MemberSignedTokens `json:"signedTokens,omitempty"`
 
@@ -228,10 +228,10 @@ type AvoidedPlaces struct {
 	// +optional
 	Zones []string `json:"zones,omitempty"`
 	// Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
-	// other node has room.
+	// other node has capacity.
 	// +optional
 	Strict bool `json:"strict,omitempty"`
-	// CrowdedZones take the Pod only if no other zone has room, even with Strict.
+	// CrowdedZones are used only if no other zone has capacity. Strict does not exclude them.
 	// +optional
 	CrowdedZones []string `json:"crowdedZones,omitempty"`
 }

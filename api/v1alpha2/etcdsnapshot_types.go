@@ -53,10 +53,10 @@ type EtcdSnapshotSpec struct {
 	// Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
 	// existing object that does not belong to this EtcdSnapshot is never overwritten.
 	//
-	// +kubebuilder:validation:XValidation:rule="has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key) || self.s3.key == oldSelf.s3.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
-	// +kubebuilder:validation:XValidation:rule="has(self.azure) == has(oldSelf.azure) && (!has(self.azure) || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key) && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
-	// +kubebuilder:validation:XValidation:rule="has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint) == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key) || self.gcs.key == oldSelf.gcs.key))",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
-	// +kubebuilder:validation:XValidation:rule="has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)",message="a snapshot is taken once: its place and its encryption stay, and only the way to reach it can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key) || self.s3.key == oldSelf.s3.key))",message="a snapshot is taken once: its location and encryption are immutable, and only its access settings can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.azure) == has(oldSelf.azure) && (!has(self.azure) || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key) && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))",message="a snapshot is taken once: its location and encryption are immutable, and only its access settings can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint) == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key) || self.gcs.key == oldSelf.gcs.key))",message="a snapshot is taken once: its location and encryption are immutable, and only its access settings can be changed; create another EtcdSnapshot instead"
+	// +kubebuilder:validation:XValidation:rule="has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)",message="a snapshot is taken once: its location and encryption are immutable, and only its access settings can be changed; create another EtcdSnapshot instead"
 	Destination SnapshotLocation `json:"destination"`
 
 	// Compression of the stored snapshot: None or Zstd.
@@ -132,7 +132,7 @@ type EtcdSnapshotStatus struct {
 	Phase SnapshotPhase `json:"phase,omitempty"`
 
 	// AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-	// counts from it. A wait for its turn moves it by the length of that wait.
+	// counts from it. Time spent queued for a concurrency slot is added to it.
 	// +optional
 	AcceptedAt *metav1.Time `json:"acceptedAt,omitempty"`
 
@@ -155,11 +155,11 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	LastAttemptEndedAt *metav1.Time `json:"lastAttemptEndedAt,omitempty"`
 
-	// HeldUp is true while a Job of the snapshot waits for a node, a disk or a quota. Other snapshots get its turn meanwhile.
+	// HeldUp is true while a snapshot Job is blocked on a node, a disk or a quota. Its concurrency slot is released meanwhile.
 	// +optional
 	HeldUp bool `json:"heldUp,omitempty"`
 
-	// LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+	// LastProblem is why a snapshot Job last waited or failed. It is unset while the first attempt works, and after a
 	// success.
 	// +optional
 	LastProblem *SnapshotProblem `json:"lastProblem,omitempty"`
@@ -178,7 +178,7 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	PrefixKeys []string `json:"prefixKeys,omitempty"`
 
-	// Verification is the last verification of the snapshot. The condition Verified has the result that counts.
+	// Verification is the last verification of the snapshot. The condition Verified has the authoritative result.
 	// +optional
 	Verification *SnapshotVerification `json:"verification,omitempty"`
 
@@ -195,7 +195,7 @@ type EtcdSnapshotStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// SnapshotProblem is why a Job of a snapshot waited or failed.
+// SnapshotProblem is why a snapshot Job waited or failed.
 type SnapshotProblem struct {
 	// Job is the name of the Job.
 	Job string `json:"job"`
@@ -219,7 +219,7 @@ type SnapshotProgress struct {
 
 // SnapshotArtifact describes a stored snapshot.
 type SnapshotArtifact struct {
-	// URI is s3://<bucket>/<key>, az://<container>/<key>, gs://<bucket>/<key> or pvc://<claim>/<path>.
+	// URI is s3://<bucket>/<key>, az://<container>/<key>, gs://<bucket>/<key> or pvc://<pvc>/<path>.
 	URI string `json:"uri"`
 	// SizeBytes is the size of etcd's snapshot before compression, including the SHA-256 checksum at its end.
 	SizeBytes int64 `json:"sizeBytes"`
@@ -228,7 +228,7 @@ type SnapshotArtifact struct {
 	StoredBytes int64 `json:"storedBytes,omitempty"`
 	// Checksum of the stored object: "sha256:" and the hexadecimal digest.
 	Checksum string `json:"checksum"`
-	// EncryptedFor is the public key of age whose private key opens the stored object. It is empty without encryption.
+	// EncryptedFor is the age public key that the stored object is encrypted for. It is empty without encryption.
 	// +optional
 	EncryptedFor string `json:"encryptedFor,omitempty"`
 	// EtcdVersion is the version of the member that the snapshot was taken from.

@@ -72,14 +72,14 @@ type EtcdSnapshotScheduleSpec struct {
 
 	// Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 	//
-	// Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with room for the snapshots
+	// Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
 	// that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
 	// schedule or the cluster is deleted.
 	//
 	// +optional
 	Destination SnapshotLocation `json:"destination,omitzero"`
 
-	// Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+	// Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
 	// {} is enough.
 	//
 	// +optional
@@ -129,7 +129,7 @@ type EtcdSnapshotScheduleSpec struct {
 	// +optional
 	Retention *SnapshotRetention `json:"retention,omitempty"`
 
-	// Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+	// Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also verifies the
 	// archive, and the default period is 24h.
 	//
 	// +optional
@@ -241,7 +241,7 @@ type EtcdSnapshotScheduleStatus struct {
 	// +optional
 	Continuous *ContinuousStatus `json:"continuous,omitempty"`
 
-	// NeededKeys are the public keys of age whose private keys the stored data still needs.
+	// NeededKeys are the age public keys whose private keys the stored data still needs.
 	//
 	// +listType=set
 	// +optional

@@ -10,9 +10,9 @@ const (
 	LabelMember = "etcd-operator.cozystack.io/member"
 	// LabelOrdinal is the number of the member in its cluster. Numbers are never reused.
 	LabelOrdinal = "etcd-operator.cozystack.io/ordinal"
-	// LabelRole on the Pod of a member is RoleVoter or RoleLearner. The client Service uses it to select voters.
+	// LabelRole on a member Pod is RoleVoter or RoleLearner. The client Service uses it to select voters.
 	LabelRole = "etcd-operator.cozystack.io/role"
-	// LabelTakesClients on the Pod of a member is "false" while the operator keeps clients away from it, and otherwise "true".
+	// LabelTakesClients on a member Pod is "false" while it is excluded from the client Service, and otherwise "true".
 	LabelTakesClients = "etcd-operator.cozystack.io/takes-clients"
 
 	// RoleVoter marks the Pod of a member that votes, once the operator has recorded its member ID and its volume.
@@ -62,11 +62,11 @@ const (
 	AnnotationSetAsideAt = "etcd-operator.cozystack.io/set-aside-at"
 	// AnnotationEmpty with the value "true" on such a volume means that the launcher found no data on it at all.
 	AnnotationEmpty = "etcd-operator.cozystack.io/empty"
-	// AnnotationStart on the Pod of a member is the value of EtcdMemberSpec.Start that the Pod was created with.
+	// AnnotationStart on a member Pod is the value of EtcdMemberSpec.Start that the Pod was created with.
 	AnnotationStart = "etcd-operator.cozystack.io/start"
-	// AnnotationPeerAddresses on the Pod of a member has the addresses of the other members, as lines for /etc/hosts.
+	// AnnotationPeerAddresses on a member Pod has the addresses of the other members, as lines for /etc/hosts.
 	AnnotationPeerAddresses = "etcd-operator.cozystack.io/peer-addresses"
-	// AnnotationCertificates on the Pod of a member has the serial numbers of the certificates that the member should use.
+	// AnnotationCertificates on a member Pod has the serial numbers of the certificates that the member should use.
 	// When it changes, the kubelet updates the mounted certificates immediately instead of within a minute.
 	AnnotationCertificates = "etcd-operator.cozystack.io/certificates"
 	// AnnotationAddedLabels lists the labels that an object has from the spec of its cluster. The operator removes these, and no
@@ -89,7 +89,7 @@ const (
 	AnnotationTemplate = "etcd-operator.cozystack.io/template"
 	// AnnotationReplace on an EtcdMember requests its replacement, regardless of spec.memberReplacement.mode.
 	AnnotationReplace = "etcd-operator.cozystack.io/replace"
-	// AnnotationAllowDeletion with the value "true" on an EtcdMember or a data volume allows people to delete it.
+	// AnnotationAllowDeletion with the value "true" on an EtcdMember or a data volume allows users to delete it.
 	AnnotationAllowDeletion = "etcd-operator.cozystack.io/allow-deletion"
 	// GateFirstStart is a scheduling gate. It holds a Pod back until the operator has recorded that this Pod uses the member's
 	// StartGrant, the single permission to start on an empty volume.
@@ -104,7 +104,7 @@ const (
 	ConditionReady = "Ready"
 	// ConditionReconciling is present, and True, only while the operator makes changes or waits for something.
 	ConditionReconciling = "Reconciling"
-	// ConditionStalled is present, and True, only if the cluster cannot match its spec without action by a person.
+	// ConditionStalled is present, and True, only if the cluster cannot match its spec without manual action.
 	ConditionStalled = "Stalled"
 	// ConditionAvailable is True when the cluster serves linearizable reads and writes.
 	ConditionAvailable = "Available"
@@ -113,9 +113,9 @@ const (
 	// ConditionDegraded is True when a member is broken, or when the cluster tolerates fewer failures than its size
 	// allows.
 	ConditionDegraded = "Degraded"
-	// ConditionRollingOut is present while a rollout has its turn. Its time is when that began.
+	// ConditionRollingOut is present while a rollout holds a concurrency slot. Its time is when the slot was acquired.
 	ConditionRollingOut = "RollingOut"
-	// ConditionSpareReady is True when the spare could take the place of a lost voter at once. It needs memberReplacement.spare.
+	// ConditionSpareReady is True when the spare could replace a lost voter at once. It needs memberReplacement.spare.
 	ConditionSpareReady = "SpareReady"
 	// ConditionMembersSlow is present while the disk or the network of a member is slow. It names the worst member.
 	ConditionMembersSlow = "MembersSlow"
@@ -124,9 +124,9 @@ const (
 	ConditionEvenSize = "EvenSize"
 	// ConditionQuotaNearVolumeSize is True when options.quotaBackendBytes is more than 80 % of the smallest volume.
 	ConditionQuotaNearVolumeSize = "QuotaNearVolumeSize"
-	// ConditionSmallVolume is True when the smallest volume lacks room for the write-ahead log beside a full database.
+	// ConditionSmallVolume is True when the smallest volume cannot hold the WAL and a full database.
 	ConditionSmallVolume = "SmallVolume"
-	// ConditionWriteSizeLimited is True when the memory limit has no room for a log of the largest writes that etcd accepts.
+	// ConditionWriteSizeLimited is True when the memory limit is too low for a Raft log of the largest writes that etcd accepts.
 	ConditionWriteSizeLimited = "WriteSizeLimited"
 	// ConditionAtRisk is True while checks of "kubectl etcd doctor" warn about the cluster. Its message has their names.
 	ConditionAtRisk = "AtRisk"
@@ -199,8 +199,8 @@ const (
 	ReasonMemberNotYetVoter      = "NotYetVoter"
 	ReasonMemberVersionAsDesired = "AsDesired"
 	ReasonMemberVersionDiffers   = "Differs"
-	ReasonExpansionRequested     = "Requested"               // the claim requests the size, and the storage has not answered yet
-	ReasonExpansionRefused       = "Refused"                 // the API server rejects the request of the claim
+	ReasonExpansionRequested     = "Requested"               // the PVC requests the size, and the storage has not answered yet
+	ReasonExpansionRefused       = "Refused"                 // the API server rejects the request of the PVC
 	ReasonExpansionResizing      = "Resizing"                // the storage is expanding the volume
 	ReasonExpansionPendingOnNode = "FileSystemResizePending" // the node has to expand the file system
 	ReasonExpansionFailed        = "Failed"                  // the storage or the node could not expand it
@@ -211,22 +211,22 @@ const (
 const (
 	// FailureForeignData: the volume holds the data of another member, cluster or volume (exit code 41 of the launcher).
 	FailureForeignData = "ForeignData"
-	// FailureDataLost: the volume is empty or has lost its write-ahead log, although the member has started before (exit
+	// FailureDataLost: the volume is empty or has lost its WAL, although the member has started before (exit
 	// code 42 of the launcher).
 	FailureDataLost = "DataLost"
 	// FailureDataUnreadable: the volume cannot be read or written (exit code 43 of the launcher). It never leads to a
 	// replacement.
 	FailureDataUnreadable = "DataUnreadable"
-	// FailureVolumeMissing: the claim does not exist any more, or was replaced by another one, although the member has
+	// FailureVolumeMissing: the PVC does not exist any more, or was replaced by another one, although the member has
 	// started on it.
 	FailureVolumeMissing = "VolumeMissing"
-	// FailureVolumeTerminating: the claim was deleted. Kubernetes removes it as soon as the Pod ends.
+	// FailureVolumeTerminating: the PVC was deleted. Kubernetes removes it as soon as the Pod ends.
 	FailureVolumeTerminating = "VolumeTerminating"
-	// FailureVolumeLost: the claim exists, but its PersistentVolume does not.
+	// FailureVolumeLost: the PVC exists, but its PersistentVolume does not.
 	FailureVolumeLost = "VolumeLost"
-	// FailureMemoryLost: the Pod of a member in memory is gone, and its data with it.
+	// FailureMemoryLost: the Pod of an in-memory member is gone, and its data with it.
 	FailureMemoryLost = "MemoryLost"
-	// FailureCorruptLog: etcd cannot read its write-ahead log, or a part of the log is missing.
+	// FailureCorruptLog: etcd cannot read its WAL, or a part of it is missing.
 	FailureCorruptLog = "CorruptLog"
 	// FailureCorruptDatabase: etcd cannot read its database.
 	FailureCorruptDatabase = "CorruptDatabase"
@@ -250,11 +250,11 @@ const (
 	FailureUnreachable = "Unreachable"
 	// FailureNotServing: etcd runs, but fails the requests of its clients while a quorum serves without it.
 	FailureNotServing = "NotServing"
-	// FailureCrashing: etcd ends repeatedly for another reason.
+	// FailureCrashing: etcd exits repeatedly for another reason.
 	FailureCrashing = "Crashing"
 	// FailureDiskFull: the volume is full.
 	FailureDiskFull = "DiskFull"
-	// FailureOutOfMemory: the container was killed because it reached its memory limit.
+	// FailureOutOfMemory: the container was OOM-killed at its memory limit.
 	FailureOutOfMemory = "OutOfMemory"
 	// FailureAddressInUse: another process uses one of etcd's ports.
 	FailureAddressInUse = "AddressInUse"
@@ -273,7 +273,7 @@ const (
 	// being ready. It never leads to a replacement.
 	FailureSidecarFailing = "SidecarFailing"
 	// FailureWebhookUnavailable: Kubernetes cannot create the member's Pod or its volume, because an admission webhook does
-	// not answer.
+	// not respond.
 	FailureWebhookUnavailable = "WebhookUnavailable"
 	// FailurePodRefused: Kubernetes rejects the member's next Pod or its volume, because of a quota, a policy or an
 	// invalid value.

@@ -40,7 +40,7 @@ const (
 	ConditionVerified = "Verified"
 	// ConditionDrilling is present while a verification is running, or waits to begin.
 	ConditionDrilling = "Drilling"
-	// ConditionQueued is present while an attempt to save waits for its turn. The time of that wait does not count for the deadline.
+	// ConditionQueued is present while an attempt to save waits for a concurrency slot. That time does not count towards the deadline.
 	ConditionQueued = "Queued"
 )
 

@@ -15,7 +15,7 @@ type AzureLocation struct {
 	// Container is the name of an existing container.
 	//
 	// +kubebuilder:validation:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')",message="container must be a name such as etcd: folders belong in key"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')",message="container must be a name such as etcd: a path belongs in key"
 	Container string `json:"container"`
 
 	// Key is a prefix for new snapshots. For a restore, it is the exact name of the blob.
@@ -29,7 +29,7 @@ type AzureLocation struct {
 	// +optional
 	CredentialsSecretRef *corev1.LocalObjectReference `json:"credentialsSecretRef,omitempty"`
 
-	// WorkloadIdentity logs in with a token of a ServiceAccount.
+	// WorkloadIdentity authenticates with a token of a ServiceAccount.
 	// +optional
 	WorkloadIdentity *AzureIdentity `json:"workloadIdentity,omitempty"`
 }
@@ -61,7 +61,7 @@ type GCSLocation struct {
 	// Bucket is the name of an existing bucket.
 	//
 	// +kubebuilder:validation:MaxLength=222
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')",message="bucket must be a name such as etcd, without gs://: folders belong in key"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')",message="bucket must be a name such as etcd, without gs://: a path belongs in key"
 	Bucket string `json:"bucket"`
 
 	// Key is a prefix for new snapshots. For a restore, it is the exact name of the object.
@@ -75,7 +75,7 @@ type GCSLocation struct {
 	// +optional
 	CredentialsSecretRef *corev1.LocalObjectReference `json:"credentialsSecretRef,omitempty"`
 
-	// WorkloadIdentity logs in with a token of a ServiceAccount.
+	// WorkloadIdentity authenticates with a token of a ServiceAccount.
 	// +optional
 	WorkloadIdentity *GoogleIdentity `json:"workloadIdentity,omitempty"`
 }

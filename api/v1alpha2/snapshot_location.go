@@ -21,7 +21,7 @@ type SnapshotLocation struct {
 	// +optional
 	GCS *GCSLocation `json:"gcs,omitempty"`
 
-	// EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+	// EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
 	// leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
 	//
 	// +kubebuilder:validation:XValidation:rule="has(self.name) && self.name.size() > 0",message="encryptionSecretRef.name must name a Secret"
@@ -40,7 +40,7 @@ type S3Location struct {
 	// Endpoint is the URL of the store, for example https://s3.example.com:9000.
 	//
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/?#@]+/?$')",message="endpoint must be a URL of scheme http or https without a path, for example https://s3.example.com:9000: the name of the bucket belongs in bucket, and folders in key"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/?#@]+/?$')",message="endpoint must be a URL of scheme http or https without a path, for example https://s3.example.com:9000: the name of the bucket belongs in bucket, and a path in key"
 	Endpoint string `json:"endpoint"`
 
 	// Bucket is the name of an existing bucket. In s3://etcd/prod or etcd/prod, the part after the name goes before Key.

@@ -29,7 +29,7 @@ func TestMinorVersionIsUpgradedInMemory(t *testing.T) {
 	before := w.identity()
 	w.changeVersion("3.7.4")
 	w.Expect(w.identity().ClusterID).To(gomega.Equal(before.ClusterID))
-	w.expectVersionRefused("3.6.16", "a cluster in memory cannot be downgraded")
+	w.expectVersionRefused("3.6.16", "an in-memory cluster cannot be downgraded")
 	w.stopAndVerify(w.load)
 }
 

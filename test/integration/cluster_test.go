@@ -27,7 +27,7 @@ func TestInvalidClustersAreRefusedWithAdvice(t *testing.T) {
 		{"negative space", `{version: 3.6.16, storage: {size: -1Gi}}`, "storage.size must be greater than zero, for example 1Gi"},
 		{"no space in memory", `{version: 3.6.16, storage: {medium: Memory, size: 0}}`, "storage.size must be greater than zero"},
 		{"a limit below the size", `{storage: {maxSize: 8}}`, "storage.maxSize must not be less than storage.size"},
-		{"growth in memory", `{storage: {medium: Memory, maxSize: 8Gi}}`, "storage in memory cannot grow"},
+		{"growth in memory", `{storage: {medium: Memory, maxSize: 8Gi}}`, "in-memory storage cannot grow"},
 		{"an unknown medium", `{version: 3.6.16, storage: {medium: Disk}}`,
 			`storage.medium must be "" (a PersistentVolumeClaim) or "Memory" (tmpfs)`},
 		{"a paused memory cluster", `{version: 3.6.16, replicas: 0, storage: {medium: Memory}}`,
@@ -161,7 +161,7 @@ bootstrap: {restore: {snapshotRef: {name: s}, source: {pvc: {claimName: c, subPa
 			"options.compactHashCheckTime must be at least 1s"},
 		{"an unknown kind of metrics", `{version: 3.6.16, options: {metrics: all}}`, `supported values: "basic", "extensive"`},
 		{"members and clients in one Service", `{version: 3.6.16, headlessService: refused-client}`,
-			"headlessService must not be the name of the Service for clients"},
+			"headlessService must not be the name of the client Service"},
 		{"an option that 3.5 does not support", `{version: 3.5.35, options: {warningUnaryRequestDuration: 1s}}`,
 			"etcd 3.5 does not support options.warningUnaryRequestDuration"},
 	} {

@@ -92,7 +92,7 @@ spec:
                 type: object
               affinity:
                 description: |-
-                  Affinity defines on which nodes the Pods of members can run. Members are spread over nodes and zones where
+                  Affinity defines on which nodes member Pods can run. Members are spread over nodes and zones where
                   possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
                   status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
@@ -607,7 +607,7 @@ spec:
                     description: |-
                       RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
                       changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-                      bytes. Unset means that root logs in only with a certificate: clients must then need certificates.
+                      bytes. Unset means that root authenticates only with a certificate: tls.client must then require client certificates.
                     properties:
                       key:
                         description: Key in the Secret. Default password.
@@ -627,18 +627,19 @@ spec:
                     x-kubernetes-map-type: atomic
                   signedTokens:
                     description: |-
-                      SignedTokens lets logins survive restarts and replacements of members. Any change of a user or role then ends all
-                      logins. Changing this field restarts the members.
+                      SignedTokens uses JWTs, which stay valid when members restart or are replaced. Any change of a user or role then revokes all
+                      tokens. Changing this field restarts the members.
                     properties:
                       keyVersion:
                         description: KeyVersion numbers the key. Raise it to replace
-                          the key, which ends all logins. Default 0.
+                          the key, which revokes all tokens. Default 0.
                         format: int32
                         minimum: 0
                         type: integer
                       lifetime:
-                        description: Lifetime is how long a token is valid after the
-                          login. Using the token does not extend it. Default 24h.
+                        description: Lifetime is how long a token is valid after it
+                          was issued. Using the token does not extend it. Default
+                          24h.
                         maxLength: 32
                         pattern: ^([0-9]+(s|m|h))+$
                         type: string
@@ -674,7 +675,7 @@ spec:
                         passwordSecretRef:
                           description: |-
                             PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
-                            changes, the operator changes it in etcd too. Unset means that the user logs in only with a certificate.
+                            changes, the operator changes it in etcd too. Unset means that the user authenticates only with a certificate.
                           properties:
                             key:
                               description: Key in the Secret. Default password.
@@ -737,8 +738,8 @@ spec:
                     properties:
                       orEmpty:
                         description: |-
-                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
-                          the first day and the day after a disaster. A running cluster can get it too.
+                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
+                          first deployment and for disaster recovery. It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -746,8 +747,8 @@ spec:
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
                           Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-                          floor from the clock, so that two restores of one snapshot share none.
+                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
+                          revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -786,7 +787,7 @@ spec:
                                 type: string
                                 x-kubernetes-validations:
                                 - message: 'container must be a name such as etcd:
-                                    folders belong in key'
+                                    a path belongs in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -828,8 +829,8 @@ spec:
                                   rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                     && self == oldSelf.value()
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   clientID:
                                     description: ClientID is the ID of the managed
@@ -862,7 +863,7 @@ spec:
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           encryptionSecretRef:
                             description: |-
-                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                               leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
@@ -890,7 +891,7 @@ spec:
                                 type: string
                                 x-kubernetes-validations:
                                 - message: 'bucket must be a name such as etcd, without
-                                    gs://: folders belong in key'
+                                    gs://: a path belongs in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -931,8 +932,8 @@ spec:
                                   rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                     && self == oldSelf.value()
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   provider:
                                     description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -1050,7 +1051,7 @@ spec:
                                 - message: 'endpoint must be a URL of scheme http
                                     or https without a path, for example https://s3.example.com:9000:
                                     the name of the bucket belongs in bucket, and
-                                    folders in key'
+                                    a path in key'
                                   optionalOldSelf: true
                                   rule: (self.matches('^https?://[^/?#@]+/?$')) ||
                                     oldSelf.hasValue() && self == oldSelf.value()
@@ -1102,9 +1103,9 @@ spec:
                             || has(self.encryptionSecretRef)) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       until:
-                        description: Until restores a point from the archive of a
-                          continuous backup. Source is then the destination of its
-                          schedule. {} is the end.
+                        description: Until restores a point in time from a continuous
+                          backup. Source must be the schedule's destination. {} means
+                          the latest point.
                         properties:
                           revision:
                             description: Revision is the last revision to restore.
@@ -1118,8 +1119,8 @@ spec:
                             type: string
                           timeline:
                             description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several fit. "kubectl etcd
-                              archive" lists them.
+                              to use. It is needed only if several timelines match.
+                              "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -1330,7 +1331,7 @@ spec:
                         rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
                           || oldSelf.hasValue() && self == oldSelf.value()
                       - message: 'set feature-gates in extraArgs: etcd does not accept
-                          this variable beside the operator''s flag'
+                          this variable together with the operator''s flag'
                         optionalOldSelf: true
                         rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
                           && self == oldSelf.value()
@@ -1360,8 +1361,8 @@ spec:
                   rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
                     && self == oldSelf.value()
                 - message: 'extraArgs has a flag that the operator manages: names,
-                    directories, addresses, membership, certificates, tokens, the
-                    log''s output, or config-file'
+                    directories, addresses, membership, certificates, tokens, log
+                    output, or config-file'
                   optionalOldSelf: true
                   rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -1395,8 +1396,8 @@ spec:
                   rule: (self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               imagePullSecrets:
-                description: ImagePullSecrets are the Secrets that the Pods of members
-                  use to pull images.
+                description: ImagePullSecrets are the Secrets that member Pods use
+                  to pull images.
                 items:
                   description: |-
                     LocalObjectReference contains enough information to let you locate the
@@ -1442,13 +1443,13 @@ spec:
                   it over. "etcd-migrate join" writes this field.
                 properties:
                   clusterID:
-                    description: ClusterID is its ID in hexadecimal.
+                    description: ClusterID is the ID of the external cluster, in hexadecimal.
                     maxLength: 16
                     pattern: ^0*[1-9a-f][0-9a-f]*$
                     type: string
                   endpoints:
-                    description: Endpoints are client URLs of its members. To those
-                      with http://, root's password travels unencrypted.
+                    description: Endpoints are client URLs of the external members.
+                      With http://, root's password is sent unencrypted.
                     items:
                       maxLength: 270
                       type: string
@@ -1460,12 +1461,13 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   peerAutoTLS:
-                    description: PeerAutoTLS says that its members run with --peer-auto-tls.
+                    description: PeerAutoTLS says that the external members run with
+                      --peer-auto-tls.
                     type: boolean
                   stage:
                     default: Learn
                     description: Stage is Learn (one learner), Vote (all members vote),
-                      Own (outside members are removed once they stop), or Leave.
+                      Own (external members are removed once they stop), or Leave.
                     enum:
                     - Learn
                     - Vote
@@ -1493,7 +1495,7 @@ spec:
                     default: 5
                     description: |-
                       MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-                      ReplacementBudgetSpent. One more is allowed to return from new settings that fail to those that members run with.
+                      ReplacementBudgetSpent. One more is allowed to roll back a failed configuration.
                     format: int32
                     minimum: 1
                     type: integer
@@ -1517,13 +1519,13 @@ spec:
                     type: integer
                   spare:
                     description: |-
-                      Spare keeps one learner up to date on a node without a voter, which takes the place of a lost voter. It needs three or
+                      Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
                       more replicas. Clients must not use the headless Service, which lists the spare too.
                     type: boolean
                   spareGracePeriodSeconds:
                     description: |-
-                      SpareGracePeriodSeconds is how long a voter may be silent, for the operator and for etcd's leader, before a ready spare
-                      takes its place. Default 15.
+                      SpareGracePeriodSeconds is how long a voter may be unreachable, for the operator and for etcd's leader, before a ready spare
+                      replaces it. Default 15.
                     format: int32
                     minimum: 10
                     type: integer
@@ -1540,8 +1542,8 @@ spec:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1582,8 +1584,8 @@ spec:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1619,14 +1621,14 @@ spec:
                     type: array
                   stores:
                     description: |-
-                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's login. Default: anywhere. An empty
+                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's token service. Default: anywhere. An empty
                       list allows none.
                     items:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
                         cidr:
-                          description: CIDR is a range of addresses outside the network
-                            of Pods, for example 192.0.2.0/24.
+                          description: CIDR is a range of addresses outside the Pod
+                            network, for example 192.0.2.0/24.
                           maxLength: 43
                           pattern: ^(([0-9]{1,3}[.]){3}[0-9]{1,3}|[0-9a-f]*:[0-9a-f:]+)/[0-9]{1,3}$
                           type: string
@@ -1665,7 +1667,7 @@ spec:
                 additionalProperties:
                   type: string
                 description: NodeSelector limits members to nodes with these labels.
-                  The Pods of startup checks and snapshots get it too.
+                  Startup check and snapshot Pods inherit it.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
@@ -1678,7 +1680,7 @@ spec:
                 properties:
                   authTokenTTLSeconds:
                     description: |-
-                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                       auth.signedTokens.
                     format: int32
                     minimum: 10
@@ -1695,13 +1697,13 @@ spec:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                       number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                      If it is unset, the operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
                     description: |-
                       BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                      together. They are in the write-ahead log before that. Default 100ms.
+                      together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1717,8 +1719,8 @@ spec:
                     minimum: 1
                     type: integer
                   bcryptCost:
-                    description: BcryptCost is the cost of the hashes of new passwords.
-                      Each step doubles the time of a login. Default 10.
+                    description: BcryptCost is the cost of hashing new passwords.
+                      Each step doubles the authentication time. Default 10.
                     format: int32
                     maximum: 12
                     minimum: 4
@@ -1829,7 +1831,7 @@ spec:
                         && self == oldSelf.value()
                   grpcKeepAliveTimeout:
                     description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                       20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1886,8 +1888,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxWALs:
-                    description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
+                    description: MaxWALs is how many WAL files etcd keeps. 0 means
+                      all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1903,7 +1905,7 @@ spec:
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                       QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
@@ -1911,15 +1913,15 @@ spec:
                     type: integer
                   snapshotCatchUpEntries:
                     description: |-
-                      SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the log. Default 5000.
+                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                      the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
                     description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                      its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1943,7 +1945,7 @@ spec:
                         && self == oldSelf.value()
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1988,8 +1990,8 @@ spec:
                   rule: (!has(self.cipherSuites) || !has(self.tlsMinVersion) || self.tlsMinVersion
                     != 'TLS1.3') || oldSelf.hasValue() && self == oldSelf.value()
               priorityClassName:
-                description: PriorityClassName is the PriorityClass of the Pods of
-                  members. The Pods of startup checks and snapshots get it too.
+                description: PriorityClassName is the PriorityClass of member Pods.
+                  Startup check and snapshot Pods inherit it.
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
@@ -2007,7 +2009,7 @@ spec:
                 type: integer
               recovery:
                 description: |-
-                  Recovery forms the cluster again from one copy of its data: after a loss of quorum, or to restore a snapshot in place.
+                  Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
                   It needs a token, and each token works once. "kubectl etcd recover" writes this field.
                 properties:
                   cancel:
@@ -2017,11 +2019,11 @@ spec:
                   force:
                     description: |-
                       Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-                      It also stops the members early if no node has room for one more, and ends members in memory whose data cannot be saved.
+                      It also stops the members early if no node has capacity for one more, and stops in-memory members whose data cannot be saved.
                     type: boolean
                   nodesOff:
                     description: |-
-                      NodesOff are nodes that you know to be switched off, although Kubernetes only sees that they do not respond. The
+                      NodesOff are nodes that you know to be powered off, although Kubernetes only sees that they do not respond. The
                       recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
                     items:
                       type: string
@@ -2060,8 +2062,8 @@ spec:
                             maxLength: 63
                             type: string
                             x-kubernetes-validations:
-                            - message: 'container must be a name such as etcd: folders
-                                belong in key'
+                            - message: 'container must be a name such as etcd: a path
+                                belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -2103,8 +2105,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               clientID:
                                 description: ClientID is the ID of the managed identity
@@ -2137,7 +2139,7 @@ spec:
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
                         description: |-
-                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                           leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                         properties:
                           name:
@@ -2165,7 +2167,7 @@ spec:
                             type: string
                             x-kubernetes-validations:
                             - message: 'bucket must be a name such as etcd, without
-                                gs://: folders belong in key'
+                                gs://: a path belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -2206,8 +2208,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               provider:
                                 description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -2324,7 +2326,7 @@ spec:
                             x-kubernetes-validations:
                             - message: 'endpoint must be a URL of scheme http or https
                                 without a path, for example https://s3.example.com:9000:
-                                the name of the bucket belongs in bucket, and folders
+                                the name of the bucket belongs in bucket, and a path
                                 in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
@@ -2383,7 +2385,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After a loss of quorum, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
                       restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
@@ -2394,9 +2396,9 @@ spec:
                       rule: (self.matches('^(quorum|restore)-[0-9a-zA-Z-]+-[0-9]{1,18}$'))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   until:
-                    description: Until restores a point from the archive of a continuous
-                      backup. Source is then the destination of its schedule. {} is
-                      the end.
+                    description: Until restores a point in time from a continuous
+                      backup. Source must be the schedule's destination. {} means
+                      the latest point.
                     properties:
                       revision:
                         description: Revision is the last revision to restore.
@@ -2410,8 +2412,8 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several fit. "kubectl etcd archive"
-                          lists them.
+                          use. It is needed only if several timelines match. "kubectl
+                          etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2428,9 +2430,9 @@ spec:
                         && self == oldSelf.value()
                   volumes:
                     description: |-
-                      Volumes are PersistentVolumeClaims of present or earlier members of this cluster. The one with the newest data is used. If
+                      Volumes are PersistentVolumeClaims of current or earlier members of this cluster. The one with the newest data is used. If
                       snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-                      <claim>/<directory> names data that was set aside on a volume that a later member uses.
+                      <pvc>/<directory> names data that was set aside on a volume that a later member uses.
                     items:
                       type: string
                     maxItems: 16
@@ -2529,8 +2531,8 @@ spec:
                     type: object
                 type: object
               schedulerName:
-                description: 'SchedulerName is the scheduler for the Pods of members,
-                  startup checks and snapshots. Default: that of Kubernetes.'
+                description: SchedulerName is the scheduler for member, startup check
+                  and snapshot Pods. Unset means the default scheduler.
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
@@ -2552,7 +2554,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: MaxSize lets volumes grow by themselves up to this
+                    description: MaxSize lets volumes grow automatically up to this
                       size, if their StorageClass allows expansion. Unset turns that
                       off.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
@@ -2630,7 +2632,7 @@ spec:
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
@@ -3050,8 +3052,8 @@ spec:
                         x).size() == 1) || oldSelf.hasValue() && self == oldSelf.value()
                 type: object
               tolerations:
-                description: Tolerations let the Pods of members run on nodes with
-                  taints. The Pods of startup checks and snapshots get them too.
+                description: Tolerations let member Pods run on nodes with taints.
+                  Startup check and snapshot Pods inherit them.
                 items:
                   description: |-
                     The pod this Toleration is attached to tolerates any taint that matches
@@ -3104,7 +3106,7 @@ spec:
                 type: array
               topologySpreadConstraints:
                 description: |-
-                  TopologySpreadConstraints define how the Pods of members are spread over nodes and zones. They replace the
+                  TopologySpreadConstraints define how member Pods are spread over nodes and zones. They replace the
                   default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
@@ -3291,8 +3293,8 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
-                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
+                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
                       etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
@@ -3406,8 +3408,8 @@ spec:
               it.
             properties:
               ancestors:
-                description: Ancestors are the points from which the timeline in restoredFrom
-                  and those before it began, the newest first.
+                description: Ancestors are the points at which the timeline in restoredFrom
+                  and its predecessors branched off, newest first.
                 items:
                   description: ArchivePoint is a point in an archive that can be restored.
                   properties:
@@ -3440,8 +3442,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Held has the users, roles and passwords in which spec.auth differed from the primary at a promotion, each with what was declared.
-                      The operator leaves each one alone until its declaration changes.
+                      Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
+                      time. The operator does not reconcile an entry until its declaration changes.
                     type: object
                   keptOn:
                     description: |-
@@ -3505,8 +3507,9 @@ spec:
                 description: Autoscaling is the state of spec.verticalAutoscaling.
                 properties:
                   autoscaler:
-                    description: Autoscaler is the name of the one that the operator
-                      follows. It is unset while members only keep what they have.
+                    description: Autoscaler names the VerticalPodAutoscaler that the
+                      operator follows. While it is unset, members keep their current
+                      resources.
                     type: string
                   current:
                     description: Current is the recommendation that members get.
@@ -3526,11 +3529,11 @@ spec:
                         type: boolean
                     type: object
                   failure:
-                    description: Failure says why the last recommendation was withdrawn.
+                    description: Failure says why the last recommendation was rolled
+                      back.
                     type: string
                   failures:
-                    description: Failures counts the recommendations that were withdrawn
-                      in a row.
+                    description: Failures counts consecutive rollbacks.
                     format: int32
                     type: integer
                   message:
@@ -3538,7 +3541,7 @@ spec:
                       or says why it follows none.
                     type: string
                   method:
-                    description: 'Method is how members get it: InPlaceOrRestart,
+                    description: 'Method is how the recommendation is applied: InPlaceOrRestart,
                       InPlace or NextPod.'
                     type: string
                   policyHash:
@@ -3568,8 +3571,8 @@ spec:
                       It is unset once they have changed.
                     type: string
                   time:
-                    description: Time is when the operator last took or withdrew a
-                      recommendation.
+                    description: Time is when the operator last applied or rolled
+                      back a recommendation.
                     format: date-time
                     type: string
                 type: object
@@ -3590,13 +3593,13 @@ spec:
               clusterVersion:
                 description: |-
                   ClusterVersion is the minor version that the members have last agreed on, for example 3.6. It is recorded because an
-                  older etcd does not start on their data, which matters even when no member answers any more.
+                  older etcd does not start on their data, which matters even when no member responds any more.
                 maxLength: 32
                 type: string
               compaction:
                 description: |-
                   Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
-                  while the database has much room.
+                  while the database is well below its quota.
                 properties:
                   bytesInUse:
                     description: BytesInUse is how much of the database was in use
@@ -3604,7 +3607,7 @@ spec:
                     format: int64
                     type: integer
                   done:
-                    description: Done is true once the history is gone.
+                    description: Done is true once the compaction is complete.
                     type: boolean
                   revision:
                     description: |-
@@ -3691,7 +3694,7 @@ spec:
                     format: date-time
                     type: string
                   compared:
-                    description: Compared are the member IDs of the voters that answered,
+                    description: Compared are the member IDs of the voters that responded,
                       in hexadecimal, sorted.
                     items:
                       type: string
@@ -3722,9 +3725,9 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: SnapshotsReceived maps each voter's ID to the number
-                      of raft snapshots since its start. One more makes it a copy
-                      of the sender.
+                    description: |-
+                      SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
+                      means that its data is a copy of the sender's.
                     type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
@@ -3736,7 +3739,7 @@ spec:
                 type: object
               containerRestart:
                 description: ContainerRestart is set while the operator restarts the
-                  container of a member, until that is ready again.
+                  container of a member, until the member is ready again.
                 properties:
                   member:
                     description: Member is the name of the member.
@@ -3745,8 +3748,7 @@ spec:
                     description: PodUID is the UID of the member's Pod.
                     type: string
                   restartCount:
-                    description: RestartCount is that of the container before this
-                      restart.
+                    description: RestartCount of the container before this restart.
                     format: int32
                     type: integer
                   time:
@@ -3766,12 +3768,12 @@ spec:
                   type: array
                 description: |-
                   CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-                  in comparisons, until one has agreed.
+                  in comparisons, until a comparison ends with Agreed.
                 type: object
               corruptSince:
                 description: |-
                   CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
-                  later comparison of the data ends the alarm.
+                  later comparison of the data clears the alarm.
                 format: date-time
                 type: string
               dbSize:
@@ -3800,8 +3802,8 @@ spec:
                     properties:
                       orEmpty:
                         description: |-
-                          OrEmpty starts the cluster without data if the store answers that nothing lies under the prefix. Then one manifest serves
-                          the first day and the day after a disaster. A running cluster can get it too.
+                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
+                          first deployment and for disaster recovery. It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
@@ -3809,8 +3811,8 @@ spec:
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
                           Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also raises the revision to a
-                          floor from the clock, so that two restores of one snapshot share none.
+                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
+                          revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -3868,8 +3870,8 @@ spec:
                                 maxLength: 800
                                 type: string
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   clientID:
                                     description: ClientID is the ID of the managed
@@ -3896,7 +3898,7 @@ spec:
                             type: object
                           encryptionSecretRef:
                             description: |-
-                              EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                               leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
@@ -3943,8 +3945,8 @@ spec:
                                 maxLength: 800
                                 type: string
                               workloadIdentity:
-                                description: WorkloadIdentity logs in with a token
-                                  of a ServiceAccount.
+                                description: WorkloadIdentity authenticates with a
+                                  token of a ServiceAccount.
                                 properties:
                                   provider:
                                     description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -4063,9 +4065,9 @@ spec:
                             type: object
                         type: object
                       until:
-                        description: Until restores a point from the archive of a
-                          continuous backup. Source is then the destination of its
-                          schedule. {} is the end.
+                        description: Until restores a point in time from a continuous
+                          backup. Source must be the schedule's destination. {} means
+                          the latest point.
                         properties:
                           revision:
                             description: Revision is the last revision to restore.
@@ -4079,8 +4081,8 @@ spec:
                             type: string
                           timeline:
                             description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several fit. "kubectl etcd
-                              archive" lists them.
+                              to use. It is needed only if several timelines match.
+                              "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
@@ -4124,31 +4126,32 @@ spec:
                         x-kubernetes-list-type: set
                     type: object
                   uid:
-                    description: UID is that of the EtcdCluster, so that the choice
-                      does not apply to a copy.
+                    description: UID of the EtcdCluster, so that the choice does not
+                      apply to a copy.
                     type: string
                   version:
-                    description: Version is the first version of etcd, if the spec
+                    description: Version is the initial etcd version, if the spec
                       names none.
                     type: string
                 required:
                 - uid
                 type: object
               firstDataChosen:
-                description: FirstDataChosen is true if a person has decided with
-                  which data the cluster starts.
+                description: FirstDataChosen is true if a user has chosen the initial
+                  data of the cluster.
                 type: boolean
               grownVolumeSize:
                 anyOf:
                 - type: integer
                 - type: string
                 description: GrownVolumeSize is the size to which volumes have grown
-                  by themselves. New volumes get at least this size.
+                  automatically. New volumes get at least this size.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               heldUp:
-                description: HeldUp is true while a change waits for a node, a disk,
-                  a quota or a person. Other clusters get its turn meanwhile.
+                description: HeldUp is true while a change is blocked on a node, a
+                  disk, a quota or manual action. Its concurrency slot is released
+                  meanwhile.
                 type: boolean
               highestRevision:
                 description: |-
@@ -4175,19 +4178,20 @@ spec:
                     description: Members are the members that the cluster had before
                       the join.
                     items:
-                      description: OutsideMember is a member of etcd that the operator
-                        does not run.
+                      description: 'OutsideMember is an external member: an etcd member
+                        that the operator does not manage.'
                       properties:
                         clientURL:
-                          description: ClientURL is where it last answered.
+                          description: ClientURL is the URL at which the member last
+                            responded.
                           type: string
                         healthy:
-                          description: Healthy is true if it has just answered a linearizable
+                          description: Healthy is true if it has just served a linearizable
                             read.
                           type: boolean
                         mayStop:
-                          description: MayStop is true if it may be the next to stop.
-                            Stop one, and wait until it is unlisted.
+                          description: MayStop is true if the member can safely be
+                            stopped next. Stop one member, and wait until it is unlisted.
                           type: boolean
                         memberID:
                           description: MemberID in hexadecimal.
@@ -4196,12 +4200,13 @@ spec:
                           description: Name in etcd.
                           type: string
                         peerURL:
-                          description: PeerURL identifies it, even if it returns with
-                            another ID.
+                          description: PeerURL identifies the member, even if it returns
+                            with another ID.
                           type: string
                         remote:
-                          description: Remote is true if its peer URL led to no Pod
-                            or Service in this namespace when it was first listed.
+                          description: Remote is true if its peer URL resolved to
+                            no Pod or Service in this namespace when it was first
+                            listed.
                           type: boolean
                         role:
                           description: Role is voter, learner, or unlisted after its
@@ -4216,12 +4221,12 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   obstacle:
-                    description: Obstacle is what a person has to mend before the
-                      join goes on.
+                    description: Obstacle is the problem that you must fix before
+                      the join continues.
                     type: string
                   reached:
-                    description: 'Reached is spec.join.stage while all its work is
-                      done. Own is final: no outside member is left.'
+                    description: 'Reached is spec.join.stage while that stage is complete.
+                      Own is final: no external member is left.'
                     enum:
                     - Learn
                     - Vote
@@ -4229,14 +4234,14 @@ spec:
                     - Leave
                     type: string
                   revision:
-                    description: Revision is one that the cluster has reached. A lower
-                      one reveals members that have started again without data.
+                    description: Revision is a revision that the cluster has reached.
+                      A lower one reveals members that restarted without data.
                     format: int64
                     type: integer
                 type: object
               lastHandover:
-                description: LastHandover is the last attempt to take the lead from
-                  a slow member.
+                description: LastHandover is the last attempt to transfer leadership
+                  away from a slow member.
                 properties:
                   from:
                     description: From is the name of that member.
@@ -4310,8 +4315,9 @@ spec:
                         type: string
                       type: array
                     currentAt:
-                      description: 'CurrentAt is a time at which the member had every
-                        acknowledged write: the last one that is known, if it is unhealthy.'
+                      description: CurrentAt is a time at which the member had every
+                        acknowledged write. For an unhealthy member, it is the last
+                        such time known.
                       format: date-time
                       type: string
                     dbSize:
@@ -4332,31 +4338,32 @@ spec:
                       x-kubernetes-int-or-string: true
                     delays:
                       description: Delays are set while a voter's disk or network
-                        takes longer than is recommended.
+                        latency is higher than recommended.
                       properties:
                         databaseMilliseconds:
-                          description: DatabaseMilliseconds is the time of a write
-                            to the database, from 25 on.
+                          description: DatabaseMilliseconds is the backend commit
+                            latency, if 25 or more.
                           format: int64
                           type: integer
                         elections:
-                          description: Elections counts the changes of the leader
-                            in about a quarter of an hour, from 5 on.
+                          description: Elections is the number of leader changes in
+                            about 15 minutes, if 5 or more.
                           format: int64
                           type: integer
                         logMilliseconds:
-                          description: LogMilliseconds is the time of a write to the
-                            log, from 10 on.
+                          description: LogMilliseconds is the WAL fsync latency, if
+                            10 or more.
                           format: int64
                           type: integer
                         networkMilliseconds:
-                          description: NetworkMilliseconds is the time to the nearest
-                            voter and back, from half the heartbeat interval on.
+                          description: NetworkMilliseconds is the round-trip time
+                            to the nearest voter, if half the heartbeat interval or
+                            more.
                           format: int64
                           type: integer
                       type: object
                     healthy:
-                      description: 'Healthy is true if the member has just answered
+                      description: 'Healthy is true if the member has just served
                         a linearizable read (a learner: any read).'
                       type: boolean
                     memberID:
@@ -4382,8 +4389,8 @@ spec:
                             or Hangs.
                           type: string
                         since:
-                          description: Since is when the operator found that. A restart
-                            of the member does not change it.
+                          description: Since is when the operator detected the failure.
+                            A restart of the member does not change it.
                           format: date-time
                           type: string
                       required:
@@ -4391,13 +4398,13 @@ spec:
                       - since
                       type: object
                     raftIndexLag:
-                      description: RaftIndexLag is how many log entries the member
+                      description: RaftIndexLag is how many Raft entries the member
                         is behind the leader.
                       format: int64
                       type: integer
                     reason:
-                      description: Reason names the problem of the member in one word,
-                        if it has a name.
+                      description: Reason is the member's problem in one word, if
+                        it is known.
                       type: string
                     role:
                       description: Role is voter, learner or unlisted.
@@ -4441,7 +4448,7 @@ spec:
                 type: integer
               oldestClusterVersion:
                 description: |-
-                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' logs may still have entries
+                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' WALs may still have entries
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
@@ -4450,7 +4457,7 @@ spec:
                 properties:
                   keepsAccess:
                     description: 'KeepsAccess is true if the primary''s users and
-                      roles count for more than spec.auth: see status.auth.held.'
+                      roles take precedence over spec.auth: see status.auth.held.'
                     type: boolean
                   time:
                     description: Time of the promotion.
@@ -4510,7 +4517,7 @@ spec:
                   members:
                     description: Members are the voters, and the state of each.
                     items:
-                      description: RemainingMember is a voter after a loss of quorum.
+                      description: RemainingMember is a voter after quorum loss.
                       properties:
                         message:
                           description: Message describes the problem of the member.
@@ -4583,7 +4590,7 @@ spec:
                     type: string
                   token:
                     description: |-
-                      Token permits the recovery from this loss, as spec.recovery.token. It changes when it was used, and when data
+                      Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
                       gets worse.
                     type: string
                 required:
@@ -4598,7 +4605,7 @@ spec:
                 description: Recovery is the progress of the last recovery.
                 properties:
                   data:
-                    description: Data is the copy that was agreed to and, from the
+                    description: Data is the copy that was confirmed and, from the
                       phase Replacing on, the one that the operator has used.
                     properties:
                       clusterID:
@@ -4634,8 +4641,8 @@ spec:
                     - name
                     type: object
                   expiresAt:
-                    description: ExpiresAt is when the operator gives the recovery
-                      up, unless it has reached its next phase.
+                    description: ExpiresAt is when the operator aborts the recovery,
+                      unless it has reached its next phase.
                     format: date-time
                     type: string
                   followsSpec:
@@ -4657,7 +4664,7 @@ spec:
                     type: string
                   obstacle:
                     description: Obstacle is NoEffect while the operator refuses the
-                      request, NoUsableData while it advises another restore, and
+                      request, NoUsableData while it recommends another restore, and
                       otherwise None.
                     type: string
                   origin:
@@ -4712,8 +4719,9 @@ spec:
                       recovery.
                     type: string
                   provenSettings:
-                    description: ProvenSettings is true while that member gets the
-                      settings in status.template, and not those of the spec.
+                    description: ProvenSettings is true while the first new member
+                      uses the last known good configuration, status.template, instead
+                      of the spec.
                     type: boolean
                   request:
                     description: Request is the part of the spec that the operator
@@ -5138,8 +5146,9 @@ spec:
                     description: Successor is the first new member.
                     properties:
                       beside:
-                        description: Beside is the PersistentVolumeClaim that it shares
-                          with the previous data. It is unset if it has its own.
+                        description: Beside is the PVC that the member shares with
+                          the previous data. It is unset if the member has its own
+                          PVC.
                         type: string
                       grant:
                         description: Grant names its Pod and the volume with its data.
@@ -5159,16 +5168,16 @@ spec:
                         - state
                         type: object
                       ordinal:
-                        description: Ordinal is the number from which its name is
-                          derived.
+                        description: Ordinal is the number from which the member's
+                          name is derived.
                         format: int64
                         type: integer
                       since:
-                        description: Since is when the operator chose it.
+                        description: Since is when the operator chose the member.
                         format: date-time
                         type: string
                       tried:
-                        description: Tried are volumes that had no room for it.
+                        description: Tried are volumes that had too little free space.
                         items:
                           type: string
                         type: array
@@ -5182,22 +5191,22 @@ spec:
                 - startedAt
                 type: object
               remedies:
-                description: Remedies has the last step of each kind against slowness
-                  or a lack of space, and whether it has helped.
+                description: Remedies has the last remediation of each kind, and whether
+                  it helped.
                 items:
-                  description: RemedyRecord is a step that the operator has taken
-                    against slowness or a lack of space, with its result.
+                  description: RemedyRecord is a remediation of slowness or of low
+                    free space, with its result.
                   properties:
                     after:
-                      description: After is that figure at the outcome.
+                      description: After is the value when the outcome was determined.
                       format: int64
                       type: integer
                     attempts:
-                      description: Attempts counts those since the last outcome.
+                      description: Attempts counts the attempts since the last outcome.
                       format: int32
                       type: integer
                     before:
-                      description: Before is that figure before the step.
+                      description: Before is the value of that metric before the step.
                       format: int64
                       type: integer
                     bytesInUse:
@@ -5205,21 +5214,21 @@ spec:
                       format: int64
                       type: integer
                     figure:
-                      description: 'Figure names what the step should lower: SlowLeaders,
-                        SlowMembersInService, DatabaseBytes, BytesInUse or HashingMembers.'
+                      description: 'Figure names the metric that the step should lower:
+                        SlowLeaders, SlowMembersInService, DatabaseBytes, BytesInUse
+                        or HashingMembers.'
                       type: string
                     limitsHash:
                       description: LimitsHash covers the members with their CPU, memory,
                         quota and volume size, at the time of the step.
                       type: string
                     member:
-                      description: Member is the name of the member that it concerned,
-                        if any.
+                      description: Member is the name of the affected member, if any.
                       type: string
                     outcome:
-                      description: Outcome is Pending, Helped, NoEffect or OOMKilled.
-                        After the last two, the step waits until limitsHash or bytesInUse
-                        have changed.
+                      description: |-
+                        Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
+                        bytesInUse changes.
                       type: string
                     step:
                       description: Step is MoveLeader, MoveClients, Defragment, Compact
@@ -5248,8 +5257,8 @@ spec:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
                     givenUp:
-                      description: GivenUp says why the operator gave up moving the
-                        member to another node. The member then stays where it is.
+                      description: GivenUp says why the operator aborted the member's
+                        move to another node. The member then stays where it is.
                       type: string
                     lastOrdinal:
                       description: 'LastOrdinal is status.lastOrdinal at that time:
@@ -5278,7 +5287,7 @@ spec:
                 type: array
               restoredFrom:
                 description: RestoredFrom is the point of an archive, or the snapshot,
-                  from which the present cluster ID began.
+                  from which the current cluster ID began.
                 properties:
                   revision:
                     description: Revision is the last revision that the point contains.
@@ -5408,21 +5417,21 @@ spec:
                   scale subresource uses it.
                 type: string
               shard:
-                description: Shard is absent while the default installation has the
-                  cluster.
+                description: Shard is the operator installation that manages the cluster.
+                  It is absent for the default installation.
                 properties:
                   claimant:
-                    description: Claimant is about to take over from an owner that
-                      has stopped.
+                    description: Claimant is the shard that is about to take over
+                      from an owner that has stopped.
                     type: string
                   owner:
-                    description: Owner is that shard. It is empty while none selects
-                      the cluster.
+                    description: Owner is the shard that manages the cluster. It is
+                      empty while no shard selects the cluster.
                     type: string
                 type: object
               spare:
                 description: Spare is the learner of memberReplacement.spare. Its
-                  unhealthySince also counts a lag.
+                  unhealthySince is also set while it lags.
                 properties:
                   alarms:
                     description: 'Alarms that the member has raised: NOSPACE or CORRUPT.'
@@ -5430,8 +5439,9 @@ spec:
                       type: string
                     type: array
                   currentAt:
-                    description: 'CurrentAt is a time at which the member had every
-                      acknowledged write: the last one that is known, if it is unhealthy.'
+                    description: CurrentAt is a time at which the member had every
+                      acknowledged write. For an unhealthy member, it is the last
+                      such time known.
                     format: date-time
                     type: string
                   dbSize:
@@ -5450,33 +5460,33 @@ spec:
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   delays:
-                    description: Delays are set while a voter's disk or network takes
-                      longer than is recommended.
+                    description: Delays are set while a voter's disk or network latency
+                      is higher than recommended.
                     properties:
                       databaseMilliseconds:
-                        description: DatabaseMilliseconds is the time of a write to
-                          the database, from 25 on.
+                        description: DatabaseMilliseconds is the backend commit latency,
+                          if 25 or more.
                         format: int64
                         type: integer
                       elections:
-                        description: Elections counts the changes of the leader in
-                          about a quarter of an hour, from 5 on.
+                        description: Elections is the number of leader changes in
+                          about 15 minutes, if 5 or more.
                         format: int64
                         type: integer
                       logMilliseconds:
-                        description: LogMilliseconds is the time of a write to the
-                          log, from 10 on.
+                        description: LogMilliseconds is the WAL fsync latency, if
+                          10 or more.
                         format: int64
                         type: integer
                       networkMilliseconds:
-                        description: NetworkMilliseconds is the time to the nearest
-                          voter and back, from half the heartbeat interval on.
+                        description: NetworkMilliseconds is the round-trip time to
+                          the nearest voter, if half the heartbeat interval or more.
                         format: int64
                         type: integer
                     type: object
                   healthy:
-                    description: 'Healthy is true if the member has just answered
-                      a linearizable read (a learner: any read).'
+                    description: 'Healthy is true if the member has just served a
+                      linearizable read (a learner: any read).'
                     type: boolean
                   memberID:
                     description: MemberID is etcd's member ID in hexadecimal.
@@ -5501,8 +5511,8 @@ spec:
                           or Hangs.
                         type: string
                       since:
-                        description: Since is when the operator found that. A restart
-                          of the member does not change it.
+                        description: Since is when the operator detected the failure.
+                          A restart of the member does not change it.
                         format: date-time
                         type: string
                     required:
@@ -5510,13 +5520,13 @@ spec:
                     - since
                     type: object
                   raftIndexLag:
-                    description: RaftIndexLag is how many log entries the member is
-                      behind the leader.
+                    description: RaftIndexLag is how many Raft entries the member
+                      is behind the leader.
                     format: int64
                     type: integer
                   reason:
-                    description: Reason names the problem of the member in one word,
-                      if it has a name.
+                    description: Reason is the member's problem in one word, if it
+                      is known.
                     type: string
                   role:
                     description: Role is voter, learner or unlisted.
@@ -5545,7 +5555,7 @@ spec:
                 type: object
               spreadWithNodeAffinity:
                 description: |-
-                  SpreadWithNodeAffinity is true if a node affinity alone keeps the default spreading of members. It is set when the cluster
+                  SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
                   is created. Clusters that an earlier operator created do not have it.
                 type: boolean
               standby:
@@ -5559,8 +5569,8 @@ spec:
                     description: Comparison is how the standby differs from its primary.
                     properties:
                       ancestors:
-                        description: Ancestors are the points from which it and those
-                          before it began.
+                        description: Ancestors are the points at which the followed
+                          timeline and its predecessors branched off.
                         items:
                           description: ArchivePoint is a point in an archive that
                             can be restored.
@@ -5585,8 +5595,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       authOff:
-                        description: AuthOff is true if the primary's clients need
-                          no login.
+                        description: AuthOff is true if authentication is disabled
+                          on the primary.
                         type: boolean
                       differences:
                         description: Differences do not prevent a promotion.
@@ -5621,8 +5631,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       obstacle:
-                        description: Obstacle is why a promotion would not serve the
-                          primary's clients, with the edit that removes it.
+                        description: Obstacle says why the promoted standby could
+                          not serve the primary's clients, and how to fix that.
                         type: string
                       since:
                         description: Since is when the followed timeline began.
@@ -5639,7 +5649,7 @@ spec:
                     format: int64
                     type: integer
                   message:
-                    description: Message says why it cannot.
+                    description: Message says why the standby cannot follow.
                     type: string
                   reached:
                     description: Reached is the newest point that the standby has.
@@ -5674,7 +5684,7 @@ spec:
                     properties:
                       authTokenTTLSeconds:
                         description: |-
-                          AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                          AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                           auth.signedTokens.
                         format: int32
                         minimum: 10
@@ -5691,13 +5701,13 @@ spec:
                         description: |-
                           AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                           number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                          If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                          If it is unset, the operator compacts when 70 % of the quota is in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
                         description: |-
                           BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                          together. They are in the write-ahead log before that. Default 100ms.
+                          together. They are in the WAL before that. Default 100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5709,8 +5719,8 @@ spec:
                         minimum: 1
                         type: integer
                       bcryptCost:
-                        description: BcryptCost is the cost of the hashes of new passwords.
-                          Each step doubles the time of a login. Default 10.
+                        description: BcryptCost is the cost of hashing new passwords.
+                          Each step doubles the authentication time. Default 10.
                         format: int32
                         maximum: 12
                         minimum: 4
@@ -5785,7 +5795,7 @@ spec:
                         type: string
                       grpcKeepAliveTimeout:
                         description: |-
-                          GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                          GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                           20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5837,9 +5847,8 @@ spec:
                         minimum: 1
                         type: integer
                       maxWALs:
-                        description: MaxWALs is how many files of the write-ahead
-                          log etcd keeps. 0 means all. Default 5; 2 on volumes below
-                          4Gi.
+                        description: MaxWALs is how many WAL files etcd keeps. 0 means
+                          all. Default 5; 2 on volumes below 4Gi.
                         format: int32
                         minimum: 0
                         type: integer
@@ -5855,7 +5864,7 @@ spec:
                           QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                           Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                          volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                          volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                           QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                           against more than 8 GiB.
                         format: int64
@@ -5863,15 +5872,15 @@ spec:
                         type: integer
                       snapshotCatchUpEntries:
                         description: |-
-                          SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                          the log. Default 5000.
+                          SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                          the Raft log. Default 5000.
                         format: int64
                         minimum: 1
                         type: integer
                       snapshotCount:
                         description: |-
-                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                          its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                          its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -5890,7 +5899,7 @@ spec:
                         type: string
                       warningUnaryRequestDuration:
                         description: |-
-                          WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                          WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                           does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -5921,8 +5930,8 @@ spec:
                 type: object
               template:
                 description: |-
-                  Template is the last set of settings that all members had while they were healthy. Members that are added or
-                  repaired get these settings while those of the spec cannot be applied.
+                  Template is the last known good configuration: all members were healthy with it. Members that are added or repaired use it
+                  while the spec cannot be applied.
                 properties:
                   affinity:
                     properties:
@@ -6715,9 +6724,9 @@ spec:
                             should trust.
                           properties:
                             clientsOnly:
-                              description: ClientsOnly is true if the CA only vouches
-                                for clients. Clients do not trust servers of this
-                                CA.
+                              description: ClientsOnly is true if the CA is trusted
+                                only for client certificates. Clients do not trust
+                                servers of this CA.
                               type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
@@ -6775,7 +6784,7 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: UnfitForNewMembers is true if a certificate names
-                          only the present members.
+                          only the current members.
                         type: boolean
                     type: object
                   peer:
@@ -6798,9 +6807,9 @@ spec:
                             should trust.
                           properties:
                             clientsOnly:
-                              description: ClientsOnly is true if the CA only vouches
-                                for clients. Clients do not trust servers of this
-                                CA.
+                              description: ClientsOnly is true if the CA is trusted
+                                only for client certificates. Clients do not trust
+                                servers of this CA.
                               type: boolean
                             fingerprint:
                               description: Fingerprint is the beginning of the SHA-256
@@ -6858,14 +6867,14 @@ spec:
                         type: string
                       unfitForNewMembers:
                         description: UnfitForNewMembers is true if a certificate names
-                          only the present members.
+                          only the current members.
                         type: boolean
                     type: object
                 type: object
               updatedMembers:
                 description: |-
-                  UpdatedMembers is the number of members that have the settings of the spec. A member without a Pod, as in a paused
-                  cluster, counts if it will start with them.
+                  UpdatedMembers is the number of members that have the desired configuration. A member without a Pod, as in a paused
+                  cluster, counts if it will start with it.
                 format: int32
                 type: integer
               version:
@@ -6893,8 +6902,8 @@ spec:
         type: object
         x-kubernetes-validations:
         - message: 'metadata.name must be a DNS-1035 label of at most 56 characters
-            (lower-case letters, digits and ''-'', starting with a letter): Services
-            and Pods carry it'
+            (lower-case letters, digits and ''-'', starting with a letter): it is
+            part of Service and Pod names'
           optionalOldSelf: true
           rule: self.metadata.name.size() <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
             || oldSelf.hasValue()
@@ -6916,7 +6925,7 @@ spec:
             && oldSelf.status.conditions.exists(c, c.reason in [''ClusterFromBackup'',
             ''VolumesFromBackup'', ''VolumesRetained''])'
         - fieldPath: .spec.headlessService
-          message: headlessService must not be the name of the Service for clients
+          message: headlessService must not be the name of the client Service
           optionalOldSelf: true
           rule: '!has(self.spec.headlessService) || self.spec.headlessService != self.metadata.name
             + ''-client'' || oldSelf.hasValue()'
@@ -6988,7 +6997,7 @@ spec:
             || (has(oldSelf.status.version) && oldSelf.status.version.size() > 0 ?
             oldSelf.status.version.matches(''^3[.]7[.][01]$'') : has(oldSelf.spec.version)
             && oldSelf.spec.version.matches(''^3[.]7[.][01]$''))'
-        - message: 'version: a cluster in memory cannot be downgraded, because no
+        - message: 'version: an in-memory cluster cannot be downgraded, because no
             member can join during a downgrade of etcd: change storage.medium to ""
             first'
           rule: '!has(self.spec.version) || has(oldSelf.spec.version) && self.spec.version
@@ -7002,8 +7011,8 @@ spec:
             && oldSelf.spec.version.startsWith(''3.7.''))))'
         - fieldPath: .spec.join
           message: join can be set only at creation, and removed only once status.join.reached
-            is Own or status.quorumLoss is set. To give up while etcd serves, set
-            join.stage to Leave
+            is Own or status.quorumLoss is set. To abort while etcd is available,
+            set join.stage to Leave
           rule: has(self.spec.join) == has(oldSelf.spec.join) || !has(self.spec.join)
             && (oldSelf.?status.?join.?reached.orValue('-') == 'Own' || oldSelf.?status.?quorumLoss.hasValue())
             || has(self.spec.join) && oldSelf.?status.?join.hasValue() && oldSelf.status.join.?reached.orValue('-')

@@ -91,7 +91,7 @@ spec:
               concurrencyPolicy:
                 default: Forbid
                 description: |-
-                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits for its end,
+                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
                   Allow creates the next EtcdDefrag, which then waits for the earlier one.
                 enum:
                 - Allow
@@ -188,7 +188,7 @@ spec:
                 type: integer
               suspend:
                 description: Suspend stops the creation of EtcdDefrags. Existing ones
-                  go on.
+                  continue.
                 type: boolean
               timeZone:
                 description: 'TimeZone is a name of the IANA database, for example

@@ -151,14 +151,14 @@ spec:
                     || oldSelf.hasValue() && self == oldSelf.value()
               startingDeadlineSeconds:
                 description: |-
-                  StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members whose
-                  turn comes later are skipped. Unset means no limit.
+                  StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members that
+                  have not started by then are skipped. Unset means no limit.
                 format: int64
                 minimum: 1
                 type: integer
               ttlSecondsAfterFinished:
                 description: TTLSecondsAfterFinished is how long the EtcdDefrag is
-                  kept after it has ended. Unset means for ever.
+                  kept after it has finished. Unset means forever.
                 format: int32
                 minimum: 0
                 type: integer

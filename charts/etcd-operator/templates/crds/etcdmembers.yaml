@@ -1009,8 +1009,8 @@ spec:
                   follow the volume.
                 properties:
                   crowdedZones:
-                    description: CrowdedZones take the Pod only if no other zone has
-                      room, even with Strict.
+                    description: CrowdedZones are used only if no other zone has capacity.
+                      Strict does not exclude them.
                     items:
                       type: string
                     type: array
@@ -1022,7 +1022,7 @@ spec:
                   strict:
                     description: |-
                       Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
-                      other node has room.
+                      other node has capacity.
                     type: boolean
                   zones:
                     description: Zones as in the node label topology.kubernetes.io/zone.
@@ -1045,17 +1045,17 @@ spec:
                   member, so that its clients connect to others.
                 properties:
                   start:
-                    description: Start is the value of spec.start that asked for the
+                    description: Start is the value of spec.start that requested the
                       last of these Pods.
                     format: int64
                     type: integer
                   time:
-                    description: Time of the last one.
+                    description: Time of the last restart.
                     format: date-time
                     type: string
                   times:
-                    description: Times counts those that took a new Pod, and followed
-                      each other within an hour.
+                    description: Times counts the restarts that needed a new Pod,
+                      each within an hour of the previous one.
                     format: int32
                     type: integer
                   withdrawn:
@@ -1125,7 +1125,7 @@ spec:
                         rule: (!self.matches('^ETCD_(EXPERIMENTAL_)?(QUOTA_BACKEND_BYTES|AUTO_COMPACTION_(MODE|RETENTION)|SNAPSHOT_(COUNT|CATCHUP_ENTRIES)|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|LOG_LEVEL|MAX_(REQUEST_BYTES|TXN_OPS|CONCURRENT_STREAMS|SNAPSHOTS|WALS)|COMPACTION_(BATCH_LIMIT|SLEEP_INTERVAL)|BACKEND_BATCH_(INTERVAL|LIMIT)|GRPC_KEEPALIVE_(MIN_TIME|INTERVAL|TIMEOUT)|WATCH_PROGRESS_NOTIFY_INTERVAL|WARNING_(APPLY|UNARY_REQUEST)_DURATION|(COMPACT_HASH|CORRUPT)_CHECK_TIME|METRICS|TLS_MIN_VERSION|CIPHER_SUITES|BCRYPT_COST|AUTH_TOKEN_TTL)$'))
                           || oldSelf.hasValue() && self == oldSelf.value()
                       - message: 'set feature-gates in extraArgs: etcd does not accept
-                          this variable beside the operator''s flag'
+                          this variable together with the operator''s flag'
                         optionalOldSelf: true
                         rule: (self != 'ETCD_FEATURE_GATES') || oldSelf.hasValue()
                           && self == oldSelf.value()
@@ -1155,8 +1155,8 @@ spec:
                   rule: (self.all(f, f.matches('^[a-z][a-z0-9-]{0,127}$'))) || oldSelf.hasValue()
                     && self == oldSelf.value()
                 - message: 'extraArgs has a flag that the operator manages: names,
-                    directories, addresses, membership, certificates, tokens, the
-                    log''s output, or config-file'
+                    directories, addresses, membership, certificates, tokens, log
+                    output, or config-file'
                   optionalOldSelf: true
                   rule: (self.all(f, !f.matches('^(experimental-)?(name|data-dir|wal-dir|config-file|version|help|h|listen-.*|.*advertise-.*|initial-cluster.*|discovery.*|proxy.*|(peer-)?(client-)?(cert|key|crl|trusted-ca)-file|(peer-)?client-cert-auth|(peer-)?auto-tls|self-signed-cert-validity|auth-token|max-learners|compact-hash-check-enabled|logger|log-outputs|log-format|.*log-rotation.*)$')))
                     || oldSelf.hasValue() && self == oldSelf.value()
@@ -1229,8 +1229,8 @@ spec:
                     && self == oldSelf.value()
               initialAuth:
                 description: |-
-                  InitialAuth turns authentication on in the first data of an initial member, before etcd takes clients. It says how root logs
-                  in. All initial members of a cluster have the same value.
+                  InitialAuth enables authentication in the data of an initial member before etcd accepts clients. The value says how root
+                  authenticates. All initial members of a cluster have the same value.
                 enum:
                 - Password
                 - Certificate
@@ -1250,7 +1250,7 @@ spec:
                 properties:
                   authTokenTTLSeconds:
                     description: |-
-                      AuthTokenTTLSeconds is how long a member remembers a login that is not used. Default 300. It has no effect with
+                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
                       auth.signedTokens.
                     format: int32
                     minimum: 10
@@ -1267,13 +1267,13 @@ spec:
                     description: |-
                       AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
                       number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator drops the older history when 70 % of the quota are in use.
+                      If it is unset, the operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
                     description: |-
                       BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                      together. They are in the write-ahead log before that. Default 100ms.
+                      together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1284,8 +1284,8 @@ spec:
                     minimum: 1
                     type: integer
                   bcryptCost:
-                    description: BcryptCost is the cost of the hashes of new passwords.
-                      Each step doubles the time of a login. Default 10.
+                    description: BcryptCost is the cost of hashing new passwords.
+                      Each step doubles the authentication time. Default 10.
                     format: int32
                     maximum: 12
                     minimum: 4
@@ -1360,7 +1360,7 @@ spec:
                     type: string
                   grpcKeepAliveTimeout:
                     description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the answer to such a ping before it closes the connection. Default
+                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
                       20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1411,8 +1411,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxWALs:
-                    description: MaxWALs is how many files of the write-ahead log
-                      etcd keeps. 0 means all. Default 5; 2 on volumes below 4Gi.
+                    description: MaxWALs is how many WAL files etcd keeps. 0 means
+                      all. Default 5; 2 on volumes below 4Gi.
                     format: int32
                     minimum: 0
                     type: integer
@@ -1428,7 +1428,7 @@ spec:
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
                       Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the log and snapshots need space too: above that, the condition
+                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
                       QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
                       against more than 8 GiB.
                     format: int64
@@ -1436,15 +1436,15 @@ spec:
                     type: integer
                   snapshotCatchUpEntries:
                     description: |-
-                      SnapshotCatchUpEntries is how many log entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the log. Default 5000.
+                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
+                      the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
                     description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and frees
-                      its log. Unset means 100 to 10000, so that the log fits the volume even with the largest requests.
+                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
+                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1463,7 +1463,7 @@ spec:
                     type: string
                   warningUnaryRequestDuration:
                     description: |-
-                      WarningUnaryRequestDuration is how long answering a request may take before etcd logs a warning. Default 300ms. etcd 3.5
+                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
                       does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1618,8 +1618,8 @@ spec:
                           reading the snapshot back.
                         type: string
                       encryptedFor:
-                        description: EncryptedFor is the public key of age whose private
-                          key opens the stored object. It is empty without encryption.
+                        description: EncryptedFor is the age public key that the stored
+                          object is encrypted for. It is empty without encryption.
                         type: string
                       etcdVersion:
                         description: EtcdVersion is the version of the member that
@@ -1654,7 +1654,7 @@ spec:
                         type: integer
                       uri:
                         description: URI is s3://<bucket>/<key>, az://<container>/<key>,
-                          gs://<bucket>/<key> or pvc://<claim>/<path>.
+                          gs://<bucket>/<key> or pvc://<pvc>/<path>.
                         type: string
                     required:
                     - checksum
@@ -1671,8 +1671,8 @@ spec:
                     format: int64
                     type: integer
                   orEmpty:
-                    description: OrEmpty is true if the member starts without data
-                      where the prefix is empty.
+                    description: OrEmpty is true if the member starts empty when the
+                      prefix is empty.
                     type: boolean
                   prepared:
                     description: Prepared is true if a recovery has restored the data
@@ -1700,8 +1700,8 @@ spec:
                             maxLength: 63
                             type: string
                             x-kubernetes-validations:
-                            - message: 'container must be a name such as etcd: folders
-                                belong in key'
+                            - message: 'container must be a name such as etcd: a path
+                                belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -1743,8 +1743,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               clientID:
                                 description: ClientID is the ID of the managed identity
@@ -1777,7 +1777,7 @@ spec:
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
                         description: |-
-                          EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                           leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                         properties:
                           name:
@@ -1805,7 +1805,7 @@ spec:
                             type: string
                             x-kubernetes-validations:
                             - message: 'bucket must be a name such as etcd, without
-                                gs://: folders belong in key'
+                                gs://: a path belongs in key'
                               optionalOldSelf: true
                               rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$'))
                                 || oldSelf.hasValue() && self == oldSelf.value()
@@ -1846,8 +1846,8 @@ spec:
                               rule: (!self.startsWith('/')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           workloadIdentity:
-                            description: WorkloadIdentity logs in with a token of
-                              a ServiceAccount.
+                            description: WorkloadIdentity authenticates with a token
+                              of a ServiceAccount.
                             properties:
                               provider:
                                 description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -1964,7 +1964,7 @@ spec:
                             x-kubernetes-validations:
                             - message: 'endpoint must be a URL of scheme http or https
                                 without a path, for example https://s3.example.com:9000:
-                                the name of the bucket belongs in bucket, and folders
+                                the name of the bucket belongs in bucket, and a path
                                 in key'
                               optionalOldSelf: true
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
@@ -2030,8 +2030,8 @@ spec:
                         type: string
                       timeline:
                         description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several fit. "kubectl etcd archive"
-                          lists them.
+                          use. It is needed only if several timelines match. "kubectl
+                          etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2047,15 +2047,14 @@ spec:
                       rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   upload:
-                    description: Upload is the name of the file that a person sends.
+                    description: Upload is the name of the file that the user uploads.
                     type: string
                 type: object
               schedulerName:
                 description: SchedulerName of the member's Pod.
                 type: string
               signedTokens:
-                description: SignedTokens is set if the member signs the tokens of
-                  logins.
+                description: SignedTokens is set if the member issues JWTs.
                 properties:
                   keySecretName:
                     description: KeySecretName is the name of the Secret with the
@@ -2063,13 +2062,13 @@ spec:
                     type: string
                   keyVersion:
                     description: KeyVersion numbers the key. Raise it to replace the
-                      key, which ends all logins. Default 0.
+                      key, which revokes all tokens. Default 0.
                     format: int32
                     minimum: 0
                     type: integer
                   lifetime:
-                    description: Lifetime is how long a token is valid after the login.
-                      Using the token does not extend it. Default 24h.
+                    description: Lifetime is how long a token is valid after it was
+                      issued. Using the token does not extend it. Default 24h.
                     maxLength: 32
                     pattern: ^([0-9]+(s|m|h))+$
                     type: string
@@ -2088,7 +2087,8 @@ spec:
                 type: boolean
               spreadWithNodeAffinity:
                 description: SpreadWithNodeAffinity is true if a node affinity alone
-                  keeps the default spreading. It comes from the cluster's status.
+                  does not disable the default spreading. It comes from the cluster's
+                  status.
                 type: boolean
               start:
                 description: |-
@@ -2106,7 +2106,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: MaxSize lets volumes grow by themselves up to this
+                    description: MaxSize lets volumes grow automatically up to this
                       size, if their StorageClass allows expansion. Unset turns that
                       off.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
@@ -2184,14 +2184,14 @@ spec:
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: 'storage.maxSize needs volumes: storage in memory cannot
+                - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
                   optionalOldSelf: true
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
                     'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               subdirectory:
-                description: Subdirectory is the directory of the volume with everything
-                  of this member, if the volume had another member before a recovery.
+                description: Subdirectory holds all files of this member, if a recovery
+                  reused the volume of an earlier member.
                 maxLength: 63
                 pattern: ^member-[0-9]+$
                 type: string
@@ -2495,7 +2495,7 @@ spec:
                 type: array
               updateStrategy:
                 description: |-
-                  UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a person
+                  UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a user
                   deletes it.
                 properties:
                   type:
@@ -2506,8 +2506,8 @@ spec:
                       With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
                       settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of a
-                      cluster in memory. With OnDelete, these wait until you annotate each EtcdMember with
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
+                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
                       etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
@@ -2526,8 +2526,7 @@ spec:
                     - type: integer
                     - type: string
                     description: Reached is the last requested size that the volume
-                      has got. The default quota and the default length of the log
-                      follow it.
+                      has got. The default quota and the default WAL size follow it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   requested:
@@ -2551,7 +2550,7 @@ spec:
                     minLength: 1
                     type: string
                   since:
-                    description: Since is when the operator decided that.
+                    description: Since is when the operator excluded the voter.
                     format: date-time
                     type: string
                 required:
@@ -2669,7 +2668,7 @@ spec:
                     format: int64
                     type: integer
                   finishedAt:
-                    description: FinishedAt is when the member answered again.
+                    description: FinishedAt is when the member responded again.
                     format: date-time
                     type: string
                   message:
@@ -2701,7 +2700,7 @@ spec:
                       found no data on it at all.
                     type: string
                   exitCode:
-                    description: ExitCode of the etcd container, if it ended.
+                    description: ExitCode of the etcd container, if it exited.
                     format: int32
                     type: integer
                   message:
@@ -2731,9 +2730,9 @@ spec:
                     format: date-time
                     type: string
                   times:
-                    description: |-
-                      Times is how often in a row the etcd container has ended for this reason. It is 0 if the failure is not about the
-                      end of a container.
+                    description: Times is how often in a row the etcd container has
+                      exited for this reason. It is 0 if the failure is not a container
+                      exit.
                     format: int32
                     type: integer
                 required:

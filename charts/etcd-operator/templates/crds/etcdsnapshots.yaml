@@ -133,8 +133,8 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'container must be a name such as etcd: folders
-                            belong in key'
+                        - message: 'container must be a name such as etcd: a path
+                            belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -176,7 +176,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           clientID:
                             description: ClientID is the ID of the managed identity
@@ -209,7 +210,7 @@ spec:
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
                     description: |-
-                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                       leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                     properties:
                       name:
@@ -237,7 +238,7 @@ spec:
                         type: string
                         x-kubernetes-validations:
                         - message: 'bucket must be a name such as etcd, without gs://:
-                            folders belong in key'
+                            a path belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -277,7 +278,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           provider:
                             description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -392,8 +394,8 @@ spec:
                         x-kubernetes-validations:
                         - message: 'endpoint must be a URL of scheme http or https
                             without a path, for example https://s3.example.com:9000:
-                            the name of the bucket belongs in bucket, and folders
-                            in key'
+                            the name of the bucket belongs in bucket, and a path in
+                            key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
@@ -429,31 +431,31 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.s3) == has(oldSelf.s3) && (!has(self.s3) || self.s3.endpoint
                     == oldSelf.s3.endpoint && self.s3.bucket == oldSelf.s3.bucket
                     && has(self.s3.key) == has(oldSelf.s3.key) && (!has(self.s3.key)
                     || self.s3.key == oldSelf.s3.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.azure) == has(oldSelf.azure) && (!has(self.azure)
                     || self.azure.endpoint == oldSelf.azure.endpoint && self.azure.container
                     == oldSelf.azure.container && has(self.azure.key) == has(oldSelf.azure.key)
                     && (!has(self.azure.key) || self.azure.key == oldSelf.azure.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.gcs) == has(oldSelf.gcs) && (!has(self.gcs) || has(self.gcs.endpoint)
                     == has(oldSelf.gcs.endpoint) && (!has(self.gcs.endpoint) || self.gcs.endpoint
                     == oldSelf.gcs.endpoint) && self.gcs.bucket == oldSelf.gcs.bucket
                     && has(self.gcs.key) == has(oldSelf.gcs.key) && (!has(self.gcs.key)
                     || self.gcs.key == oldSelf.gcs.key))
-                - message: 'a snapshot is taken once: its place and its encryption
-                    stay, and only the way to reach it can be changed; create another
-                    EtcdSnapshot instead'
+                - message: 'a snapshot is taken once: its location and encryption
+                    are immutable, and only its access settings can be changed; create
+                    another EtcdSnapshot instead'
                   rule: has(self.pvc) == has(oldSelf.pvc) && (!has(self.pvc) || self.pvc
                     == oldSelf.pvc) && has(self.encryptionSecretRef) == has(oldSelf.encryptionSecretRef)
                 - message: name exactly one of s3, azure, gcs and pvc
@@ -542,7 +544,7 @@ spec:
               acceptedAt:
                 description: |-
                   AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it. A wait for its turn moves it by the length of that wait.
+                  counts from it. Time spent queued for a concurrency slot is added to it.
                 format: date-time
                 type: string
               artifact:
@@ -566,8 +568,8 @@ spec:
                       the snapshot back.
                     type: string
                   encryptedFor:
-                    description: EncryptedFor is the public key of age whose private
-                      key opens the stored object. It is empty without encryption.
+                    description: EncryptedFor is the age public key that the stored
+                      object is encrypted for. It is empty without encryption.
                     type: string
                   etcdVersion:
                     description: EtcdVersion is the version of the member that the
@@ -602,7 +604,7 @@ spec:
                     type: integer
                   uri:
                     description: URI is s3://<bucket>/<key>, az://<container>/<key>,
-                      gs://<bucket>/<key> or pvc://<claim>/<path>.
+                      gs://<bucket>/<key> or pvc://<pvc>/<path>.
                     type: string
                 required:
                 - checksum
@@ -688,8 +690,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               heldUp:
-                description: HeldUp is true while a Job of the snapshot waits for
-                  a node, a disk or a quota. Other snapshots get its turn meanwhile.
+                description: HeldUp is true while a snapshot Job is blocked on a node,
+                  a disk or a quota. Its concurrency slot is released meanwhile.
                 type: boolean
               lastAttemptEndedAt:
                 description: LastAttemptEndedAt is when the last attempt failed. The
@@ -698,7 +700,7 @@ spec:
                 type: string
               lastProblem:
                 description: |-
-                  LastProblem is why a Job of the snapshot last waited or failed. It is unset while the first attempt works, and after a
+                  LastProblem is why a snapshot Job last waited or failed. It is unset while the first attempt works, and after a
                   success.
                 properties:
                   job:
@@ -760,7 +762,7 @@ spec:
                 type: string
               verification:
                 description: Verification is the last verification of the snapshot.
-                  The condition Verified has the result that counts.
+                  The condition Verified has the authoritative result.
                 properties:
                   completedAt:
                     description: CompletedAt is when the verification ended.

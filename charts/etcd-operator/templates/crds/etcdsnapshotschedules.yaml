@@ -124,7 +124,7 @@ spec:
                 type: string
               continuous:
                 description: |-
-                  Continuous also archives every change under <prefix>/archive/, so that any second between the snapshots can be restored.
+                  Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
                   {} is enough.
                 properties:
                   period:
@@ -150,7 +150,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with room for the snapshots
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
                   that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
                   schedule or the cluster is deleted.
                 properties:
@@ -162,8 +162,8 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'container must be a name such as etcd: folders
-                            belong in key'
+                        - message: 'container must be a name such as etcd: a path
+                            belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -205,7 +205,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           clientID:
                             description: ClientID is the ID of the managed identity
@@ -238,7 +239,7 @@ spec:
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
                     description: |-
-                      EncryptionSecretRef names a Secret with private keys of age in keys.txt. New data is encrypted for the first key before it
+                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
                       leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
                     properties:
                       name:
@@ -266,7 +267,7 @@ spec:
                         type: string
                         x-kubernetes-validations:
                         - message: 'bucket must be a name such as etcd, without gs://:
-                            folders belong in key'
+                            a path belongs in key'
                           optionalOldSelf: true
                           rule: (self.matches('^[a-z0-9][-_.a-z0-9]+[a-z0-9]$')) ||
                             oldSelf.hasValue() && self == oldSelf.value()
@@ -306,7 +307,8 @@ spec:
                           rule: (!self.startsWith('/')) || oldSelf.hasValue() && self
                             == oldSelf.value()
                       workloadIdentity:
-                        description: WorkloadIdentity logs in with a token of a ServiceAccount.
+                        description: WorkloadIdentity authenticates with a token of
+                          a ServiceAccount.
                         properties:
                           provider:
                             description: Provider is projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME.
@@ -421,8 +423,8 @@ spec:
                         x-kubernetes-validations:
                         - message: 'endpoint must be a URL of scheme http or https
                             without a path, for example https://s3.example.com:9000:
-                            the name of the bucket belongs in bucket, and folders
-                            in key'
+                            the name of the bucket belongs in bucket, and a path in
+                            key'
                           optionalOldSelf: true
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
@@ -587,7 +589,7 @@ spec:
                 type: string
               verify:
                 description: |-
-                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also proves the
+                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also verifies the
                   archive, and the default period is 24h.
                 properties:
                   period:
@@ -697,8 +699,8 @@ spec:
                 properties:
                   end:
                     description: |-
-                      End is the newest point that is known to be restorable. It is set only while the archive does not follow the cluster, for
-                      example after a loss of quorum or during a pause.
+                      End is the newest point that is known to be restorable. It is set only while archiving is interrupted, for example after
+                      quorum loss or during a pause.
                     properties:
                       revision:
                         description: Revision is the last revision that the point
@@ -761,13 +763,12 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   keys:
-                    description: Keys are the keys that the archive is encrypted for.
+                    description: Keys are the encryption keys of the archive.
                     items:
-                      description: ArchiveKey is a key that changes of a timeline
-                        are encrypted for.
+                      description: ArchiveKey is an encryption key of a timeline.
                       properties:
                         publicKey:
-                          description: PublicKey is the public key of age.
+                          description: PublicKey is the age public key.
                           type: string
                         timeline:
                           description: Timeline is the cluster ID of the changes.
@@ -784,8 +785,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   proof:
-                    description: Proof is the last conclusive comparison of the archive
-                      with a snapshot.
+                    description: Proof is the last conclusive verification of the
+                      archive against a snapshot.
                     properties:
                       message:
                         description: Message describes the result.
@@ -806,8 +807,8 @@ spec:
                     - outcome
                     type: object
                   prunedFor:
-                    description: PrunedFor is a digest of the oldest snapshots at
-                      the time when older changes were last deleted.
+                    description: PrunedFor is a digest of the oldest snapshots when
+                      the archive was last pruned.
                     type: string
                   restorableSince:
                     description: RestorableSince is the earliest time of this timeline
@@ -860,7 +861,7 @@ spec:
                 format: int64
                 type: integer
               neededKeys:
-                description: NeededKeys are the public keys of age whose private keys
+                description: NeededKeys are the age public keys whose private keys
                   the stored data still needs.
                 items:
                   type: string
