@@ -172,6 +172,7 @@ linters:
             - github.com/cozystack/etcd-operator/api/
             - github.com/cozystack/etcd-operator/internal/etcdversion
             - github.com/cozystack/etcd-operator/internal/quorum
+            - github.com/cozystack/etcd-operator/internal/reasons
             - github.com/cozystack/etcd-operator/internal/snapshot/task
             - github.com/cozystack/etcd-operator/internal/untrusted
         etcd:

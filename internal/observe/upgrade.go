@@ -182,7 +182,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 		case s.dataAgrees():
 			v.Compared = plan.Condition{Holds: true, Message: check.Message}
 		case check.Verdict == v1alpha2.ConsistencyDiverged:
-			v.Compared = plan.Condition{Reason: "Diverged", Message: check.Message}
+			v.Compared = plan.Condition{Reason: string(v1alpha2.ConsistencyDiverged), Message: check.Message}
 		case check.Verdict == v1alpha2.ConsistencyUnclear:
 			v.Compared = plan.Condition{
 				Reason: plan.ComparedUnclear, Message: "the members' data is compared again, because the last result was unclear: " + check.Message,
@@ -191,7 +191,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 			v.Compared.Message = "the data is compared again first, because the last comparison does not cover all current members: " + check.Message
 		}
 	}
-	if !v.Compared.Holds && v.Compared.Reason != "Diverged" && !plan.IsReadQuickly(s.databaseSize()) {
+	if !v.Compared.Holds && v.Compared.Reason != string(v1alpha2.ConsistencyDiverged) && !plan.IsReadQuickly(s.databaseSize()) {
 		v.Compared = plan.Condition{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
 	}
 	for _, m := range s.Members {

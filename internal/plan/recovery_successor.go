@@ -75,7 +75,7 @@ const maxRestarts = 3
 // After returns what a setback makes of the successor.
 func (n Successor) After(s Setback) Successor {
 	switch {
-	case n.Beside != "" && (s.Reason == "NoRoom" || s.Reason == reasons.DataUnreadable):
+	case n.Beside != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
 		n.Lacks = LacksSpace
 		n.Problem = n.Beside + ": " + s.Message
 	case slices.Contains(passingSetbacks, s.Reason) && s.Restarts <= maxRestarts:

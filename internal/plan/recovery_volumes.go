@@ -148,7 +148,7 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 	case !r.Recorded:
 		return takeStep(RecordReuse{}, reasons.Growing, m.Name+" gets no volume: new members take over those that the recovery has set aside")
 	}
-	return takeStep(MarkLeaving{m.Name, "Recovered", slices.Contains(r.Heirs, m.Name)}, reasons.Growing,
+	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.Heirs, m.Name)}, reasons.Growing,
 		fmt.Sprintf("removing %s, so that another member can take over a volume that was set aside%s", m.Name, memberProblems([]Member{m})))
 }
 

@@ -171,7 +171,7 @@ func rolloutFailureReason(m Member) string {
 	case m.Role != Voter:
 		return reasons.LearnerStuck
 	}
-	return "NotReady"
+	return reasons.NotReady
 }
 
 // reportStuckRollout reports a failure that the operator cannot roll back, because etcd already writes its data in the new format.

@@ -106,7 +106,7 @@ func dropSpare(c Cluster) (Decision, bool) {
 			return askEtcd(Remove{m.Ref()}, reasons.DroppingSpare, fmt.Sprintf("removing the spare %s from etcd", m.Name))
 		case isStaying(m):
 			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
-				return takeStep(MarkLeaving{m.Name, "SpareDropped", false}, reasons.DroppingSpare, fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+				return takeStep(MarkLeaving{m.Name, reasons.SpareDropped, false}, reasons.DroppingSpare, fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
 			}
 		}
 	}

@@ -3,7 +3,7 @@ package reasons
 // seeObstacle is the advice for changes that would be unsafe now.
 const seeObstacle = "The message says what the operator waits for. If that is a member that does not recover, repair it."
 
-// clusters explains the reasons in the conditions and Events of an EtcdCluster. Each entry has a name, a meaning, and what to do.
+// clusters explains the reasons in the conditions and Events of an EtcdCluster.
 var clusters = []Reason{
 	// All is well.
 	{AsDesired, "The cluster matches its spec.", ""},
@@ -17,16 +17,17 @@ var clusters = []Reason{
 		"Use 1, 3 or 5 members."},
 
 	{AddingSpare, "The operator adds the learner of `spec.memberReplacement.spare`.", ""},
-	{DroppingSpare, "The operator removes the spare. A new one follows, if the spec asks for it.", ""},
-	{EnlistingSpare, "The cluster needs a voter, and the spare is about to become one.", ""},
-	{SpareCaughtUp, "The spare could take the place of a lost voter at once.", ""},
-	{SpareMissing, "The spec asks for a spare, but the cluster has none.", "The message says what comes first."},
-	{SpareNotReady, "The spare has no node, does not answer, or lags behind. It blocks nothing.",
-		"If it has no node, add one that runs no voter. The operator replaces a spare that has failed."},
+	{DroppingSpare, "The operator removes the spare. It adds a new one if the spec still enables the spare.", ""},
+	{SpareDropped, "The member is removed because it was a spare that failed or is no longer needed.", ""},
+	{EnlistingSpare, "The cluster needs a voter, and the spare is about to be promoted.", ""},
+	{SpareCaughtUp, "The spare can replace a lost voter immediately.", ""},
+	{SpareMissing, "The spec enables a spare, but the cluster has none.", "The message says what blocks it."},
+	{SpareNotReady, "The spare is unscheduled, unreachable or lagging. It blocks nothing.",
+		"If it is unscheduled, add a node that runs no voter. The operator replaces a spare that has failed."},
 
 	{RisksFound, "The cluster has risks that may cause an outage or a loss of data later: for example, two of three members are on one " +
 		"node, a certificate expires soon, or there is no backup. The message names the checks that have found them.",
-		"Run `kubectl etcd doctor`, which describes each risk and its remedy. [Checks](../reference/checks.md) lists them all."},
+		"Run `kubectl etcd doctor`, which describes each risk and how to fix it. [Checks](../reference/checks.md) lists them all."},
 
 	// The operator does not act.
 	{
@@ -35,7 +36,7 @@ var clusters = []Reason{
 	},
 	{TakingOver, "Version 0.5 of cozystack/etcd-operator created this cluster. The operator records what it needs to manage it. Members " +
 		"keep running meanwhile.", ""},
-	{MadeByEarlierOperator, "An earlier operator created this cluster, and this one cannot take it over, for " +
+	{MadeByEarlierOperator, "An earlier operator created this cluster, and this one cannot adopt it, for " +
 		"example because it is unknown which members form it. The operator changes nothing.",
 		"Repair what the message names. [Taking over clusters](../operations/migrating.md#clusters-of-version-05) has examples."},
 	{NameTaken, "The cluster needs an object whose name is already used by an object that does not belong to it.",
@@ -51,9 +52,9 @@ var clusters = []Reason{
 		"`deletionProtection`, or the deletion used `--cascade=orphan`.",
 		"[Start with their data](../operations/storage.md#recover-data-from-a-retained-volume), or start empty with the command in the message."},
 	{VolumesFromBackup, "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
-		"their data may be old, and the new cluster does not start empty beside them.",
+		"their data may be old, and the new cluster does not start empty while they exist.",
 		"[Start with the data of one of them](../operations/velero.md#volumes-from-a-backup), or start empty with the command in the message."},
-	{ObjectUnreadable, "The operator cannot decode a field of this object, and leaves the object alone. Any kind can have this Event.",
+	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. Any kind can have this Event.",
 		"Correct or remove the field that the message names."},
 	{ObjectRefused, "Kubernetes refuses an object that the cluster needs, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},
@@ -65,14 +66,14 @@ var clusters = []Reason{
 	{Recording, "The operator records the cluster ID.", ""},
 	{RecordingMember, "The operator records which volume holds the data of which etcd member.", ""},
 	{ApplyingObjects, "The operator creates or corrects a Service or the PodDisruptionBudget.", ""},
-	{ClientServiceMissing, "The Service for clients is created once the status records a majority of the voters.", ""},
+	{ClientServiceMissing, "The client Service is created once the status records a majority of the voters.", ""},
 	{Restoring, "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
 	{Standby, "The cluster follows an archive, and serves no clients until it is [promoted](../operations/standby.md).", ""},
-	{StandbyBehind, "A standby has not been able to follow for a minute.", "Repair what the message names, or promote it."},
-	{StandbyUnfit, "A standby differs from its primary so much that a promotion would not serve.", "Make the edit in the message."},
+	{StandbyBehind, "A standby has not been able to follow its archive for a minute.", "Repair what the message names, or promote it."},
+	{StandbyUnfit, "If promoted, the standby could not serve the primary's clients.", "Apply the change in the message."},
 	{AccessKept, "After a promotion, some users, roles or passwords are as on the former primary, and not as `spec.auth` declares them.",
 		"Update the spec and its Secrets. See [Access after a promotion](../operations/standby.md#access-after-a-promotion)."},
-	{FormerPrimaryRuns, "A promoted cluster and its former primary both run.",
+	{FormerPrimaryRuns, "Split brain: a promoted cluster and its former primary are both running.",
 		"Keep clients away from one of them, and [pause it](../operations/standby.md#two-primaries)."},
 	{FormerPrimaryStopped, "No other cluster writes to the archive that a promoted cluster has followed.",
 		"[Clean up](../operations/standby.md#clean-up) once the former primary is gone."},
@@ -87,7 +88,7 @@ var clusters = []Reason{
 		SnapshotTooNew, "The snapshot comes from a newer minor version of etcd than `spec.version`.",
 		"Set `spec.version` to that minor or a newer one.",
 	},
-	{PlainDataRestored, "The source of the restore has keys, but some of the restored data was not encrypted.",
+	{PlainDataRestored, "The restore source has encryption keys, but some of the restored data was not encrypted.",
 		"If the objects in the message are newer than the [encryption](../operations/stores.md#plain-objects), find out who wrote them."},
 	{VolumesNotUsed, "Volumes of an earlier cluster with the same name exist. The new cluster does not use them.",
 		"To access their data, see [storage](../operations/storage.md)."},
@@ -102,11 +103,11 @@ var clusters = []Reason{
 	{JoinRefused, "etcd cannot add a learner safely now.", seeObstacle},
 	{AdmittingMember, "The operator permits a new member to start.", ""},
 	{LearnerStarting, "The operator waits for the learner to start.", ""},
-	{AwaitingComparison, "A comparison has to show that all voters have the same data: before a join goes on, or before an empty " +
-		"volume is deleted because a ResourceQuota leaves no room for a new one. A planned replacement waits only for a limited time.", ""},
+	{AwaitingComparison, "A comparison has to show that all voters have the same data: before a join continues, or before an empty " +
+		"volume is deleted because a ResourceQuota blocks a new one. A planned replacement waits only for a limited time.", ""},
 	{LearnerCatchingUp, "The learner copies the data of the leader.", ""},
 	{LearnerStuck, "A learner did not start or catch up in the time that a database of this size needs. A new learner replaces it.", ""},
-	{FormerSettingsFail, "A learner did not start with the settings of the voters. The next one gets those of the spec.", ""},
+	{FormerSettingsFail, "A learner did not start with the voters' configuration. The next learner gets the configuration in the spec.", ""},
 	{PromotingLearner, "The learner has all data and becomes a voter.", ""},
 	{PromotionRefused, "The learner cannot become a voter safely now.", seeObstacle},
 	{Shrinking, "The cluster has more members than `spec.replicas`, and one of them is being removed.", ""},
@@ -115,7 +116,9 @@ var clusters = []Reason{
 		seeObstacle,
 	},
 	{ScaledDown, "The member is removed because `spec.replicas` was lowered.", ""},
-	{MovingLeader, "Another member becomes the leader before the current one stops, or to end repeated hashing of its database.", ""},
+	{Recovered, "The member is removed because a recovery has replaced it.", ""},
+	{Deleted, "The member is removed because its EtcdMember was deleted under version 0.5 of the operator.", ""},
+	{MovingLeader, "Leadership is transferred before the leader stops, or to stop it from repeatedly hashing its database.", ""},
 	{RemovingMember, "etcd removes the member from its list.", ""},
 	{RemovalRefused, "The member cannot be removed safely now.", seeObstacle},
 	{MemberRemoved, "etcd does not list the member any more. Its Pod and volume are deleted next.", ""},
@@ -132,17 +135,17 @@ var clusters = []Reason{
 	{RemovingStranger, "etcd lists a member without an EtcdMember and without a volume. The operator removes it.", ""},
 
 	// Members are slow, or run without serving.
-	{SlowDisk, "Writes to the log of a member take 50 ms or more.",
-		"Look at the disk and the node of that member. `kubectl etcd top` shows the figures."},
-	{SlowNetwork, "A member needs at least 250 ms, and 2.5 heartbeat intervals, to reach any other one and back.",
-		"Look at the network of that member's node."},
+	{SlowDisk, "A member's mean WAL fsync latency is 50 ms or more.",
+		"Check the disk and the node of that member. `kubectl etcd top` shows the latencies."},
+	{SlowNetwork, "A member's round-trip time to every peer is at least 250 ms and at least 2.5 heartbeat intervals.",
+		"Check the network of that member's node."},
 	{CPULimit, "A member is throttled at its CPU limit. It is not restarted for that.",
 		"Raise the CPU limit in `spec.resources`, or find the busy client with `kubectl etcd top CLUSTER --clients`."},
 	{Overloaded, "A member is slow while it uses all its cores, or far more CPU than another one. It is not restarted for that.",
 		"Find the busy client with `kubectl etcd top CLUSTER --clients`, or raise the CPU request in `spec.resources`."},
-	{RelievingLeader, "A fast member takes the lead from a slow one.", "See the condition `MembersSlow`."},
-	{WithholdingClients, "A slow member leaves the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
-	{FreeingClients, "A member that is slow or does not serve restarts, so that its clients connect to the others.",
+	{RelievingLeader, "Leadership is transferred away from a slow member.", "See the condition `MembersSlow`."},
+	{WithholdingClients, "A slow member is removed from the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
+	{FreeingClients, "A slow or stuck member is restarted, so that its clients connect to the others.",
 		"Look for the cause that the message names."},
 	{ReturningClients, "A member is in the client Service again.", ""},
 
@@ -151,13 +154,13 @@ var clusters = []Reason{
 	{ReplacementRefused, "The lost member cannot be replaced safely now.", seeObstacle},
 	{ReplacementManual, "`spec.memberReplacement.mode` is `Manual`, so the operator waits for your decision.",
 		"Repair the member, or annotate its EtcdMember with `etcd-operator.cozystack.io/replace=true`."},
-	{AwaitingTurn, "A replacement or a rollout is due, but the operator is at its limit of those in other clusters.",
+	{AwaitingTurn, "A replacement or a rollout is queued: other clusters use all concurrency slots.",
 		"Wait, or raise `limits.replacements` or `limits.rollouts` in the operator's chart."},
-	{RolloutBegun, "Members get new settings. The cluster counts towards the operator's limit of rollouts.", ""},
+	{RolloutBegun, "A rollout is in progress, and holds a concurrency slot.", ""},
 	{ShardChanged, "Another installation of the operator manages the cluster now.", ""},
 	{ShardReleased, "An installation of the operator does not select the cluster, and leaves it to another one.",
 		"If `ShardChanged` does not follow, correct the labels of the cluster, or start its shard."},
-	{ShardsOverlap, "Two installations of the operator select the cluster. The one that has it keeps it.",
+	{ShardsOverlap, "Two installations of the operator select the cluster. The current owner keeps it.",
 		"Correct `shard.selector` in their charts, or the labels of the cluster."},
 	{ReplacementBudgetSpent, "The operator has replaced `spec.memberReplacement.maxPerHour` members within the last hour, and waits.",
 		"Find out why members fail. To replace one anyway, annotate its EtcdMember with `etcd-operator.cozystack.io/replace=true`."},
@@ -188,24 +191,24 @@ var clusters = []Reason{
 	{MemberNotReady, "Members are not ready yet.", "If this continues, see the message for each member's problem."},
 
 	// There is no quorum.
-	{QuorumLost, "A majority of the voters does not answer. Clients can neither read nor write, and the operator changes nothing.",
+	{QuorumLost, "A majority of the voters is unreachable. Clients can neither read nor write, and the operator changes nothing.",
 		"Repair the members that the message names. If their data is lost, use `kubectl etcd recover`: see " +
 			"[Disaster recovery](../operations/recovery.md)."},
 	{
-		ClusterUnreachable, "The members do not answer the operator. While a majority of their Pods is ready, clients may be served, " +
+		ClusterUnreachable, "The operator cannot reach the members. While a majority of their Pods is ready, clients may be served, " +
 			"and `Available` and `Degraded` are `Unknown`.",
 		"Check the Pods, and whether a network policy blocks the operator's connections to ports 2379 and 2381.",
 	},
 	{Starting, "Members are starting.", ""},
 	{NoMembers, "All members and their volumes are gone.", "Run `kubectl etcd recover` to restore the last snapshot."},
-	{Recovering, "The cluster forms again from [one copy of its data](../operations/recovery.md): a volume or a snapshot.",
+	{Recovering, "The cluster is being rebuilt from [one copy of its data](../operations/recovery.md): a volume or a snapshot.",
 		"The message says what the operator waits for. If a node does not respond, delete it, or name it in `spec.recovery.nodesOff`."},
 	{RecoveryPending, "A recovery or restore is being prepared. No member has stopped yet.",
 		"The message says what the operator waits for. `kubectl etcd recover --cancel` withdraws the request."},
 	{RecoveryRefused, "`spec.recovery` has no effect, for example because its token is outdated.",
-		"Remove `spec.recovery`, or ask again with a new token."},
+		"Remove `spec.recovery`, or retry with a new token."},
 	{RecoveryFailed, "The recovery has failed, has expired or was withdrawn. The cluster has its previous members and data.",
-		"Repair what the message names, and ask again with a new token."},
+		"Repair what the message names, and retry with a new token."},
 	{NoUsableData, "The previous members are retired, and the new one cannot get their data or the snapshot.",
 		"Repair what the message names, or choose other data with `kubectl etcd restore --in-place`."},
 	{SingleCopy, "The cluster serves again after a recovery, but so far only one member has the data.",
@@ -218,6 +221,7 @@ var clusters = []Reason{
 	},
 	{AdoptingVolume, "An EtcdMember was deleted, but its volume still exists. The operator creates the EtcdMember again.", ""},
 	{SettingVolumeAside, "A volume without a member is set aside. Nothing uses it, and it is deleted later.", ""},
+	{Orphaned, "The volume was set aside because no member uses it.", ""},
 	{DeletingVolume, "A volume that was set aside is deleted.", ""},
 
 	// Alarms of etcd.
@@ -234,22 +238,22 @@ var clusters = []Reason{
 	{DataUnclear, "The data of the members could not be compared completely, or the last result has expired.",
 		"See the message. The operator repeats the comparison."},
 	{DataDisputed, "The members' data differs, and no independent majority shows which is right. No working member is removed.",
-		"[Decide which data stays](../operations/consistency.md#if-no-majority-decides)."},
+		"[Decide which data to keep](../operations/consistency.md#if-no-majority-decides)."},
 	{DisarmingAlarm, "The cause of an alarm is gone, and the operator disarms it.", ""},
 	{
 		DroppingHistory,
 		"The database is full or nearly so, and old values and deleted keys still use space. The operator compacts the history. " +
-			"It also drops two revisions if a restarted member lacks the hash of the last compaction. Current keys stay.", "",
+			"It also compacts two revisions if a restarted member lacks the hash of the last compaction. Current keys stay.", "",
 	},
 	{Defragmenting, "The operator returns the free space of the databases to the volumes, one member at a time. Either an EtcdDefrag " +
 		"has requested this, or a database was full and keys have been deleted since.", ""},
 
 	// Settings.
-	{UpdatingMember, "A member gets the settings of the spec and restarts.", ""},
-	{AdaptingMember, "A member gets settings that need no restart.", ""},
-	{ResizingPod, "A member gets other CPU or memory while it runs.", ""},
-	{Autoscaling, "The operator takes the recommendation of a VerticalPodAutoscaler.", ""},
-	{RecommendationWithdrawn, "Members cannot get the recommended resources.", "Make room, or set `maxAllowed` in the autoscaler."},
+	{UpdatingMember, "A member is restarted with the new configuration.", ""},
+	{AdaptingMember, "A member is updated without a restart.", ""},
+	{ResizingPod, "A member's CPU or memory is resized in place.", ""},
+	{Autoscaling, "The operator applies the recommendation of a VerticalPodAutoscaler.", ""},
+	{RecommendationWithdrawn, "Members cannot get the recommended resources.", "Add capacity, or set `maxAllowed` in the autoscaler."},
 	{RestartingMember, "A member restarts with new settings.", "If this continues, see why its Pod does not start."},
 	{
 		RestartRefused, "No member can be restarted safely now.",
@@ -262,12 +266,13 @@ var clusters = []Reason{
 	},
 	{ChangingPeerURL, "The peer URL of a member is being changed in etcd's member list.", ""},
 	{
-		RecordingTemplate, "All members run well with the same settings. The operator records these settings, and rolls back to them " +
-			"if later ones fail.",
+		RecordingTemplate, "All members are healthy with the same configuration. The operator records it, and rolls back to it " +
+			"if a later one fails.",
 		"",
 	},
-	{RollingBack, "A member did not start with the new settings. All members are rolled back to the previous settings.", ""},
-	{RolloutFailed, "A member did not start with the settings of the spec. All members run with the previous settings.",
+	{RollingBack, "A member did not start with the new configuration. All members are being rolled back.", ""},
+	{NotReady, "In `status.rollout.failed`: a voter did not become ready with the new configuration.", "See the message."},
+	{RolloutFailed, "A member did not start with the new configuration. All members were rolled back.",
 		"See `status.rollout.failed`, and correct the spec. To retry the same settings: `kubectl etcd restart`."},
 	{TryingAgain, "The operator retries settings that Kubernetes refused earlier.", ""},
 	{Rehearsing, "Startup check: etcd starts once in a separate Pod with the new settings, before members get them.", ""},
@@ -283,15 +288,15 @@ var clusters = []Reason{
 		"Set the quota that the message names, or make the database smaller.",
 	},
 	{
-		NoRoomForLog, "The smallest volume lacks room for the write-ahead log beside a full database, or the memory limit " +
-			"for a log of large writes.",
+		NoRoomForLog, "The smallest volume cannot hold the WAL and a full database, or the memory limit is too low " +
+			"for a Raft log of large writes.",
 		"Raise `spec.storage.size` to the size in the message. For memory, act only if your writes are as large as the message says.",
 	},
 	{
 		QuotaLeavesNoRoom, "The quota of the database is more than 80 % of the smallest volume.",
 		"Enlarge `spec.storage.size`, or lower the quota.",
 	},
-	{CustomizationNotAllowed, "The spec asks for a custom image, flags or variables, and the operator does not allow them.",
+	{CustomizationNotAllowed, "The spec sets a custom image, flags or variables, and the operator does not allow them.",
 		"Undo that change, or ask an administrator to set the chart value `allowCustomization`."},
 	{CustomizationRefused, "`extraArgs` or `env` has an entry that the operator manages, or that endangers the data.",
 		"Remove the entry that the message names."},
@@ -302,12 +307,12 @@ var clusters = []Reason{
 	// Volumes.
 	{ExpandingVolume, "A volume is being enlarged.", ""},
 	{GrowingVolume, "The operator changes the size of a volume within `spec.storage.maxSize`.", ""},
-	{VolumeLimitReached, "Volumes have grown to their limit, and may need more room.",
+	{VolumeLimitReached, "Volumes have grown to their limit, and may need more space.",
 		"Raise `spec.storage.maxSize`, or delete keys and defragment."},
-	{VolumeCannotGrow, "The class allows no expansion, or one was refused or has taken ten minutes.",
+	{VolumeCannotGrow, "The StorageClass does not allow expansion, or an expansion was refused or has taken ten minutes.",
 		"Correct the cause that the message names, or lower `spec.storage.maxSize`."},
-	{GrowthNeedsRestart, "A member of a cluster of one or two needs a restart to use its larger volume.",
-		"Delete its Pod when a short interruption suits you."},
+	{GrowthNeedsRestart, "In a cluster of one or two members, a member needs a restart to use its larger volume.",
+		"Delete its Pod when a short outage is acceptable."},
 	{VolumeExpansionRefused, "Kubernetes or the storage refuses to enlarge a volume.", "Correct the cause that the message quotes."},
 	{VolumeExpansionImpossible, "The StorageClass of a volume does not exist any more, so volumes can be neither enlarged nor created.",
 		"Create it again, or set another one in `spec.storage.storageClassName`."},
@@ -330,7 +335,7 @@ var clusters = []Reason{
 	{AwaitingClusterVersion, "All members run the new version. etcd takes some seconds to agree on it.", ""},
 	{EnablingDowngrade, "etcd prepares its data for the older minor version.", ""},
 	{Downgrading, "Members restart with the older minor version.", ""},
-	{AwaitingDowngrade, "All members run the older version. etcd takes some seconds to end the downgrade.", ""},
+	{AwaitingDowngrade, "All members run the older version. etcd takes some seconds to finish the downgrade.", ""},
 	{Downgraded, "The downgrade is complete.", ""},
 	{CancellingDowngrade, "The downgrade is cancelled.", ""},
 	{DowngradeCancelled, "The downgrade was cancelled, and all members run the newer version.", ""},
@@ -353,5 +358,5 @@ var clusters = []Reason{
 		"See the message. Clients are not affected.",
 	},
 
-	{DeadlineExceeded, "Nothing has changed for longer than `spec.progressDeadlineSeconds`.", "See the message."},
+	{DeadlineExceeded, "The cluster has made no progress for longer than `spec.progressDeadlineSeconds`.", "See the message."},
 }

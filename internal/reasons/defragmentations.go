@@ -1,11 +1,11 @@
 package reasons
 
-// defragmentations explains the reasons of EtcdDefrags and EtcdDefragPolicies. Each entry has a name, a meaning, and what to do.
+// defragmentations explains the reasons of EtcdDefrags and EtcdDefragPolicies.
 var defragmentations = []Reason{
 	{Defragmenting, "Members are being defragmented.", ""},
 	{Defragmented, "The selected members were defragmented.", ""},
 	{NothingToReclaim, "No database has enough free space for `spec.rule` to select its member.",
-		"If keys were deleted, drop the history first: `kubectl etcd compact CLUSTER`."},
+		"If keys were deleted, compact first: `kubectl etcd compact CLUSTER`."},
 	{AwaitingDefrag, "An earlier EtcdDefrag of the same cluster is unfinished.", ""},
 	{ClusterMissing, "The EtcdCluster does not exist.", "Correct `spec.clusterRef`."},
 	{ClusterNotReady, "Not all members are healthy.", "See the EtcdCluster."},
@@ -26,9 +26,9 @@ var defragmentations = []Reason{
 		"space are selected.", ""},
 	{NotNamed, "`members` of the EtcdDefrag does not name the member.", ""},
 	{MemberGone, "The member has left the cluster in the meantime.", ""},
-	{Interrupted, "The container of etcd restarted before the defragmentation was done. The database is as before.",
+	{Interrupted, "The etcd container restarted before the defragmentation was done. The database is unchanged.",
 		"See why it restarted, then create another EtcdDefrag. With large values, it may need more memory."},
-	{RefusedByEtcd, "etcd returned an error, and the database is as before.", "See the message."},
+	{RefusedByEtcd, "etcd returned an error, and the database is unchanged.", "See the message."},
 	{FaultyVersion, "etcd before 3.5.6 can damage its data if it crashes while it is defragmented.", "Update `spec.version`."},
-	{NoRoomForCopy, "The volume has no room for a copy of the data, which a defragmentation needs.", "Raise `spec.storage.size`."},
+	{NoRoomForCopy, "The volume lacks the free space for the temporary copy of the database.", "Raise `spec.storage.size`."},
 }

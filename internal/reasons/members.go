@@ -1,10 +1,10 @@
 package reasons
 
-// members explains the reasons in the conditions, failures and Events of an EtcdMember. Each entry has a name, a meaning, and what to do.
+// members explains the reasons in the conditions, failures and Events of an EtcdMember.
 var members = []Reason{
 	// Conditions.
 	{Serving, "The member serves clients.", ""},
-	{NotServing, "etcd runs, but cannot answer reads that need a majority. If a majority serves without the member, the operator " +
+	{NotServing, "etcd runs, but cannot serve linearizable reads. If a majority serves without the member, the operator " +
 		"restarts it, and replaces it if that does not help.",
 		"See the conditions `Available` and `Ready` of the EtcdCluster. They name the cause."},
 	{Starting, "The member is starting.", ""},
@@ -50,11 +50,11 @@ var members = []Reason{
 		VolumeTerminating, "The PersistentVolumeClaim was deleted, but exists as long as the Pod does.",
 		"Do not delete the Pod: the operator first adds a new member.",
 	},
-	{VolumeLost, "The PersistentVolume behind the claim is gone.", ""},
+	{VolumeLost, "The PersistentVolume behind the PVC is gone.", ""},
 	{MemoryLost, "The Pod that held the data in memory is gone.", ""},
-	{DataLost, "The volume is empty or lacks etcd's log, although the member has run on it.", "Find out what changed the volume."},
+	{DataLost, "The volume is empty or lacks the WAL, although the member has run on it.", "Find out what changed the volume."},
 	{ForeignData, "The volume holds the data of another member or cluster.", "Find out what changed the volume."},
-	{CorruptLog, "etcd cannot read its write-ahead log.", "If this happens again, check the disk of the node."},
+	{CorruptLog, "etcd cannot read its WAL.", "If this happens again, check the disk of the node."},
 	{CorruptDatabase, "etcd cannot read its database.", "If this happens again, check the disk of the node."},
 	{DataInconsistent, "When the member started, it found that its data differs from that of its peers.",
 		"If this happens again, check the disk of the node."},
@@ -73,12 +73,13 @@ var members = []Reason{
 	// The environment: the member continues when it is repaired.
 	{Crashing, "etcd exits repeatedly.", "See the message, and `kubectl logs --previous`."},
 	{DataUnreadable, "The volume cannot be read or written.", "Give it the owner and mode that the message names, or check mount and disk."},
-	{DiskFull, "The database and the write-ahead log have filled the volume.",
+	{NoRoom, "The volume has too little free space for the data of a recovery. The operator tries another volume.", ""},
+	{DiskFull, "The database and the WAL have filled the volume.",
 		"Raise `spec.storage.size`. With large values, also lower `options.snapshotCount`."},
-	{OutOfMemory, "The container reached its memory limit.",
+	{OutOfMemory, "The container was OOM-killed at its memory limit.",
 		"Raise the memory limit in `spec.resources`. With large values, also lower `options.snapshotCatchUpEntries`."},
 	{AddressInUse, "Another process uses one of etcd's ports.",
-		"Find that process. It must run in the member's Pod, because members do not use the network of the node."},
+		"Find that process. It must run in the member's Pod, because members do not use the host network."},
 	{
 		VersionRefused, "This version of etcd does not start on the data of another one.",
 		"Set `spec.version` to the version that the message names.",
@@ -95,11 +96,11 @@ var members = []Reason{
 	},
 	{
 		SidecarFailing, "A container that something else has added to the Pod fails, such as the proxy of a service mesh. " +
-			"The Service sends no clients to this member.",
+			"The Service routes no clients to this member.",
 		"See the logs of the container that the message names.",
 	},
 	{
-		WebhookUnavailable, "Kubernetes cannot create the Pod or the volume, because an admission webhook does not answer.",
+		WebhookUnavailable, "Kubernetes cannot create the Pod or the volume, because an admission webhook does not respond.",
 		"Repair the webhook that the message names.",
 	},
 	{

@@ -7,6 +7,6 @@ var networkPolicies = []Reason{
 	{PolicyRefused, "Kubernetes rejects a request for a NetworkPolicy. Existing policies stay as they are.",
 		"Correct the label, address, quota or permission that the message names."},
 	{NameTaken, "A NetworkPolicy with a name that the cluster needs belongs to another owner.", "Give that policy another name."},
-	{PoliciesStillNeeded, "The spec asks for no policies, but another one might cut the members off without them.",
+	{PoliciesStillNeeded, "`spec.networkPolicy` is unset, but without the operator's policies, another policy might isolate the members.",
 		"Set `spec.networkPolicy` again, or see [network policies](../operations/network.md#turn-them-off)."},
 }

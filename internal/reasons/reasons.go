@@ -1,7 +1,8 @@
-// Package reasons explains the reasons in conditions and Events, and how to solve the problems behind them.
+// Package reasons has a constant for each reason in conditions and Events, and explains what it means and what to do.
 //
 // docs/reference/reasons.md is generated from these lists, and "kubectl etcd explain" shows the entry of the current reason.
-// A test fails if the operator uses a reason that has no entry here.
+// To add a reason, add its constant to names.go, and an entry to the list of its topic. Tests reject a reason that is a string literal,
+// and a constant without an explanation or a use.
 package reasons
 
 import (

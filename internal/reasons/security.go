@@ -1,6 +1,6 @@
 package reasons
 
-// certificates explains the reasons of the condition TLSReady and of related Events. Each entry has a name, a meaning, and what to do.
+// certificates explains the reasons of the condition TLSReady and of related Events.
 var certificates = []Reason{
 	{CertificatesValid, "All members use valid, current certificates.", ""},
 	{CertificatePending, "Certificates have not been issued yet.",
@@ -47,7 +47,7 @@ var authentication = []Reason{
 	{DisablingAuth, "Authentication is being disabled.", ""},
 	{PreparingRoot, "The user root and the role root are being created.", ""},
 	{ChangingRootPassword, "The password of root is being changed to the one in its Secret.", ""},
-	{KeepingAccess, "The operator records the password with which root logs in.", ""},
+	{KeepingAccess, "The operator records the root password that etcd accepts.", ""},
 	{KeepingUsers, "Users in etcd are being created, changed or deleted to match `spec.auth.users`.", ""},
 	{KeepingRoles, "Roles in etcd are being created, changed or deleted to match `spec.auth.roles`.", ""},
 	{AwaitingWholeCluster, "Authentication is enabled once all members are healthy.", "See the condition `Ready`."},
@@ -69,9 +69,9 @@ var authentication = []Reason{
 		"Run one of the commands in the message: see [Authentication](../operations/authentication.md#if-others-turned-authentication-on).",
 	},
 	{SecretRefused, "Kubernetes refuses the Secret for the operator's own credentials.", "Correct the cause that the message quotes."},
-	{TokenKeyRefused, "Kubernetes refuses a write for the key of signed tokens.", "Correct the cause that the message quotes."},
-	{TokenKeyLost, "Both Secrets with the key for signed tokens were deleted or edited. Members get a new key.",
-		"After the members have restarted, restart the clients that do not [log in again](../operations/logins.md) by themselves."},
+	{TokenKeyRefused, "Kubernetes refuses a write for the JWT signing key.", "Correct the cause that the message quotes."},
+	{TokenKeyLost, "Both Secrets with the JWT signing key were deleted or edited. Members get a new key.",
+		"After the members have restarted, restart the clients that do not [authenticate again](../operations/logins.md) by themselves."},
 	{
 		AuthConflict, "A user or role of `spec.auth` already exists in etcd, and the operator did not create it.",
 		"Remove it from the spec. Or delete it in etcd: its clients are locked out until the operator has recreated it.",

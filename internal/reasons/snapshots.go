@@ -1,14 +1,14 @@
 package reasons
 
-// snapshots explains the reasons in the conditions and Events of an EtcdSnapshot. Each entry has a name, a meaning, and what to do.
+// snapshots explains the reasons in the conditions and Events of an EtcdSnapshot.
 var snapshots = []Reason{
-	{Saving, "A Job saves the snapshot, or reads the stored one for an EtcdSnapshot that a backup tool has brought back.", ""},
+	{Saving, "A Job saves the snapshot, or reads the stored one for an EtcdSnapshot that a backup tool has restored.", ""},
 	{Complete, "The snapshot is stored, and was read back.", ""},
 	{DeadlineExceeded, "The snapshot was not complete within `spec.activeDeadlineSeconds`.",
 		"The end of the message says why the last attempt failed, or why none began. If it was still working, set a longer deadline."},
 	{ClusterMissing, "The EtcdCluster does not exist, or is being deleted.", "Correct `spec.clusterRef`."},
 	{ClusterNotReady, "No snapshot can be taken now: the cluster has not formed, is paused, or does not serve.", "See the EtcdCluster."},
-	{AwaitingTurn, "The operator is at its limit of snapshots. The wait does not count towards the deadline.",
+	{AwaitingTurn, "The snapshot is queued: all concurrency slots are in use. The wait does not count towards the deadline.",
 		"Wait, or raise `limits.snapshots` in the operator's chart."},
 	{JobRefused, "Kubernetes refuses the Job or its Pod, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},
@@ -16,7 +16,7 @@ var snapshots = []Reason{
 		"Delete that Job, or give the snapshot another name."},
 	{SecretMissing, "A Secret that the location names does not exist, or lacks a key.", "Create or correct it."},
 	{ClaimMissing, "The PersistentVolumeClaim that the location names does not exist.", "Create it, or correct the name."},
-	{StoreUnreadable, "The Secret or claim for the store cannot be read.", "See the message."},
+	{StoreUnreadable, "The Secret or PVC for the store cannot be read.", "See the message."},
 
 	// Causes of failed attempts. The operator retries until the deadline, unless the entry says otherwise.
 	{NoHealthyMember, "No member could provide a snapshot.", "See the EtcdCluster."},
@@ -28,7 +28,7 @@ var snapshots = []Reason{
 		EtcdAccessDenied, "etcd rejected the credentials.",
 		"See the condition `AuthReady` of the EtcdCluster, and correct root's password in the Secret of `spec.auth.rootCredentialsSecretRef`.",
 	},
-	{StoreUnreachable, "The store does not answer.", "Check the endpoint, `caSecretRef` and network policies."},
+	{StoreUnreachable, "The object store is unreachable.", "Check the endpoint, `caSecretRef` and network policies."},
 	{
 		StoreAccessDenied, "The store rejects the credentials, or they lack a permission.",
 		"Correct the credentials or their policy: see [backup](../operations/backup.md).",
@@ -36,7 +36,7 @@ var snapshots = []Reason{
 	{StoreMissing, "The bucket does not exist.",
 		"Create it, or correct the schedule. An EtcdSnapshot keeps its bucket: set its `deletionPolicy` to `Retain`, and delete it."},
 	{StoreFull, "The store has no space left.", "Free space, or keep fewer snapshots."},
-	{StoreFailed, "The store answered with another error.", "See the message and the log of the store."},
+	{StoreFailed, "The store returned another error.", "See the message and the store's logs."},
 	{ForeignObject, "Another object or file is already stored under the snapshot's name. The operator neither overwrites it nor retries.",
 		"Choose another name or prefix, or use `generateName`. The object may be a backup: `kubectl etcd restore --from` accepts its location."},
 	{ReadBackDiffers, "The stored data differs from the data that was sent.", "Check the store and the network: one of them changes data."},
@@ -45,9 +45,9 @@ var snapshots = []Reason{
 	{SnapshotDamaged, "The stored data is incomplete or damaged.", "Do not rely on this snapshot. Take another one."},
 	{ChecksumMissing, "The stored file is a plain copy of a database, without the checksum that a snapshot ends with.",
 		"[Add its checksum](../operations/backup.md#restore-a-copy-of-a-database-file)."},
-	{PointUnavailable, "The archive cannot give the time or revision of a restore: it lies outside, in a gap, or behind a damaged segment.",
+	{PointUnavailable, "The requested time or revision is outside the archive, in a gap, or after a damaged segment.",
 		"Restore one of the points that the message names."},
-	{KeyMissing, "The stored data is encrypted, and no private key opens it.",
+	{KeyMissing, "The stored data is encrypted, and no private key decrypts it.",
 		"Put the key into the Secret of [`encryptionSecretRef`](../operations/stores.md#encryption)."},
 	{SnapshotTooNew, "The snapshot comes from a newer minor version of etcd.", "Use an etcd of that minor or a newer one."},
 	{ScratchFull, "The node has no space for a copy of the database, or its disk fails.",
@@ -82,6 +82,9 @@ var snapshots = []Reason{
 	{SnapshotDeleted, "The stored data was deleted.", ""},
 	{SnapshotLeftBehind, "A failed attempt may have stored something that could not be deleted.", "See the message for its location."},
 	{SnapshotDrillWaiting, "A verification cannot begin yet.", "See the message."},
+	{SnapshotVerified, "A verification succeeded.", ""},
+	{SnapshotDrillFailed, "A verification failed.", "Do not rely on this snapshot. See the message."},
+	{SnapshotDrillInconclusive, "A verification could not be completed.", "See the message."},
 }
 
 // schedules explains the reasons in the conditions and Events of an EtcdSnapshotSchedule.
@@ -90,7 +93,7 @@ var schedules = []Reason{
 	{NoSnapshotYet, "No snapshot has been due yet.", ""},
 	{Suspended, "`spec.suspend` is true.", ""},
 	{ClusterPaused, "The cluster is paused, so no snapshots are taken.", ""},
-	{AccessRefused, "A promoted standby does not start: the operator could not log in to its data.", "Make the edit in the message."},
+	{AccessRefused, "A promoted standby does not start: the operator could not authenticate to it.", "Apply the change in the message."},
 	{ClusterStandby, "The cluster is a standby. Snapshots begin when it is promoted.", ""},
 	{ClusterMissing, "The EtcdCluster does not exist.", "Create it. To save another cluster, create another EtcdSnapshotSchedule."},
 	{InvalidSchedule, "`spec.schedule` or `spec.timeZone` is invalid.", "Correct it as the message says."},
@@ -113,6 +116,6 @@ var schedules = []Reason{
 	{SnapshotCreated, "An EtcdSnapshot was created because it was due.", ""},
 	{SnapshotDeleted, "An EtcdSnapshot was deleted because no retention rule requires it.", ""},
 	{DrillRequested, "A verification of the newest snapshot was requested.", ""},
-	{RunLeftOut, "A snapshot was due, but was not taken.", "See the cause in the message."},
+	{RunLeftOut, "A snapshot was due, but was skipped.", "See the cause in the message."},
 	{ClockSetBack, "The clock was set back. The schedule now follows the new time.", ""},
 }

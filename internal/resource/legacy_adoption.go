@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // EtcdMembers that version 0.5 of the operator created are called inherited. They lack fields and labels that this operator needs, and
@@ -91,7 +92,7 @@ func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, dir
 	}
 	m.Labels = mergeMaps(m.Labels, memberLabels(c.Name, c.UID, m.Name, strconv.FormatInt(ordinal, 10)))
 	if !m.DeletionTimestamp.IsZero() {
-		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: "Deleted", KeepVolume: true}
+		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: reasons.Deleted, KeepVolume: true}
 	}
 }
 

@@ -203,6 +203,15 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdCluster) {
 	}
 }
 
+var phaseReasons = map[trust.Phase]string{
+	trust.PhaseSettled:  reasons.TLSSettled,
+	trust.PhaseRenewing: reasons.TLSRenewing,
+	trust.PhaseBundle:   reasons.TLSBundle,
+	trust.PhaseLeaves:   reasons.TLSLeaves,
+	trust.PhaseDropping: reasons.TLSDropping,
+	trust.PhaseExpired:  reasons.TLSExpired,
+}
+
 func (r *Reconciler) recordPhaseEvent(c *v1alpha2.EtcdCluster, kind resource.Plane, was, is *v1alpha2.PlaneTLSStatus) {
 	if is == nil || is.Phase == "" || was != nil && was.Phase == is.Phase {
 		return
@@ -211,7 +220,7 @@ func (r *Reconciler) recordPhaseEvent(c *v1alpha2.EtcdCluster, kind resource.Pla
 	if trust.Phase(is.Phase) == trust.PhaseExpired {
 		severity = corev1.EventTypeWarning
 	}
-	r.Recorder.Eventf(c, nil, severity, "TLS"+string(is.Phase), "Rotate", "%s: %s", kind, is.Message)
+	r.Recorder.Eventf(c, nil, severity, phaseReasons[trust.Phase(is.Phase)], "Rotate", "%s: %s", kind, is.Message)
 }
 
 // warnPlainClients records an Event before members begin to reject clients without TLS.

@@ -38,7 +38,7 @@ func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name str
 // data, and then deleted.
 func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
-	reason := "Orphaned"
+	reason := reasons.Orphaned
 	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) { // it may have been a voter's
 		reason = v1alpha2.SetAsideRecovered
 	}

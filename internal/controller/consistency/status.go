@@ -47,7 +47,11 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 		previous = before.Verdict
 	}
 	if verdict := v1alpha2.ConsistencyVerdict(outcome.Agreement); verdict != previous && verdict != v1alpha2.ConsistencyAgreed {
-		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, "Data"+string(verdict), "Compare", "%s", outcome.Message)
+		reason := reasons.DataUnclear
+		if verdict == v1alpha2.ConsistencyDiverged {
+			reason = reasons.DataDiverged
+		}
+		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reason, "Compare", "%s", outcome.Message)
 	}
 	return nil
 }

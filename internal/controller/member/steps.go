@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -167,7 +168,11 @@ func (r *Reconciler) deleteObject(
 }
 
 func (r *Reconciler) recordEvent(m *v1alpha2.EtcdMember, o client.Object, action string, decision provision.Decision) {
-	r.Recorder.Eventf(m, o, corev1.EventTypeNormal, kindOf(o)+action, string(decision.Step),
+	byAction := map[string]string{"Created": reasons.PodCreated, "Deleted": reasons.PodDeleted}
+	if _, isPVC := o.(*corev1.PersistentVolumeClaim); isPVC {
+		byAction = map[string]string{"Created": reasons.PersistentVolumeClaimCreated, "Deleted": reasons.PersistentVolumeClaimDeleted}
+	}
+	r.Recorder.Eventf(m, o, corev1.EventTypeNormal, byAction[action], string(decision.Step),
 		"%s %s %s: %s", action, kindOf(o), o.GetName(), decision.Message)
 }
 

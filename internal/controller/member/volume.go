@@ -72,7 +72,11 @@ func (r *Reconciler) recordExpansionEvent(s *memberState, changed *v1alpha2.Etcd
 			"PersistentVolumeClaim %s now has %s", s.pvc.Name, capacity.String())
 	case after == nil || (before != nil && before.Reason == after.Reason):
 	case after.Reason == v1alpha2.ReasonExpansionRefused || after.Reason == v1alpha2.ReasonExpansionFailed:
-		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeWarning, "VolumeExpansion"+after.Reason, "Observe", "%s",
+		reason := reasons.VolumeExpansionFailed
+		if after.Reason == v1alpha2.ReasonExpansionRefused {
+			reason = reasons.VolumeExpansionRefused
+		}
+		r.Recorder.Eventf(s.member, s.pvc, corev1.EventTypeWarning, reason, "Observe", "%s",
 			fmt.Sprintf("PersistentVolumeClaim %s: %s", s.pvc.Name, after.Message))
 	}
 }

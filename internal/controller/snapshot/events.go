@@ -68,6 +68,12 @@ func readyCondition(s *v1alpha2.EtcdSnapshot) metav1.Condition {
 	return metav1.Condition{}
 }
 
+var verificationReasons = map[backup.VerificationOutcome]string{
+	backup.VerificationPassed:       reasons.SnapshotVerified,
+	backup.VerificationFailed:       reasons.SnapshotDrillFailed,
+	backup.VerificationInconclusive: reasons.SnapshotDrillInconclusive,
+}
+
 // recordVerificationEvents records an Event when a verification begins to wait, and when it has an outcome. Drill is the API's word for
 // a verification.
 func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) {
@@ -78,12 +84,11 @@ func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, 
 	if d.Outcome == "" {
 		return
 	}
-	kind, reason := corev1.EventTypeWarning, "SnapshotDrill"+string(d.Outcome)
+	kind := corev1.EventTypeWarning
 	if d.Outcome == backup.VerificationPassed {
 		kind = corev1.EventTypeNormal
-		reason = "SnapshotVerified"
 	}
-	r.Recorder.Eventf(s, nil, kind, reason, "Drill", "%s", s.Status.Verification.Message)
+	r.Recorder.Eventf(s, nil, kind, verificationReasons[d.Outcome], "Drill", "%s", s.Status.Verification.Message)
 }
 
 // recordDeletionEvent records an Event that says whether the stored data was deleted with its EtcdSnapshot. d.Basis is the attempt to

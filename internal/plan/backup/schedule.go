@@ -102,11 +102,11 @@ type Verification struct {
 // VerificationOutcome is the result of a verification.
 type VerificationOutcome string
 
-// Outcomes, named as in the API.
+// Outcomes, named as in the API. They are also the reasons of the condition Verified.
 const (
-	VerificationPassed       VerificationOutcome = "Verified"
-	VerificationFailed       VerificationOutcome = "Failed"
-	VerificationInconclusive VerificationOutcome = "Inconclusive"
+	VerificationPassed       VerificationOutcome = reasons.Verified
+	VerificationFailed       VerificationOutcome = reasons.Failed
+	VerificationInconclusive VerificationOutcome = reasons.Inconclusive
 )
 
 func (s ScheduledSnapshot) isDeleting() bool { return !s.DeletingSince.IsZero() }
