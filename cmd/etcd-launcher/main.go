@@ -39,8 +39,8 @@ func main() {
 		reportExit(refusal.Line())
 		os.Exit(refusal.Reason.ExitCode())
 	}
-	if end := (*exec.ExitError)(nil); errors.As(err, &end) { // etcd has logged the reason
-		os.Exit(exitCodeOf(end))
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) { // etcd has logged the reason
+		os.Exit(exitCodeOf(exit))
 	}
 	fmt.Fprintln(os.Stderr, "etcd-launcher:", permission.Explain(err))
 	os.Exit(1)
@@ -73,8 +73,8 @@ func runStart(args []string) error {
 	switch {
 	case err != nil:
 		return err
-	case o.rootLogin != "":
-		return createFirstData(context.Background(), o)
+	case o.rootAuth != "":
+		return createInitialData(context.Background(), o)
 	case o.successor.Release != "":
 		return startSuccessor(context.Background(), o)
 	case o.peers != "" && o.launcher.ReportsMissingTool(o.command[0]):
@@ -91,9 +91,9 @@ func start(o options) error {
 			return err
 		}
 	}
-	// After a restart of the container, the peers file may still have the addresses from before it. Follow ignores them until they change.
+	// After a container restart, the peers file may have stale addresses. Follow ignores them until they change.
 	known := ""
-	followsInit := o.firstData.File != "" && o.launcher.Volume.NeverStarted()
+	followsInit := o.initialData.File != "" && o.launcher.Volume.NeverStarted() // so far only the init container has run
 	if !o.launcher.IsFirstStart() && !followsInit {
 		known = launcher.ReadPeers(o.peers)
 	}
@@ -128,8 +128,8 @@ func install(to string, hosts launcher.Hosts) error {
 type options struct {
 	launcher    launcher.Launcher
 	snapshot    launcher.Snapshot
-	firstData   launcher.Snapshot
-	rootLogin   string // how root logs in, if the launcher creates firstData instead of starting
+	initialData launcher.Snapshot
+	rootAuth    string // how root authenticates, if the launcher creates initialData instead of starting
 	successor   launcher.Successor
 	check       string // the check that a successor runs instead of starting
 	awaitedHost string // DNS name to wait for
@@ -163,13 +163,13 @@ func parseArgs(args []string) (options, error) {
 	flags.StringVar(&o.snapshot.File, "restore", "", "snapshot to restore before the first start; empty restores nothing")
 	flags.Int64Var(&o.snapshot.Bump, "revision-bump", 0, "number to add to the revision of the snapshot")
 	flags.Int64Var(&o.snapshot.MinRevision, "min-revision", 0, "revision to raise the snapshot to if --revision-bump leaves it lower")
-	flags.StringVar(&o.firstData.File, "first-data", "", "file with the data that all initial members start with; empty starts without data")
-	flags.StringVar(&o.rootLogin, "enable-auth", "", "create --first-data with authentication on, and end: "+
-		"root logs in with a Password (the variable ROOT_PASSWORD) or only with a Certificate")
-	flags.StringVar(&o.successor.Release, "release", "", "file that has to get content before etcd starts; empty does not wait")
-	flags.StringVar(&o.check, "check", "", "with --release: check the settings or the data, and end")
+	flags.StringVar(&o.initialData.File, "first-data", "", "file with the data that all initial members start with; empty starts without data")
+	flags.StringVar(&o.rootAuth, "enable-auth", "", "create --first-data with authentication enabled, and exit: "+
+		"root authenticates with a Password (the variable ROOT_PASSWORD) or only with a Certificate")
+	flags.StringVar(&o.successor.Release, "release", "", "file that must become non-empty before etcd starts; empty does not wait")
+	flags.StringVar(&o.check, "check", "", "with --release: check the settings or the data, and exit")
 	flags.Int64Var(&o.successor.Expected, "expected-bytes", 0, "with --check: size of the database, if it is known")
-	flags.Int64Var(&o.successor.Reserve, "reserve-bytes", 0, "with --check: room that has to stay free on the volume")
+	flags.Int64Var(&o.successor.Reserve, "reserve-bytes", 0, "with --check: space that must stay free on the volume")
 	flags.StringVar(&o.hosts.Path, "hosts", "", "file that is mounted as /etc/hosts; empty if none is")
 	address := flags.String("address", "", "address of the member, for its /etc/hosts")
 	flags.StringVar(&o.peers, "peers", "", "file with the lines of the other members for /etc/hosts; the operator keeps it up to date")
@@ -194,7 +194,7 @@ func startMember(ctx context.Context, o options) error {
 	if o.awaitedHost != "" && o.launcher.Volume.NeverStarted() && !awaitNames(o) {
 		return nil // asked to stop before etcd has started
 	}
-	if proceed, err := restoreData(o, o.firstData); !proceed { // only now: a member with data does not wait for names
+	if proceed, err := restoreData(o, o.initialData); !proceed { // after awaitNames, which is skipped once there is data
 		return err
 	}
 	if o.joining != "" && o.launcher.Volume.NeverStarted() {
@@ -274,18 +274,18 @@ func joinCluster(ctx context.Context, command []string, metrics string) (bool, e
 }
 
 // exitCodeOf returns the exit code that the container would have had with etcd as PID 1: etcd's own, or 128 plus the number of the signal.
-func exitCodeOf(end *exec.ExitError) int {
-	if status, ok := end.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+func exitCodeOf(exit *exec.ExitError) int {
+	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
 	}
-	return end.ExitCode()
+	return exit.ExitCode()
 }
 
-// reportExit writes the reason to the termination log and to the log. The kubelet reads the termination log first.
+// reportExit writes the reason to the termination log and to the container log. The kubelet reads the termination log first.
 func reportExit(line []byte) {
 	fmt.Fprintf(os.Stderr, "%s", line)
 	if f, err := os.OpenFile(terminationLog, os.O_WRONLY, 0); err == nil {
-		_, _ = f.Write(line) // if this fails the kubelet reads the log instead
+		_, _ = f.Write(line) // if this fails the kubelet reads the container log instead
 		_ = f.Close()
 	}
 }

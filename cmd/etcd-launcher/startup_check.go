@@ -20,7 +20,8 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("parse the flags: %w", err)
 	}
-	if r.Command = flags.Args(); len(r.Command) == 0 || r.URL == "" || r.Version == "" {
+	r.Command = flags.Args()
+	if len(r.Command) == 0 || r.URL == "" || r.Version == "" {
 		return errors.New("rehearse needs --url, --version and a command after --")
 	}
 	return r.Run(ctx)

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// startSuccessor runs a container of the first new member of a recovery: one of its checks, or etcd after the release.
+// startSuccessor runs one container of a recovery's first new member: a check, or etcd once the operator has released the member.
 func startSuccessor(ctx context.Context, o options) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()

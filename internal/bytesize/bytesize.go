@@ -1,4 +1,4 @@
-// Package bytesize formats sizes for people. A message that compares a size with a limit gives both in whole MiB instead, because
+// Package bytesize formats human-readable sizes. A message that compares a size with a limit gives both in whole MiB instead, because
 // rounding could make them look equal.
 package bytesize
 

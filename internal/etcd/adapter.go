@@ -16,13 +16,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
-// Adapter connects to real members. Each connection has a single endpoint, so that every answer comes from a known member.
+// Adapter connects to real members. Each connection has a single endpoint, so that every response comes from a known member.
 type Adapter struct {
 	// ConnectPod opens a connection to a port of a target's Pod. If it is nil, or the target names no Pod, Connect is used.
 	ConnectPod func(ctx context.Context, pod Pod, port string) (net.Conn, error)
 	// Connect opens a connection to a host and port; nil means TCP.
 	Connect func(ctx context.Context, address string) (net.Conn, error)
-	// SmallWindow saves memory in a program with thousands of connections. It is too slow for snapshots and other large answers.
+	// SmallWindow shrinks gRPC's flow control window, to save memory with thousands of connections. It is too slow for large responses,
+	// such as snapshots.
 	SmallWindow bool
 }
 
@@ -52,7 +53,8 @@ func (a Adapter) dial(t Target, more ...grpc.DialOption) (*client, error) {
 	}}, nil
 }
 
-// connect opens a connection to a target, whose endpoint has this host and port. Wherever it leads, TLS verifies the endpoint's name.
+// connect opens a connection to a target. address is the host and port of its endpoint. TLS verifies the endpoint's name, even if the
+// connection goes to a Pod or to another address.
 func (a Adapter) connect(ctx context.Context, t Target, address string) (net.Conn, error) {
 	switch {
 	case t.Pod != Pod{} && a.ConnectPod != nil:
@@ -67,7 +69,7 @@ func (a Adapter) connect(ctx context.Context, t Target, address string) (net.Con
 	return (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", cmp.Or(t.Address, address))
 }
 
-// get requests a page from a target over HTTP. It uses no proxy, follows no redirect and keeps no connection.
+// get sends an HTTP GET to a target. It uses no proxy, follows no redirect and keeps no connection.
 func (a Adapter) get(ctx context.Context, t Target, path string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, t.Endpoint+path, http.NoBody)
 	if err != nil {
@@ -84,7 +86,7 @@ func (a Adapter) get(ctx context.Context, t Target, path string) (*http.Response
 	return answer, nil
 }
 
-// services are the calls of clientv3 without its connection, which would repeat some changes.
+// services are clientv3's APIs on our own connection. clientv3's connection would retry some calls that change the cluster.
 type services struct {
 	clientv3.KV
 	clientv3.Auth

@@ -18,7 +18,7 @@ var permissionTypes = map[Access]authpb.Permission_Type{
 	Read: authpb.Permission_READ, Write: authpb.Permission_WRITE, ReadWrite: authpb.Permission_READWRITE,
 }
 
-// AuthStatus implements Authority.
+// AuthStatus implements AuthClient.
 func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 	var status AuthStatus
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
@@ -31,7 +31,7 @@ func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 	return status, err
 }
 
-// EnableAuth implements Authority.
+// EnableAuth implements AuthClient.
 func (c *client) EnableAuth(ctx context.Context) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.AuthEnable(ctx)
@@ -39,7 +39,7 @@ func (c *client) EnableAuth(ctx context.Context) error {
 	})
 }
 
-// DisableAuth implements Authority.
+// DisableAuth implements AuthClient.
 func (c *client) DisableAuth(ctx context.Context) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.AuthDisable(ctx)
@@ -47,7 +47,7 @@ func (c *client) DisableAuth(ctx context.Context) error {
 	})
 }
 
-// Users implements Authority.
+// Users implements AuthClient.
 func (c *client) Users(ctx context.Context) ([]string, error) {
 	var names []string
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
@@ -60,7 +60,7 @@ func (c *client) Users(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// User implements Authority.
+// User implements AuthClient.
 func (c *client) User(ctx context.Context, name string) (User, error) {
 	user := User{Name: name}
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
@@ -73,12 +73,12 @@ func (c *client) User(ctx context.Context, name string) (User, error) {
 	return user, err
 }
 
-// AddUser implements Authority.
+// AddUser implements AuthClient.
 func (c *client) AddUser(ctx context.Context, name string, password Secret) error {
 	if err := CheckPassword(password); err != nil {
 		return fmt.Errorf("add user: %w", err)
 	}
-	if name == "" { // etcd would answer that authentication is required
+	if name == "" { // etcd would respond that authentication is required
 		return errors.New("add user: the name is empty")
 	}
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
@@ -92,7 +92,8 @@ func (p Permission) Check() error {
 	if _, known := permissionTypes[p.Access]; !known {
 		return fmt.Errorf("unknown access %q", p.Access)
 	}
-	if p.Key == "" || p.RangeEnd != "" && p.RangeEnd != openEnd && p.Key >= p.RangeEnd {
+	emptyRange := p.RangeEnd != "" && p.RangeEnd != openEnd && p.Key >= p.RangeEnd
+	if p.Key == "" || emptyRange {
 		return fmt.Errorf("%w: from %q to %q", ErrBadRange, p.Key, p.RangeEnd)
 	}
 	return nil
@@ -106,7 +107,7 @@ func CheckPassword(password Secret) error {
 	return nil
 }
 
-// ChangePassword implements Authority.
+// ChangePassword implements AuthClient.
 func (c *client) ChangePassword(ctx context.Context, name string, password Secret) error {
 	if err := CheckPassword(password); err != nil {
 		return fmt.Errorf("change password: %w", err)
@@ -117,7 +118,7 @@ func (c *client) ChangePassword(ctx context.Context, name string, password Secre
 	})
 }
 
-// DeleteUser implements Authority.
+// DeleteUser implements AuthClient.
 func (c *client) DeleteUser(ctx context.Context, name string) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserDelete(ctx, name)
@@ -125,7 +126,7 @@ func (c *client) DeleteUser(ctx context.Context, name string) error {
 	})
 }
 
-// GrantRole implements Authority.
+// GrantRole implements AuthClient.
 func (c *client) GrantRole(ctx context.Context, user, role string) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserGrantRole(ctx, user, role)
@@ -133,7 +134,7 @@ func (c *client) GrantRole(ctx context.Context, user, role string) error {
 	})
 }
 
-// RevokeRole implements Authority.
+// RevokeRole implements AuthClient.
 func (c *client) RevokeRole(ctx context.Context, user, role string) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.UserRevokeRole(ctx, user, role)
@@ -141,7 +142,7 @@ func (c *client) RevokeRole(ctx context.Context, user, role string) error {
 	})
 }
 
-// Roles implements Authority.
+// Roles implements AuthClient.
 func (c *client) Roles(ctx context.Context) ([]string, error) {
 	var names []string
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
@@ -154,7 +155,7 @@ func (c *client) Roles(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// Role implements Authority.
+// Role implements AuthClient.
 func (c *client) Role(ctx context.Context, name string) (Role, error) {
 	var role Role
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
@@ -180,7 +181,7 @@ func toRole(name string, permissions []*authpb.Permission) Role {
 	return role
 }
 
-// AddRole implements Authority.
+// AddRole implements AuthClient.
 func (c *client) AddRole(ctx context.Context, name string) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleAdd(ctx, name)
@@ -188,7 +189,7 @@ func (c *client) AddRole(ctx context.Context, name string) error {
 	})
 }
 
-// DeleteRole implements Authority.
+// DeleteRole implements AuthClient.
 func (c *client) DeleteRole(ctx context.Context, name string) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleDelete(ctx, name)
@@ -196,7 +197,7 @@ func (c *client) DeleteRole(ctx context.Context, name string) error {
 	})
 }
 
-// GrantPermission implements Authority.
+// GrantPermission implements AuthClient.
 func (c *client) GrantPermission(ctx context.Context, role string, p Permission) error {
 	if err := p.Check(); err != nil {
 		return fmt.Errorf("grant permission: %w", err)
@@ -207,7 +208,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p Permission)
 	})
 }
 
-// RevokePermission implements Authority.
+// RevokePermission implements AuthClient.
 func (c *client) RevokePermission(ctx context.Context, role string, p Permission) error {
 	return c.change(ctx, func(ctx context.Context, etcd *services) error {
 		_, err := etcd.RoleRevokePermission(ctx, role, p.Key, p.RangeEnd)

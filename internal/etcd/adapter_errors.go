@@ -50,7 +50,7 @@ var refusedErrors = map[string]error{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionNotGranted):               ErrNotGranted,
 }
 
-// noLeaderAnswers are etcd's answers after it gave up waiting for its leader or for a quorum.
+// noLeaderAnswers are etcd's errors after it gave up waiting for its leader or for a quorum.
 var noLeaderAnswers = map[string]bool{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNoLeader):                   true,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCLeaderChanged):              true,
@@ -139,8 +139,8 @@ type callKey struct{}
 type callState struct {
 	repeatable bool        // the call changes nothing
 	sent       atomic.Bool // a request was sent to the member
-	loggedIn   bool        // the client logged in during this call
-	login      error       // why logging in failed; the member changed nothing then
+	loggedIn   bool        // the client authenticated during this call
+	login      error       // why authentication failed; if set, the call changed nothing
 }
 
 // trackCall returns a context that carries a new callState.

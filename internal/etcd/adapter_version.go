@@ -17,7 +17,8 @@ import (
 // notDecided is the version that etcd reports for a cluster whose members have not agreed on one yet.
 const notDecided = "not_decided"
 
-// ClusterVersion implements Reader. gRPC does not offer the cluster version, so it is read over HTTP on the client port, without a login.
+// ClusterVersion implements Reader. gRPC does not offer the cluster version, so it is read over HTTP on the client port, without
+// credentials.
 func (c *client) ClusterVersion(ctx context.Context) (string, error) {
 	defer hang.Watch(ctx)()
 	answer, err := c.session.adapter.get(ctx, c.session.target, "/version")

@@ -75,7 +75,7 @@ type Reader interface {
 	ReadLocal(ctx context.Context) error
 	// Members reads the member list linearizably.
 	Members(ctx context.Context) (MemberList, error)
-	// Alarms lists the alarms of all members. It needs a quorum and writes an entry to etcd's log, so do not use it for polling.
+	// Alarms lists the alarms of all members. It needs a quorum and writes an entry to the Raft log, so do not use it for polling.
 	Alarms(ctx context.Context) ([]Alarm, error)
 	// ClusterVersion returns the version that the members have agreed on, MAJOR.MINOR.0, as far as this member knows. It is empty until
 	// they agree. It follows the versions of the members within a few seconds. An etcd that is older than the cluster version does not
@@ -102,12 +102,12 @@ type Changer interface {
 	MoveLeader(ctx context.Context, to uint64) error
 	// Disarm clears an alarm. It succeeds if the alarm is not raised.
 	Disarm(ctx context.Context, alarm Alarm) error
-	// Compact drops the history before a revision. It returns ErrCompacted if that was done before.
+	// Compact compacts the key space up to a revision. It returns ErrCompacted if that was done before.
 	Compact(ctx context.Context, revision int64) error
 	// CompactTwice begins two compactions, at the revision before this one and at this one. If the first still runs when the second begins,
 	// members store a hash only for the first.
 	CompactTwice(ctx context.Context, revision int64) error
-	// Defragment frees the space of deleted data in the member's own database. Until it is done, the member answers no reads, even if the
+	// Defragment frees the space of deleted data in the member's own database. Until it is done, the member serves no reads, even if the
 	// context has ended.
 	Defragment(ctx context.Context) error
 }
@@ -118,12 +118,12 @@ type Downgrader interface {
 	// previous minor of the cluster's version, and ErrDowngrading if a downgrade is enabled already.
 	ValidateDowngrade(ctx context.Context, version string) error
 	// EnableDowngrade begins a downgrade: the cluster's version goes down immediately, and every member prepares its data for the older
-	// etcd. No member can join until the downgrade has ended. etcd ends it when all members run the target version. The errors are those of
+	// etcd. No member can join until the downgrade has finished, which is when all members run the target version. The errors are those of
 	// ValidateDowngrade.
 	//
 	// A member of 3.6 or 3.7 crashes if ClusterVersion is not decided yet (etcdserver/version, allowedDowngradeVersion).
 	EnableDowngrade(ctx context.Context, version string) error
-	// CancelDowngrade ends a downgrade. It succeeds if none is enabled. Call it on a member of the newer version if there is one.
+	// CancelDowngrade cancels a downgrade. It succeeds if none is enabled. Call it on a member of the newer version if there is one.
 	CancelDowngrade(ctx context.Context) error
 }
 
@@ -136,20 +136,20 @@ type Client interface {
 	Close() error
 }
 
-// PeerReader reads which members a member is in touch with, for connections that the operator cannot check itself.
+// PeerReader reads a member's metrics port. That also reveals peer connectivity, which the operator cannot probe itself.
 type PeerReader interface {
-	// ConnectedPeers returns the sorted IDs of the members that have sent raft messages to this member within the last 10 s. The endpoint
+	// ConnectedPeers returns the sorted IDs of the members that have sent Raft messages to this member within the last 10 s. The endpoint
 	// of port is the URL of its metrics port, without a path.
 	//
 	// Only a leader receives messages from all members, including slow ones, but none from members that are dead, hang or are cut off.
 	// Two calls at least 10 s apart are needed: the first one returns every member from which a message was ever received. A member that
-	// does not answer is an error, never an empty list.
+	// does not respond is an error, never an empty list.
 	ConnectedPeers(ctx context.Context, port Target) ([]uint64, error)
-	// Progress reads how far this member has followed its leader. It needs no login.
+	// Progress reads this member's applied index, and whether it has a leader. It needs no credentials.
 	Progress(ctx context.Context, port Target) (Progress, error)
-	// Sample reads what this member has counted. It needs no login and no quorum.
+	// Sample reads this member's performance counters. It needs no credentials and no quorum.
 	Sample(ctx context.Context, port Target) (Sample, error)
-	// MVCC reads what this member reports about its key space and its compactions. It needs no login and no quorum.
+	// MVCC reads what this member reports about its key space and its compactions. It needs no credentials and no quorum.
 	MVCC(ctx context.Context, port Target) (MVCC, error)
 }
 

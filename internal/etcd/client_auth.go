@@ -55,16 +55,16 @@ type Role struct {
 	Permissions []Permission
 }
 
-// Authority reads and changes users and roles. All calls, even reads, need a quorum and write an entry to etcd's log, so do not use
+// Authority reads and changes users and roles. All calls, even reads, need a quorum and write an entry to the Raft log, so do not use
 // them for polling. While authentication is on, all of them require root.
 //
-// While authentication is on, the other calls of a Client require these rights. Package etcdtest checks this with real members.
-//   - no login: AuthStatus on 3.7, and everything on the metrics port
+// While authentication is on, the other calls of a Client require these permissions. Package etcdtest checks this with real members.
+//   - no credentials: AuthStatus on 3.7, and everything on the metrics port
 //   - any user: Status (root up to 3.5.31 and 3.6.11), Members, Alarms
 //   - a user with read access to ProbeKey: Read, ReadLocal
 //   - root: HashKV, MoveLeader, Disarm, AddLearner, Promote, UpdatePeerURL, Remove; also snapshots and defragmentation
 //
-// Logging in with a password needs a quorum and a voter (see Target.LoginAt). The client logs in again when etcd
+// Authenticating with a password needs a quorum and a voter (see Target.LoginAt). The client authenticates again when etcd
 // rejects its token. A client certificate with the name root needs neither a quorum nor a voter.
 type Authority interface {
 	// LogIn checks the name and the password of the Target, even if a certificate would be enough. It returns ErrAuthFailed if they are
@@ -84,7 +84,7 @@ type Authority interface {
 	User(ctx context.Context, name string) (User, error)
 	// AddUser adds a user without roles. It returns ErrUserExists if there is one, and ErrBadPassword unless the password has 1 to 72 bytes.
 	AddUser(ctx context.Context, name string, password Secret) error
-	// ChangePassword ends all logins of the user. If the user was created without a password, etcd reports success but changes nothing:
+	// ChangePassword invalidates all tokens of the user. If the user was created without a password, etcd reports success but changes nothing:
 	// only LogIn shows that.
 	ChangePassword(ctx context.Context, name string, password Secret) error
 	// DeleteUser returns ErrRootProtected for Root while authentication is on.

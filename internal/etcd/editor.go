@@ -13,14 +13,14 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// The refusals of EditKeys. Nothing was changed.
+// Errors of EditKeys. After any of them, nothing was changed.
 var (
 	ErrKeyChanged   = errors.New("a client has changed the key meanwhile")
-	ErrLeaseEnded   = errors.New("the lease has ended")
+	ErrLeaseEnded   = errors.New("the lease has expired or was revoked")
 	ErrEditTooLarge = errors.New("the request exceeds a limit of etcd")
 )
 
-// Edit writes or deletes a key, if nobody else has done so.
+// Edit is a compare-and-swap: it writes or deletes a key only if the key is still at ModRevision.
 type Edit struct {
 	Key, Value []byte
 	Lease      int64
@@ -32,7 +32,7 @@ type Edit struct {
 // KeyEditor is a connection to a member that can change keys while clients use them.
 type KeyEditor interface {
 	Client
-	// ReadPresent visits the keys with a prefix in their order, and returns the revision at which it has read them.
+	// ReadPresent visits the current keys with a prefix in key order, and returns the revision at which it has read them.
 	ReadPresent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error)
 	// EditKeys makes all edits in one transaction, or none.
 	EditKeys(ctx context.Context, edits []Edit) error
@@ -80,7 +80,8 @@ func (c *client) EditKeys(ctx context.Context, edits []Edit) error {
 	var refused error
 	err := c.change(ctx, func(ctx context.Context, _ *services) error {
 		answer, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
-		if refused = editRefusal(err); err == nil && !answer.Succeeded {
+		refused = editRefusal(err)
+		if err == nil && !answer.Succeeded {
 			refused = ErrKeyChanged
 		}
 		return err

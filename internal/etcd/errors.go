@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The errors that etcd's answers are translated to. Compare them with errors.Is.
+// The errors that etcd's responses are translated to. Compare them with errors.Is.
 var (
 	// ErrMemberNotFound: the member is not listed, or was removed earlier.
 	ErrMemberNotFound = errors.New("member not found")
@@ -27,12 +27,12 @@ var (
 	ErrBadTransferee = errors.New("bad leader transferee")
 	// ErrNoLeader: there is no quorum, or an election is going on.
 	ErrNoLeader = errors.New("no leader")
-	// ErrAuthRequired: the member requires a login, and there was none. Either there are no credentials, or logging in failed because there
+	// ErrAuthRequired: the request was not authenticated. Either there are no credentials, or no token could be issued, because there
 	// is no quorum or the member is a learner. Nothing was changed.
 	ErrAuthRequired = errors.New("authentication is required")
 	// ErrLoginUnanswered is an ErrAuthRequired: the member is busy or has no quorum, so the credentials may be right.
-	ErrLoginUnanswered = fmt.Errorf("%w: the login did not finish", ErrAuthRequired)
-	// ErrAuthOff: logging in is impossible and unnecessary, because authentication is off.
+	ErrLoginUnanswered = fmt.Errorf("%w: the token request did not complete", ErrAuthRequired)
+	// ErrAuthOff: authenticating is impossible and unnecessary, because authentication is off.
 	ErrAuthOff = errors.New("authentication is off")
 	// ErrAuthFailed: the name or the password is wrong.
 	ErrAuthFailed = errors.New("authentication failed")
@@ -60,26 +60,26 @@ var (
 	ErrNotGranted = errors.New("not granted")
 	// ErrBadRange: the keys of a permission are invalid: the first one is empty, or does not come before the end of the range.
 	ErrBadRange = errors.New("invalid range of keys: the first key is empty, or does not come before the end")
-	// ErrLearnerRefuses: a learner answers only serializable reads.
+	// ErrLearnerRefuses: a learner serves only serializable reads.
 	ErrLearnerRefuses = errors.New("not supported by a learner")
 	// ErrDowngradeTarget: the cluster cannot be downgraded to this version.
 	ErrDowngradeTarget = errors.New("invalid target version of a downgrade")
 	// ErrDowngrading: a downgrade is enabled.
-	ErrDowngrading = errors.New("a downgrade is going on")
+	ErrDowngrading = errors.New("a downgrade is in progress")
 	// ErrNotDowngrading: no downgrade is enabled.
-	ErrNotDowngrading = errors.New("no downgrade is going on")
-	// ErrNoVersion: the answer does not contain the version of a cluster.
-	ErrNoVersion = errors.New("the answer contains no cluster version")
+	ErrNotDowngrading = errors.New("no downgrade is in progress")
+	// ErrNoVersion: the response does not contain the version of a cluster.
+	ErrNoVersion = errors.New("the response contains no cluster version")
 	// ErrCompacted: the history up to the revision was compacted.
 	ErrCompacted = errors.New("revision has been compacted")
 	// ErrFutureRevision: the member has not reached the revision yet.
 	ErrFutureRevision = errors.New("revision does not exist yet")
-	// ErrBadAnswer: the answer is incomplete, or exceeds a limit.
-	ErrBadAnswer = errors.New("invalid answer")
+	// ErrBadAnswer: the response is incomplete, or exceeds a limit.
+	ErrBadAnswer = errors.New("invalid response")
 	// errOversized is an ErrBadAnswer: a request for less may succeed.
 	errOversized = fmt.Errorf("%w: it is too large", ErrBadAnswer)
 	// ErrUnreachable: there is no connection to the member. If the call was a change, it was not sent.
 	ErrUnreachable = errors.New("member cannot be reached")
-	// ErrAmbiguous: there was no answer in time, so a change may or may not have been made. Check before you retry it.
-	ErrAmbiguous = errors.New("no answer")
+	// ErrAmbiguous: there was no response in time, so a change may or may not have been made. Check before you retry it.
+	ErrAmbiguous = errors.New("no response")
 )

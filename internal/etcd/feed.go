@@ -13,25 +13,25 @@ import (
 )
 
 var (
-	// ErrOtherCluster: an etcd with another cluster ID answers at the member's address.
-	ErrOtherCluster = errors.New("the answer is from another cluster")
-	// ErrTooLarge: a message of a watch is larger than the caller accepts.
+	// ErrOtherCluster: an etcd with another cluster ID responds at the member's address.
+	ErrOtherCluster = errors.New("the response is from another cluster")
+	// ErrTooLarge: a watch response is larger than the caller accepts.
 	ErrTooLarge = errors.New("the changes do not fit into one message")
 )
 
-// Feed is a connection to a member whose changes are archived. Its own calls check the cluster ID of each answer.
+// Feed is the archiver's connection to a member. The methods that it adds to Saver verify the cluster ID of each response.
 type Feed interface {
 	Saver
 	// Revision reads the revision linearizably, so no write that was acknowledged before the call has a later one.
 	Revision(ctx context.Context) (int64, error)
 	// Watch calls visit for each revision, beginning with from, or with the next one for 0, until an error occurs. The first revision is
-	// incomplete if etcd has compacted at it. Watch never reconnects, and never logs in: call Revision first. maxBytes limits a message.
+	// incomplete if etcd has compacted at it. Watch never reconnects, and never authenticates: call Revision first. maxBytes limits a message.
 	Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error
 	// Leases lists the IDs of the leases that the member knows.
 	Leases(ctx context.Context) ([]int64, error)
-	// GrantedTTL returns the seconds for which a lease was granted, or 0 if it has ended.
+	// GrantedTTL returns the seconds for which a lease was granted, or 0 if it has expired or was revoked.
 	GrantedTTL(ctx context.Context, lease int64) (int64, error)
-	// AuthVersion writes an entry to etcd's log, so do not use it for polling.
+	// AuthVersion reads the auth revision. It writes an entry to the Raft log, so do not use it for polling.
 	AuthVersion(ctx context.Context) (AuthVersion, error)
 }
 
@@ -124,8 +124,8 @@ func (f feed) AuthVersion(ctx context.Context) (version AuthVersion, err error) 
 
 // Watch implements Feed. It avoids clientv3's watcher, which reconnects silently, even to a cluster that was restored meanwhile.
 func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]Event) error) error {
-	ctx, end := context.WithCancel(withToken(clientv3.WithRequireLeader(ctx), f.session.token()))
-	defer end()
+	ctx, cancel := context.WithCancel(withToken(clientv3.WithRequireLeader(ctx), f.session.token()))
+	defer cancel()
 	return f.read(ctx, func(ctx context.Context, _ *services) error {
 		codec := newCountingCodec(maxWatchEvents)
 		stream, err := etcdserverpb.NewWatchClient(f.conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxBytes), grpc.ForceCodecV2(codec))
@@ -146,10 +146,10 @@ func (f feed) Watch(ctx context.Context, from int64, maxBytes int, visit func([]
 	})
 }
 
-// maxWatchEvents limits a message of a watch. A deletion has 20 bytes there, and takes 500 when it is decoded.
+// maxWatchEvents limits the events in a watch response. A deletion takes 20 bytes on the wire, but 500 once decoded.
 const maxWatchEvents = 200_000
 
-// receive passes the next message on. Without fragments, a message has only whole revisions.
+// receive reads one watch response, and calls visit for each revision. Without fragments, a response has only whole revisions.
 func (f feed) receive(stream etcdserverpb.Watch_WatchClient, visit func([]Event) error) error {
 	answer, err := stream.Recv()
 	switch err = f.checkAnswer(answer.GetHeader(), err); {

@@ -10,7 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// keysPerPage is how many keys are read at once, if the answer is not too large.
+// keysPerPage is how many keys are read at once, if the response is not too large.
 const keysPerPage = 1000
 
 // KeyValue is a key with its value and metadata, as etcd stores it.

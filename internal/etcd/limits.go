@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Any Pod can pose as a member, so each answer is checked here, before others see it. docs/limits.md states these limits.
+// Any Pod can pose as a member, so every response is validated here before other code sees it. docs/limits.md states these limits.
 const (
 	maxMembers    = 64
 	maxPeerURLs   = 8   // of one member
@@ -25,11 +25,11 @@ const (
 	maxErrorBytes = 1 << 10
 	// maxHeaderBytes applies to gRPC and to HTTP.
 	maxHeaderBytes = 16 << 10
-	// maxDataBytes applies to answers with keys or leases, and to each message of a snapshot.
+	// maxDataBytes applies to responses with keys or leases, and to each message of a snapshot.
 	maxDataBytes = 16 << 20
 )
 
-// answerLimit bounds an answer. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
+// answerLimit bounds a response. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
 type answerLimit struct{ bytes, entries int }
 
 func limitOf(request any) answerLimit {
@@ -47,14 +47,15 @@ func limitOf(request any) answerLimit {
 	return answerLimit{64 << 10, 1 << 10}
 }
 
-// checkAnswers turns an answer that no etcd gives into ErrBadAnswer, and shortens errors, which may end up in a status.
+// checkAnswers is an interceptor that turns a response that no real etcd sends into ErrBadAnswer. It also truncates errors, which may end
+// up in a status.
 func checkAnswers(
 	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
 	limit := limitOf(request)
 	codec := newCountingCodec(limit.entries)
 	options = append(slices.Clip(options), grpc.MaxCallRecvMsgSize(limit.bytes), grpc.ForceCodecV2(codec))
-	_, mayBeLarge := request.(*etcdserverpb.TxnRequest) // a member refuses a large request in the words that gRPC has for a large answer
+	_, mayBeLarge := request.(*etcdserverpb.TxnRequest) // gRPC has the same error text for an oversized request and an oversized response
 	switch err := invoke(ctx, method, request, answer, conn, options...); {
 	case err == nil:
 		return checkAnswer(answer)
@@ -73,7 +74,7 @@ func checkAnswers(
 type countingCodec struct {
 	encoding.CodecV2
 	entries  int
-	exceeded bool // gRPC passes only the text of an error on
+	exceeded bool // needed because gRPC keeps only the text of a codec's error
 }
 
 func newCountingCodec(entries int) *countingCodec {
@@ -87,7 +88,8 @@ func (*countingCodec) Name() string { return "" }
 func (c *countingCodec) Unmarshal(data mem.BufferSlice, into any) error {
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
-	if c.exceeded = countEntries(whole.ReadOnlyData()) > c.entries; c.exceeded {
+	c.exceeded = countEntries(whole.ReadOnlyData()) > c.entries
+	if c.exceeded {
 		return errOversized
 	}
 	return c.CodecV2.Unmarshal(mem.BufferSlice{whole}, into)

@@ -19,7 +19,7 @@ const (
 	watchersMetric    = "etcd_debugging_mvcc_watcher_total"
 )
 
-// Counters are what a member has counted since it started. Since computes the Load between two readings.
+// Counters are a member's cumulative metrics. Since computes the Load between two readings.
 type Counters struct {
 	at                      time.Time
 	requests, applied, slow float64
@@ -35,8 +35,8 @@ type Load struct {
 	SlowWrites int     // changes that took more than 100 ms to apply
 	Watchers   int
 	CPU        float64       // in cores
-	LogSync    time.Duration // 99th percentile of writing to the log
-	Commit     time.Duration // the same for the database
+	LogSync    time.Duration // 99th percentile of WAL fsync latency
+	Commit     time.Duration // 99th percentile of backend commit latency
 	RoundTrip  time.Duration // mean of etcd's probes of the other members
 }
 
@@ -93,7 +93,7 @@ func (c Counters) Since(before Counters) Load {
 	}
 }
 
-// percentile99 returns the duration that 99 of 100 operations between two readings did not exceed.
+// percentile99 returns the 99th percentile of the operations between two readings of a histogram.
 func percentile99(now, before map[float64]float64) time.Duration {
 	limits := slices.Sorted(maps.Keys(now))
 	if len(limits) == 0 {

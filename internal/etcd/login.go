@@ -17,15 +17,15 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// session logs in to a member when the member requires it. clientv3 cannot be used for this, because it logs in before its first call:
-// a learner rejects that, and without a quorum it hangs, even if the member could answer the call. Also, clientv3 does not renew an expired
-// login for etcd's maintenance service.
+// session gets an auth token lazily, when the member requires one. clientv3 authenticates before its first call instead. A learner
+// rejects that, and without a quorum it hangs, even if the member could serve the call. Also, clientv3 does not renew an expired token
+// for etcd's maintenance service.
 type session struct {
 	adapter Adapter
 	target  Target
 
 	mu      sync.Mutex
-	current string // token of the last login; empty before the first one
+	current string // the latest token; empty until one was issued
 }
 
 func (s *session) connect(ctx context.Context, address string) (net.Conn, error) {
@@ -44,7 +44,7 @@ func (s *session) storeToken(token string) {
 	s.current = token
 }
 
-// intercept sends a request with the current token. If the member rejects the token, it logs in and sends the request once more.
+// intercept sends a request with the current token. If the member rejects the token, it authenticates and sends the request once more.
 func (s *session) intercept(
 	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
@@ -74,7 +74,7 @@ func (s *session) intercept(
 	return send(withToken(ctx, token))
 }
 
-// LogIn implements Authority.
+// LogIn implements AuthClient.
 func (c *client) LogIn(ctx context.Context) error {
 	return c.read(ctx, func(ctx context.Context, _ *services) error {
 		token, err := c.session.login(ctx, c.conn)
@@ -92,12 +92,12 @@ func withToken(ctx context.Context, token string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
 }
 
-// needsLogin reports whether logging in may help. Without a token, etcd uses the user that the client certificate names.
+// needsLogin reports whether authenticating may help. Without a token, etcd uses the user that the client certificate names.
 func needsLogin(err error, token string) bool {
 	switch errorText(err) {
 	case rpctypes.ErrorDesc(rpctypes.ErrGRPCUserEmpty), rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken):
 		return true
-	case rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision): // a signed token from before a change of users or roles
+	case rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision): // a JWT from before a change of users or roles
 		return token != ""
 	case rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied), rpctypes.ErrorDesc(rpctypes.ErrGRPCUserNotFound):
 		return token == ""
@@ -108,7 +108,7 @@ func needsLogin(err error, token string) bool {
 // login gets a token from the member. If the member is a learner, login tries the voters in turn. If the connection to the member uses TLS,
 // the password is never sent to a voter without TLS.
 func (s *session) login(ctx context.Context, conn grpc.ClientConnInterface) (token string, err error) {
-	ctx = context.WithValue(ctx, callKey{}, new(callState)) // so that sending the login does not mark the caller's request as sent
+	ctx = context.WithValue(ctx, callKey{}, new(callState)) // so that the token request does not mark the caller's request as sent
 	token, err = s.requestToken(ctx, conn)
 	if refusedErrors[errorText(err)] != ErrLearnerRefuses { //nolint:errorlint // this very value
 		return token, err
@@ -144,13 +144,14 @@ func (s *session) requestToken(ctx context.Context, conn grpc.ClientConnInterfac
 	return answer.Token, nil
 }
 
-// loginError wraps the reason why logging in failed. The result is ErrAuthFailed if etcd rejected the credentials, else ErrAuthRequired.
+// loginError wraps the reason why authenticating failed. The result is ErrAuthFailed if etcd rejected the credentials, else
+// ErrAuthRequired.
 func loginError(err error) error {
 	switch refusal := refusedErrors[errorText(err)]; {
 	case refusal == nil:
 		return fmt.Errorf("%w: %w", ErrLoginUnanswered, err)
 	case errors.Is(refusal, ErrAuthFailed):
-		return fmt.Errorf("%w: log in: %w", refusal, err)
+		return fmt.Errorf("%w: authenticate: %w", refusal, err)
 	}
-	return fmt.Errorf("%w: log in: %w", ErrAuthRequired, err)
+	return fmt.Errorf("%w: authenticate: %w", ErrAuthRequired, err)
 }

@@ -28,7 +28,7 @@ type Measurements struct {
 	Started   time.Time
 	Clock     time.Time // time of the member's machine, in whole seconds
 	History   int64     // revisions since the last compaction
-	Compacted time.Time // of the last compaction; before Started if this process has made none
+	Compacted time.Time // time of the last compaction; before Started if this process has made none
 }
 
 // Measure reads the measurements of a member.
@@ -83,7 +83,7 @@ func parseMeasurements(body io.Reader) (Measurements, error) {
 	return measured, nil
 }
 
-// parseFamilies parses the named metrics of a member. Every member reports leaderMetric, so an answer without it is not from etcd.
+// parseFamilies parses the named metrics of a member. Every member reports leaderMetric, so a response without it is not from etcd.
 func parseFamilies(body io.Reader, names ...string) (map[string]*dto.MetricFamily, error) {
 	wanted, err := filterMetrics(body, append(names, leaderMetric)...)
 	if err != nil {

@@ -30,7 +30,7 @@ type MVCC struct {
 	Puts                               int64
 	CompactionsBegun, CompactionsEnded int64
 	FullHashes                         int64 // hashes for which it has read the whole database
-	HashCallsBegun, HashCallsEnded     int64 // calls of HashKV by clients; the leader's check is none
+	HashCallsBegun, HashCallsEnded     int64 // calls of HashKV by clients; the leader's check is not counted
 }
 
 // MVCC implements PeerReader.

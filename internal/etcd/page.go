@@ -9,9 +9,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Page names the first keys of a range at one revision.
+// Page selects the first Limit keys of a range at one revision.
 type Page struct {
-	From, To string // To is not included; an empty one is no bound
+	From, To string // To is exclusive; empty means unbounded
 	Limit    int64  // in keys; etcd has no limit in bytes
 	Revision int64
 }
@@ -20,8 +20,8 @@ type Page struct {
 type PageHash struct {
 	Hash  uint32
 	Bytes int64
-	Left  int64  // keys of the range after the page
-	Next  string // where those begin
+	Left  int64  // number of keys in the range after this page
+	Next  string // From of the next page
 }
 
 // HashPage implements Reader.

@@ -20,23 +20,23 @@ import (
 const (
 	// leaderMetric is a metric that every member reports.
 	leaderMetric = "etcd_server_has_leader"
-	// receivedMetric counts the bytes of raft messages that the member received. The label From is the ID of the sender.
+	// receivedMetric counts the bytes of Raft messages that the member received. The label From is the ID of the sender.
 	receivedMetric = "etcd_network_peer_received_bytes_total"
-	// SilenceLimit is how long a connected member may send nothing. By default a leader sends ten heartbeats a second and gets an answer to
+	// SilenceLimit is how long a connected member may send nothing. By default a leader sends ten heartbeats a second and gets a response to
 	// each.
 	SilenceLimit = 10 * time.Second
 	// sampleLifetime is how long a member's samples are remembered.
 	sampleLifetime = time.Hour
-	// maxMetricsBytes limits a page. etcd's answers are well below 1 MiB.
+	// maxMetricsBytes limits a scrape. etcd's metrics are well below 1 MiB.
 	maxMetricsBytes = 8 << 20
-	// maxParsedBytes limits the size of the metrics that are parsed. It has room for a line for each member that the cluster ever had.
+	// maxParsedBytes limits the size of the metrics that are parsed. It allows a line for each member that the cluster ever had.
 	maxParsedBytes = 256 << 10
 )
 
-// ErrNoMetrics: the answer does not contain the metrics of an etcd member.
-var ErrNoMetrics = errors.New("the answer contains no metrics of an etcd member")
+// ErrNoMetrics: the response does not contain the metrics of an etcd member.
+var ErrNoMetrics = errors.New("the response contains no metrics of an etcd member")
 
-// Metrics reads the metrics ports of members. It remembers earlier answers to see which counters still grow.
+// Metrics reads the metrics ports of members. It remembers earlier scrapes to see which counters still grow.
 type Metrics struct {
 	adapter Adapter
 	now     func() time.Time
@@ -45,7 +45,7 @@ type Metrics struct {
 	pages map[string]page // by endpoint
 }
 
-// page is the last answer of a member.
+// page is the latest scrape of a member.
 type page struct {
 	seen    time.Time
 	senders map[uint64]sample
@@ -81,7 +81,8 @@ func (m *Metrics) recentSenders(endpoint string, received map[uint64]float64) []
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	last, next := m.pages[endpoint], page{seen: now, senders: map[uint64]sample{}}
+	last := m.pages[endpoint]
+	next := page{seen: now, senders: map[uint64]sample{}}
 	var peers []uint64
 	for from, bytes := range received {
 		s, known := last.senders[from]
@@ -106,7 +107,7 @@ func filterMetrics(body io.Reader, metrics ...string) (io.Reader, error) {
 	lines := bufio.NewScanner(body)
 	for lines.Scan() {
 		line := lines.Bytes()
-		isUnusedCall := bytes.HasPrefix(line, []byte("grpc_server_")) && bytes.HasSuffix(line, []byte("} 0")) // half of a page
+		isUnusedCall := bytes.HasPrefix(line, []byte("grpc_server_")) && bytes.HasSuffix(line, []byte("} 0")) // half of all lines
 		if !isUnusedCall && isAbout(line, metrics) {
 			kept.Write(line)
 			kept.WriteByte('\n')

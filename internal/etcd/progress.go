@@ -10,7 +10,7 @@ import (
 // idMetric has the ID of the member as its only label.
 const idMetric = "etcd_server_id"
 
-// Progress is how far a member has followed its leader.
+// Progress is a member's replication progress.
 type Progress struct {
 	MemberID         uint64
 	HasLeader        bool

@@ -29,32 +29,32 @@ const (
 	startedRPCsMetric   = "grpc_server_started_total"
 )
 
-// FastSync is the bucket of etcd's histogram up to which a sync of the WAL counts as fast.
+// FastSync is the longest WAL fsync that counts as fast. It is a bucket boundary of etcd's histogram.
 const FastSync = 32 * time.Millisecond
 
-// Sample is what a member has counted since it started. Only the difference between two samples says how it does now.
+// Sample holds a member's cumulative metrics. Only the difference between two samples shows its current performance.
 type Sample struct {
-	Started   time.Time // of its process
+	Started   time.Time // start time of the process
 	HasLeader bool
-	Occupied  bool // it is defragmented, or gets a snapshot from the leader
-	Scanning  bool // it reads its whole database, for a snapshot, a hash or another member
+	Occupied  bool // defragmenting, or receiving a snapshot from the leader
+	Scanning  bool // reading its whole database, for a snapshot, a hash or another member
 
-	Logged, Applied uint64 // the last committed entry in its log, and in its database
-	Elections       uint64 // changes of the leader that it has seen
+	Logged, Applied uint64 // commit index and applied index
+	Elections       uint64 // leader changes seen
 	LateReads       uint64 // reads that the leader has not confirmed in time
 
-	Syncs, Commits       uint64 // writes to its log, and to its database
+	Syncs, Commits       uint64 // WAL fsyncs and backend commits
 	SyncTime, CommitTime time.Duration
-	FastSyncs            uint64 // those that took at most FastSync
+	FastSyncs            uint64 // fsyncs that took at most FastSync
 
 	CPUTime  time.Duration
 	MaxProcs uint64 // how many cores it can use; 0 if it does not report that
 
-	// By the ID of the other member:
-	Received  map[uint64]uint64 // bytes of raft messages
+	// By peer ID:
+	Received  map[uint64]uint64 // bytes of Raft messages
 	Trips     map[uint64]uint64 // round trips that were measured: etcd notes a moving average twice in 30 s
 	TripTime  map[uint64]time.Duration
-	Snapshots map[uint64]int64 // raft snapshots that it has received
+	Snapshots map[uint64]int64 // Raft snapshots that it has received
 }
 
 // Sample implements PeerReader.

@@ -72,7 +72,7 @@ func (c *client) Snapshot(ctx context.Context) (*Snapshot, error) {
 	return s, nil
 }
 
-// stream opens a snapshot stream. If the member answers that it requires a login instead of sending the first message, stream logs in
+// stream opens a snapshot stream. If the member demands authentication instead of sending the first message, stream authenticates
 // and tries once more, as intercept does for unary calls.
 func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot, error) {
 	token, state := s.token(), callOf(ctx)

@@ -14,10 +14,10 @@ type Target struct {
 	TLS      *tls.Config
 	Username string // empty: no user, or the one that the client certificate names
 	Password Secret
-	// LoginAt are voters, with Endpoint and Pod. A learner does not accept logins, but it accepts the tokens that a voter has issued
+	// LoginAt are voters, with Endpoint and Pod. A learner issues no tokens, but it accepts the tokens that a voter has issued
 	// since the learner joined.
 	LoginAt []Target
-	// Group names targets that others choose, so that a Pool keeps only the latest of their connections.
+	// Group is shared by targets whose endpoints come from untrusted input. A Pool keeps only the latest connections of a group.
 	Group string
 	// MinPingInterval is the shortest interval at which the member allows pings. Zero means etcd's default, 5 s.
 	MinPingInterval time.Duration
@@ -26,7 +26,7 @@ type Target struct {
 // Pod names the Pod of a member.
 type Pod struct{ Namespace, Name string }
 
-// HasCertificate reports whether the client has a certificate to show.
+// HasCertificate reports whether the client has a certificate to present.
 func (t Target) HasCertificate() bool {
 	return t.TLS != nil && (len(t.TLS.Certificates) > 0 || t.TLS.GetClientCertificate != nil)
 }

@@ -27,13 +27,13 @@ const (
 	readPause    = 25 * time.Millisecond
 	// idleTimeout closes the transport of an unused connection.
 	idleTimeout = 5 * time.Minute
-	// windowBytes is how much a member may send ahead of an answer that is being read, and so the most that arrives in one round trip.
-	// With a window that is not fixed, gRPC would ping the member after each message.
+	// windowBytes is the flow control window: the most that a member can send in one round trip.
+	// It is static, because with a dynamic window gRPC would ping the member after each message.
 	windowBytes      = 4 << 20
 	smallWindowBytes = 64 << 10
 )
 
-// dialOptions describe the connections of all programs. The operator keeps thousands open, so an idle one holds no buffer of gRPC.
+// dialOptions configures every gRPC connection. The operator keeps thousands open, so an idle one holds no buffer of gRPC.
 func dialOptions(scheme string, s *session) []grpc.DialOption {
 	window := int32(windowBytes)
 	if s.adapter.SmallWindow {
@@ -66,7 +66,7 @@ func dialOptions(scheme string, s *session) []grpc.DialOption {
 	return append(options, grpc.WithTransportCredentials(credentials.NewTLS(s.target.TLS)), noBuffer)
 }
 
-// repeatReads repeats a read that finds no connection or no leader. It sends a change only once.
+// repeatReads retries a read that finds no connection or no leader. It sends a change only once.
 func repeatReads(
 	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {

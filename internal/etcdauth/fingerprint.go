@@ -24,7 +24,7 @@ func Fingerprint(key []byte, password etcd.Secret) string {
 	return hex.EncodeToString(hash.Sum(nil)[:16])
 }
 
-// KeyID identifies the key of fingerprints. It is that of a text that is too long for a password of etcd.
+// KeyID identifies an HMAC key. It is the fingerprint of a text that is too long for an etcd password, so it matches no real password.
 func KeyID(key []byte) string {
 	return Fingerprint(key, etcd.NewSecret(strings.Repeat("-", etcd.MaxPasswordLength+1)))[:8]
 }
@@ -38,8 +38,8 @@ func (p Passwords) Add(key []byte, password etcd.Secret) string {
 	return fingerprint
 }
 
-// AddUndisclosed stores a password for a user that logs in with a certificate, and returns its fingerprint, or "" without a key. Only the
-// holder of the key can compute the password. A user that etcd creates without any password could never get one later.
+// AddUndisclosed derives and stores a password for a user that authenticates with a certificate, and returns its fingerprint, or "" without
+// a key. Only the holder of the key can compute the password. A user that etcd creates without any password could never get one later.
 func (p Passwords) AddUndisclosed(key []byte, user string) string {
 	if len(key) == 0 {
 		return ""

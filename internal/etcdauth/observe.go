@@ -16,7 +16,7 @@ type Connection struct {
 	Passwords Passwords
 }
 
-// Observe reads the state of authentication from etcd. Each call adds several entries to etcd's raft log, so it is not for polling. The
+// Observe reads the state of authentication from etcd. Each call adds several entries to the Raft log, so it is not for polling. The
 // returned client can take the next step. The caller has to close it.
 func (d Connection) Observe(ctx context.Context, a auth.State) (auth.Observed, etcd.Client, error) {
 	observed, client, err := d.logIn(ctx, a)
@@ -78,9 +78,9 @@ func isRefused(err error) bool {
 	return errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission) || errors.Is(err, etcd.ErrUserNotFound)
 }
 
-// logInAsRoot logs in with the password that has this fingerprint. Usually it only reads a key: this proves the password too, and costs
-// less on a shared connection that is already logged in. With a client certificate it sends a real login, because the certificate alone
-// could be enough for the read.
+// logInAsRoot authenticates with the password that has this fingerprint. Usually it only reads a key: this proves the password too, and
+// costs less on a shared connection that is already authenticated. With a client certificate it requests a token, because the certificate
+// alone could be enough for the read.
 func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.Client, error) {
 	secret, held := d.Passwords[fingerprint]
 	if !held {
@@ -96,11 +96,11 @@ func (d Connection) logInAsRoot(ctx context.Context, fingerprint string) (etcd.C
 	if target.HasCertificate() {
 		err = client.LogIn(ctx)
 	} else {
-		err = client.Read(ctx) // not Users: for that, etcd accepts a signed token from before a change of the password
+		err = client.Read(ctx) // not Users: for that, etcd accepts a JWT from before a change of the password
 	}
 	if err != nil {
 		_ = client.Close()
-		return nil, fmt.Errorf("log in as root: %w", err)
+		return nil, fmt.Errorf("authenticate as root: %w", err)
 	}
 	return client, nil
 }
@@ -133,7 +133,7 @@ func (d Connection) readUsersAndRoles(ctx context.Context, client etcd.Client, a
 }
 
 // tryPassword finds out whether a user has the next password already, or was created without one: etcd then silently ignores a new
-// password. Only a login reveals either. It is slow, so it is tried only if a password is about to be set; next is its fingerprint.
+// password. Only authenticating reveals either. It is slow, so it is tried only if a password is about to be set; next is its fingerprint.
 func (d Connection) tryPassword(ctx context.Context, user *auth.User, next string, authOn bool) error {
 	secret, held := d.Passwords[next]
 	if !held || !authOn || d.Target.TLS == nil {
@@ -153,7 +153,7 @@ func (d Connection) tryPassword(ctx context.Context, user *auth.User, next strin
 	case errors.Is(err, etcd.ErrAuthFailed):
 		user.NoPassword = errors.Is(err, etcd.ErrNoPassword)
 	default:
-		return fmt.Errorf("log in as %s: %w", user.Name, err)
+		return fmt.Errorf("authenticate as %s: %w", user.Name, err)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func lengthInUse(db io.ReaderAt) (int64, error) {
 	return int64(binary.NativeEndian.Uint64(meta[metaPages:])) * int64(binary.NativeEndian.Uint32(meta[metaPageSize:])), nil
 }
 
-// newestMeta returns the metadata that applies, or nil if no meta page is valid.
+// newestMeta returns the valid meta page with the higher transaction ID, or nil if neither is valid.
 func newestMeta(db io.ReaderAt) (found []byte, _ error) {
 	var newest uint64
 	pageSize := int64(os.Getpagesize())

@@ -5,12 +5,12 @@
 // match what the operator expects.
 //
 //   - launcher.go decides whether etcd may start, volume.go inspects the volume, and refusal.go has the exit codes if etcd must not start.
-//   - log_damage.go finds damage in the write-ahead log that etcd would take for an incomplete last write.
+//   - wal_damage.go finds damage in the WAL that etcd would take for an incomplete last write.
 //   - join.go restarts a joining member that is stuck.
-//   - restart.go ends the container when the operator asks for that.
+//   - restart.go stops the container when the operator requests a restart.
 //   - restore.go starts the first member of a cluster from a snapshot, or from a copy of another member's data (member_copy.go).
 //   - hosts.go tells etcd the addresses of the other members while DNS does not have them yet.
-//   - startup_check.go starts etcd once without data, to see whether it accepts its settings.
+//   - startup_check.go starts etcd once without data, to see whether it accepts its configuration.
 //
 // The launcher is PID 1 of every member, and must start fast. So this package uses only the standard library.
 package launcher

@@ -11,63 +11,64 @@ import (
 )
 
 const (
-	// denialLifetime is a little longer than most DNS servers cache the answer that a name does not exist.
+	// denialLifetime is a little longer than most DNS servers cache NXDOMAIN.
 	denialLifetime = 45 * time.Second
 	// followInterval is how often Follow reads the file with the addresses of the other members.
 	followInterval = 500 * time.Millisecond
-	// startInterval replaces it while etcd may still wait for these addresses.
+	// startInterval replaces followInterval while etcd may still wait for these addresses.
 	startInterval = 25 * time.Millisecond
 	// peersDelay is how much later the Pods of the other initial members may get their addresses: usually a second.
 	peersDelay = 3 * time.Second
 )
 
-// Hosts is the file that a member has as /etc/hosts. etcd looks there before it asks DNS.
+// Hosts is the file that is mounted as a member's /etc/hosts. It takes precedence over DNS.
 type Hosts struct {
 	Path string
-	Own  string // the line with the member's own address and name: a joining member looks for itself before it starts
+	Own  string // the line with the member's own address and name: a joining member resolves its own name before it starts
 }
 
-// Follow copies the addresses of other members from the file peers to the hosts file whenever peers changes, until ctx ends. known is an
-// earlier content of peers: nothing is copied until the file differs from it.
+// Follow copies the addresses of other members from the file peers to the hosts file whenever peers changes, until ctx is canceled. known
+// is an earlier content of peers: nothing is copied until the file differs from it.
 //
-// While a Pod starts, the other members ask for its name again and again, and DNS servers remember for half a minute that it did not
-// exist. So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS
+// While a Pod starts, its peers keep resolving its name, and DNS servers cache NXDOMAIN for 30 s.
+// So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS
 // has them by then, and an old line would hide the Pod's next address if no operator is running to update it.
 func (h Hosts) Follow(ctx context.Context, peers, known string) {
-	look, started := time.NewTicker(startInterval), time.After(peersDelay)
-	defer look.Stop()
-	var forget <-chan time.Time
+	poll := time.NewTicker(startInterval)
+	started := time.After(peersDelay)
+	defer poll.Stop()
+	var expired <-chan time.Time
 	for {
-		if now := ReadPeers(peers); now != known {
-			known = now
-			forget = time.After(denialLifetime)
-			h.logError(h.Write(now))
+		if current := ReadPeers(peers); current != known {
+			known = current
+			expired = time.After(denialLifetime)
+			h.logError(h.Write(current))
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-started:
-			look.Reset(followInterval)
-		case <-forget:
+			poll.Reset(followInterval)
+		case <-expired:
 			h.logError(h.Write(""))
-		case <-look.C:
+		case <-poll.C:
 		}
 	}
 }
 
 // AwaitPeers waits until the hosts file has the addresses of all members in etcd's --initial-cluster, at most for peersDelay. The initial
-// members of a cluster start at the same time. If etcd looks for another member too early, it loses 5 s, because it caches the hosts file
-// for that long. It loses even more time if it asks DNS.
+// members of a cluster start at the same time. If etcd resolves a peer too early, it loses 5 s, because it caches the hosts file
+// for that long. It loses even more time if it falls back to DNS.
 func (h Hosts) AwaitPeers(ctx context.Context, command []string) {
 	ctx, cancel := context.WithTimeout(ctx, peersDelay)
 	defer cancel()
-	look := time.NewTicker(startInterval)
-	defer look.Stop()
+	poll := time.NewTicker(startInterval)
+	defer poll.Stop()
 	for !h.hasAll(initialHosts(command)) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-look.C:
+		case <-poll.C:
 		}
 	}
 }

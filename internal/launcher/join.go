@@ -17,10 +17,10 @@ const (
 	joinChecks   = 4
 )
 
-// Join runs etcd as a joining member without data, until etcd or ctx ends. It returns true if it stopped etcd because etcd was stuck. Then
-// etcd must be started again.
+// Join runs etcd as a joining member without data, until etcd exits or ctx is canceled. It returns true if it stopped etcd because etcd was
+// stuck. Then etcd must be started again.
 //
-// A starting member publishes its name as an entry of the raft log, and serves only after it has applied this entry itself. If it
+// A starting member publishes its name as an entry of the Raft log, and serves only after it has applied this entry itself. If it
 // receives its data as a snapshot that already includes the entry, it never applies the entry, and is stuck until it publishes its name
 // again 7 s later (publishV3). A restart with the received data takes less than a second.
 func Join(ctx context.Context, command []string, metrics string) (bool, error) {

@@ -20,7 +20,7 @@ const (
 )
 
 // Launcher decides whether etcd may start on a member's volume. It compares the marker, a file on the volume that names the owner of the
-// data, with the owner that the operator expects. To "admit" means to allow the start; "log" means etcd's write-ahead log.
+// data, with the owner that the operator expects. To "admit" means to allow the start.
 type Launcher struct {
 	Marker   Marker // the owner of the data that the operator expects
 	Volume   Volume
@@ -50,7 +50,7 @@ func (l Launcher) checkPod() error {
 		return nil
 	}
 	return refuseStart(DataUnreadable, "this Pod is a copy of the Pod with the UID %s, for example from a backup, so its volume may have "+
-		"old data: only the operator creates the Pods of members", l.RecordedPod)
+		"stale data; only the operator may create member Pods", l.RecordedPod)
 }
 
 func (l Launcher) checkAndRecord() error {
@@ -86,7 +86,7 @@ func (l Launcher) checkAndRecord() error {
 	return l.recordAdmission(admitted)
 }
 
-// reportEmpty sets Refusal.Empty in err if a volume without a log has no other data either.
+// reportEmpty sets Refusal.Empty in err if a volume without a WAL has no other data either.
 func (found volumeContents) reportEmpty(err error) error {
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 		refusal.Empty = refusal.Reason == DataLost && !found.hasOtherFiles
@@ -94,7 +94,7 @@ func (found volumeContents) reportEmpty(err error) error {
 	return err
 }
 
-// inspectVolume returns the contents of the volume. If etcd was interrupted while it created its log, and the member has never run,
+// inspectVolume returns the contents of the volume. If etcd was interrupted while it created its WAL, and the member has never run,
 // inspectVolume first marks the volume as never started again, so that the first start can be repeated.
 func (l Launcher) inspectVolume() (volumeContents, error) {
 	found, err := l.Volume.inspect()
@@ -110,7 +110,7 @@ func (l Launcher) inspectVolume() (volumeContents, error) {
 	return found, err
 }
 
-// claimData writes the marker for adopted data. It also removes neverStartedFile, which a restore leaves beside the log if it is
+// claimData writes the marker for adopted data. It also removes neverStartedFile, which a restore leaves beside the WAL if it is
 // interrupted after its last step.
 func (l Launcher) claimData(found volumeContents) error {
 	if found.neverStarted {
@@ -124,7 +124,7 @@ func (l Launcher) claimData(found volumeContents) error {
 	return nil
 }
 
-// admitWithoutLog admits a first start, or a start after one that was interrupted before etcd had created its log.
+// admitWithoutLog admits a first start, or a start after one that was interrupted before etcd had created its WAL.
 func (l Launcher) admitWithoutLog(found volumeContents, admitted bool) error {
 	switch {
 	case found.marker != nil && *found.marker != l.Marker:
@@ -135,9 +135,9 @@ func (l Launcher) admitWithoutLog(found volumeContents, admitted bool) error {
 		}
 		return l.recordAdmission(admitted)
 	case found.marker != nil:
-		return refuseStart(DataLost, "the write-ahead log is gone, although the member has run on this volume")
+		return refuseStart(DataLost, "the WAL is missing, although the member has run on this volume")
 	case found.hasOtherFiles:
-		return refuseStart(DataLost, "etcd's write-ahead log and the marker file that names the member are gone, but the volume holds other data")
+		return refuseStart(DataLost, "the WAL and the marker file that names the member are missing, but the volume holds other data")
 	case admitted:
 		return refuseStart(DataLost, "the volume was emptied after this Pod had started for the first time")
 	case l.HasRun, l.Grant != GrantEmpty:

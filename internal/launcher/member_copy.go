@@ -21,17 +21,17 @@ func (s Snapshot) isMemberCopy() bool {
 	return err == nil && info.IsDir()
 }
 
-// DatabaseAheadFile marks the copy of a data directory whose database has applied the whole log, and so has all data. After a crash of
-// etcd 3.6 it may have applied even more, and etcd would not start from it beside this log.
+// DatabaseAheadFile marks a copied data directory whose database has applied the whole WAL, so that no replay is needed.
+// After a crash of etcd 3.6 the database may even be ahead of the WAL, and etcd would refuse to start on the two.
 const DatabaseAheadFile = "database-ahead"
 
-// replayLog lets etcd apply the whole log of the copy, and returns the path of its database, which then has all data. etcd runs alone for
-// that: it forms a cluster of its own, and listens only locally.
+// replayLog lets etcd apply the copy's whole WAL, and returns the path of the resulting database. etcd runs as a single-member
+// cluster that listens only on loopback.
 func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
 	if _, err := os.Stat(filepath.Join(s.File, DatabaseAheadFile)); err == nil {
 		return Volume{DataDir: s.File}.db(), nil
 	}
-	// No quota: the recovered cluster would inherit an alarm NOSPACE.
+	// No quota: the recovered cluster would inherit a NOSPACE alarm.
 	run, err := onLoopback(etcd, s.File, "--force-new-cluster", "--quota-backend-bytes=-1")
 	if err != nil {
 		return "", err
@@ -43,7 +43,7 @@ func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
 	return Volume{DataDir: s.File}.db(), err
 }
 
-// onLoopback returns a run of etcd that prepares a data directory, without peers and without clients from outside.
+// onLoopback configures a standalone etcd that only prepares a data directory. Neither peers nor outside clients can reach it.
 func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
 	urls, err := ReserveURLs(2)
 	if err != nil {
@@ -53,7 +53,7 @@ func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
 	return StartupCheck{
 		Command: append([]string{
 			etcd, "--data-dir=" + dataDir, "--unsafe-no-fsync", "--name=copy", "--log-level=warn",
-			"--heartbeat-interval=10", "--election-timeout=100", // it waits for its own election
+			"--heartbeat-interval=10", "--election-timeout=100", // short, because etcd waits for its own election
 			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
 		}, flags...),

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// ReserveURLs returns different URLs on loopback that nothing listens on. For a minute, Linux gives their ports only to a program that
-// names them.
+// ReserveURLs returns distinct loopback URLs with free ports. For a minute, Linux does not hand these ports out as ephemeral ports,
+// but a program can still bind them explicitly.
 func ReserveURLs(count int) (urls []string, err error) {
 	for range count {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -21,7 +21,7 @@ func ReserveURLs(count int) (urls []string, err error) {
 	return urls, nil
 }
 
-// reservePort closes a connection from the side of l, which leaves its port in TIME_WAIT. After an error, the port is merely free.
+// reservePort puts l's port into TIME_WAIT by closing a connection from the server side. On an error, the port is free but not reserved.
 func reservePort(l net.Listener) {
 	client, err := net.DialTimeout("tcp", l.Addr().String(), time.Second)
 	if err != nil {

@@ -15,11 +15,11 @@ const (
 	ForeignData    Reason = "ForeignData"    // the data belongs to another member, cluster or volume
 	DataLost       Reason = "DataLost"       // the member's own data is missing or incomplete
 	DataUnreadable Reason = "DataUnreadable" // the volume cannot be read or written, so the state of the data is unknown
-	CorruptLog     Reason = "CorruptLog"     // the write-ahead log is damaged in a part that etcd had flushed
+	CorruptLog     Reason = "CorruptLog"     // the WAL is damaged in a part that etcd had flushed
 	RestoreFailed  Reason = "RestoreFailed"  // the snapshot could not be restored; the volume is unchanged
 	NoRoom         Reason = "NoRoom"         // the volume is too full for the data of a recovery
 
-	StartupCheckFailed   Reason = "RehearsalFailed" // in a startup check, etcd did not start with the new settings; no member is affected
+	StartupCheckFailed   Reason = "RehearsalFailed" // in a startup check, etcd did not start with the new configuration; no member is affected
 	StartupCheckTimedOut Reason = "RehearsalLate"   // in a startup check, etcd did not serve in time; a later attempt may succeed
 )
 
@@ -46,7 +46,7 @@ func (r Reason) ExitCode() int {
 	return 1
 }
 
-// Refusal is the error that a member must not start on its volume.
+// Refusal is the error for a member that must not start on its volume.
 type Refusal struct {
 	Reason  Reason `json:"reason"`
 	Message string `json:"message"`
@@ -69,7 +69,7 @@ func refuseStart(reason Reason, format string, args ...any) error {
 	return &Refusal{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// refuseUnreadable returns a Refusal with the text of an error of the file system.
+// refuseUnreadable turns a file system error into a Refusal.
 func refuseUnreadable(err error) error {
 	return refuseStart(DataUnreadable, "%v", permission.Explain(err))
 }

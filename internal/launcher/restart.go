@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// RestartMessage is the termination message of a container that has ended at the operator's request. Its exit code is 0.
+// RestartMessage is the termination message of a container that has exited at the operator's request. Its exit code is 0.
 const RestartMessage = "the operator has restarted etcd to close the connections of its clients"
 
-// ErrRestart is the cause of a context that a request for a restart has ended.
+// ErrRestart is the cause of a context that was canceled by a restart request.
 var ErrRestart = errors.New(RestartMessage)
 
-// UntilRestart returns a context that ends when the operator requests a restart: file then gets a deadline that has not passed.
-// A deadline that is there from the start was meant for an earlier container.
+// UntilRestart returns a context that is canceled when the operator requests a restart. The request is a future deadline in file.
+// A deadline that is already there at startup was meant for an earlier container, and is ignored.
 func UntilRestart(parent context.Context, file string) context.Context {
-	ctx, end := context.WithCancelCause(parent)
+	ctx, cancel := context.WithCancelCause(parent)
 	earlier := readDeadline(file)
 	go func() {
-		defer end(ErrRestart)
-		for look := time.Tick(followInterval); ; {
+		defer cancel(ErrRestart)
+		for poll := time.Tick(followInterval); ; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-look:
+			case <-poll:
 			}
 			if deadline := readDeadline(file); !deadline.Equal(earlier) && time.Until(deadline) > 0 {
 				return

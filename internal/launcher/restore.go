@@ -30,7 +30,7 @@ func (v Volume) restorePath() string { return filepath.Join(v.root(), "restore")
 // Restore creates the data for etcd's first start from a snapshot. It restores only if Admit has accepted the volume and etcd has never run
 // on it. The name and the URLs of the member come from command, etcd's command line.
 //
-// etcd recognizes existing data by the write-ahead log. Therefore the log is moved into place last, in one step. Until then
+// etcd recognizes existing data by the WAL. Therefore the WAL is moved into place last, in one step. Until then
 // neverStartedFile exists, and an interrupted restore begins again. From then on nothing is restored on this volume any more.
 func (l Launcher) Restore(ctx context.Context, s Snapshot, command []string) error {
 	err := l.makeData(ctx, s, command)
@@ -49,7 +49,7 @@ func (l Launcher) makeData(ctx context.Context, s Snapshot, command []string) er
 	case found.hasLog:
 		return l.Volume.removeLeftovers(s)
 	case !found.neverStarted || found.marker == nil || *found.marker != l.Marker:
-		return refuseStart(DataLost, "the snapshot is not restored, because the volume is not marked as new and unused for this member")
+		return refuseStart(DataLost, "cannot restore the snapshot: the volume is not marked as new and unused for this member")
 	}
 	if err := os.RemoveAll(l.Volume.restorePath()); err != nil {
 		return refuseUnreadable(err)
@@ -101,8 +101,8 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error 
 	return v.checkUnpacked()
 }
 
-// FlushEarly regularly starts to write a growing file to the disk, until stop is called. If the file system does not support that, the
-// final flush only takes longer.
+// FlushEarly periodically starts writeback of a growing file, until stop is called. If the file system does not support
+// sync_file_range, the final fsync just takes longer.
 func FlushEarly(path string) (stop func()) {
 	const (
 		every = 200 * time.Millisecond
@@ -127,7 +127,7 @@ func FlushEarly(path string) (stop func()) {
 	return func() { close(done) }
 }
 
-// restoreArgs returns etcdutl's arguments. It takes those about the member from etcd's command line.
+// restoreArgs returns etcdutl's arguments. It copies the member's identity from etcd's command line.
 func restoreArgs(s Snapshot, command []string) ([]string, error) {
 	args := []string{"snapshot", "restore", s.File}
 	for _, flag := range []string{"--name=", "--initial-cluster=", "--initial-cluster-token=", "--initial-advertise-peer-urls="} {
@@ -145,8 +145,8 @@ func restoreArgs(s Snapshot, command []string) ([]string, error) {
 	return args, nil
 }
 
-// FloorSuffix follows Snapshot.File in the name of an optional file with another MinRevision. Only the program that fetches a point of an
-// archive knows the highest revision in it.
+// FloorSuffix is appended to Snapshot.File to name an optional file that raises MinRevision. In a point-in-time restore, the agent
+// writes this file, because only the agent knows the highest revision in the archive.
 const FloorSuffix = ".floor"
 
 func (s Snapshot) floor() (int64, error) {
@@ -165,13 +165,13 @@ func (s Snapshot) floor() (int64, error) {
 func (s Snapshot) bumpArgs(database string) ([]string, error) {
 	floor, err := s.floor()
 	if err != nil {
-		return nil, refuseStart(RestoreFailed, "the lowest revision for the restore cannot be read: %v", err)
+		return nil, refuseStart(RestoreFailed, "cannot read the minimum revision for the restore: %v", err)
 	}
 	bump := s.Bump
 	if floor > 0 {
 		revision, err := lastRevision(database)
 		if err != nil {
-			return nil, refuseStart(RestoreFailed, "the revision of the snapshot cannot be read: %v", err)
+			return nil, refuseStart(RestoreFailed, "cannot read the snapshot's revision: %v", err)
 		}
 		bump = max(bump, floor-revision)
 	}
@@ -181,15 +181,15 @@ func (s Snapshot) bumpArgs(database string) ([]string, error) {
 	return []string{"--bump-revision=" + strconv.FormatInt(bump, 10), "--mark-compacted"}, nil
 }
 
-// checkUnpacked checks that the data is complete: one log and a database. etcdutl's exit code is not enough.
+// checkUnpacked checks that the data is complete: one WAL and a database. etcdutl's exit code is not enough.
 func (v Volume) checkUnpacked() error {
 	restored := Volume{DataDir: v.restorePath()}
-	logs, err := filepath.Glob(filepath.Join(restored.walDir(), "*.wal"))
+	walFiles, err := filepath.Glob(filepath.Join(restored.walDir(), "*.wal"))
 	if err != nil {
 		return refuseUnreadable(err)
 	}
-	if len(logs) != 1 {
-		return refuseStart(RestoreFailed, "etcdutl restored incomplete data: %d WAL files instead of one", len(logs))
+	if len(walFiles) != 1 {
+		return refuseStart(RestoreFailed, "etcdutl restored incomplete data: %d WAL files instead of one", len(walFiles))
 	}
 	if info, err := os.Stat(restored.db()); err != nil || info.Size() == 0 {
 		return refuseStart(RestoreFailed, "etcdutl restored incomplete data: the database is missing or empty")
@@ -197,7 +197,7 @@ func (v Volume) checkUnpacked() error {
 	return nil
 }
 
-// moveIntoPlace moves the restored data into etcd's data directory, the log last.
+// moveIntoPlace moves the restored data into etcd's data directory, the WAL last.
 func (v Volume) moveIntoPlace() error {
 	restored := Volume{DataDir: v.restorePath()}
 	if err := syncTree(restored.DataDir); err != nil {
@@ -209,17 +209,17 @@ func (v Volume) moveIntoPlace() error {
 	if err := rename(restored.snapDir(), v.snapDir()); err != nil {
 		return err
 	}
-	logs, err := filepath.Glob(filepath.Join(restored.walDir(), "*.wal"))
+	walFiles, err := filepath.Glob(filepath.Join(restored.walDir(), "*.wal"))
 	if err != nil {
 		return refuseUnreadable(err)
 	}
-	if len(logs) != 1 {
-		return refuseStart(RestoreFailed, "etcdutl restored incomplete data: %d WAL files instead of one", len(logs))
+	if len(walFiles) != 1 {
+		return refuseStart(RestoreFailed, "etcdutl restored incomplete data: %d WAL files instead of one", len(walFiles))
 	}
-	return rename(logs[0], filepath.Join(v.walDir(), filepath.Base(logs[0])))
+	return rename(walFiles[0], filepath.Join(v.walDir(), filepath.Base(walFiles[0])))
 }
 
-// removeNeverStartedFile removes neverStartedFile beside a log. etcd does that itself when it creates a log, but not for a restored log.
+// removeNeverStartedFile removes neverStartedFile beside a WAL. etcd does that itself when it creates a WAL, but not for a restored WAL.
 func (v Volume) removeNeverStartedFile() error {
 	if err := os.Remove(v.neverStartedPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return refuseUnreadable(err)

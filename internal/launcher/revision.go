@@ -16,11 +16,11 @@ const (
 	leafPage      = 2
 	elementLength = 16
 	bucketHeader  = 16 // begins with the bucket's root page; if that is 0, the only page follows the header
-	maxTreeDepth  = 64 // ends a cycle in a damaged file
+	maxTreeDepth  = 64 // breaks a cycle in a damaged file
 	keyPrefix     = 8  // enough of a key to find etcd's bucket, and to read a revision
 )
 
-var errBadPages = errors.New("the file is not an intact database of etcd")
+var errBadPages = errors.New("the file is not an intact etcd database")
 
 // lastRevision returns the revision of the last row in etcd's database, or 0 without rows. etcdutl adds its bump to that revision. This
 // function reads a few pages, whereas "etcdutl snapshot status" reads gigabytes and keeps all keys in memory.
@@ -74,17 +74,19 @@ func (r *pageReader) pageOffset(id []byte) int64 {
 	return int64(binary.NativeEndian.Uint64(id)) * r.pageSize
 }
 
-// findLast returns the last key up to limit in the tree that begins at an offset, and the offset of its value. The key is empty if there
-// is none.
+// findLast returns the greatest key <= limit, and the offset of its value. page is the offset of the tree's root page.
+// The key is empty if there is none.
 func (r *pageReader) findLast(page int64, limit string) (key string, value int64) {
 	for range maxTreeDepth {
 		header := r.read(page, pageHeader)
-		kind, count := binary.NativeEndian.Uint16(header[pageFlags:]), int64(binary.NativeEndian.Uint16(header[pageCount:]))
+		kind := binary.NativeEndian.Uint16(header[pageFlags:])
+		count := int64(binary.NativeEndian.Uint16(header[pageCount:]))
 		if kind != leafPage && kind != branchPage {
 			break
 		}
 		for ; count > 0; count-- {
-			if key, value = r.element(page+pageHeader+(count-1)*elementLength, kind); key <= limit {
+			key, value = r.element(page+pageHeader+(count-1)*elementLength, kind)
+			if key <= limit {
 				break
 			}
 		}
@@ -102,14 +104,17 @@ func (r *pageReader) findLast(page int64, limit string) (key string, value int64
 	return "", 0
 }
 
-// element returns the beginning of an element's key, and the offset of its value or of its child page. An element of a branch has the
-// key's position, the key's length and the child. An element of a leaf has flags, the same two numbers and the value's length.
+// element returns the first bytes of an element's key, and the offset of its value or child page. The layout, in bytes:
+//
+//	branch:           key position (4), key length (4), child page (8)
+//	leaf:   flags (4), key position (4), key length (4), value length (4)
 func (r *pageReader) element(offset int64, kind uint16) (key string, target int64) {
 	fields := r.read(offset, elementLength)
 	if kind == leafPage {
 		fields = fields[4:]
 	}
-	start, length := offset+int64(binary.NativeEndian.Uint32(fields)), int64(binary.NativeEndian.Uint32(fields[4:]))
+	start := offset + int64(binary.NativeEndian.Uint32(fields))
+	length := int64(binary.NativeEndian.Uint32(fields[4:]))
 	key = string(r.read(start, min(length, keyPrefix)))
 	if kind == leafPage {
 		return key, start + length

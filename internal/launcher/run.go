@@ -10,24 +10,24 @@ import (
 	"time"
 )
 
-// serveOn is how long etcd serves after its Pod has begun to stop. The nodes take that long to lead no more connections to it. A client
-// that reconnects at once could reach the address of a Pod that is gone, and gRPC would wait 20 s for an answer.
+// serveOn is how long etcd keeps serving after its Pod starts terminating, so that all nodes stop routing connections to it.
+// Otherwise a client that reconnects at once could reach the address of a deleted Pod, and gRPC would wait 20 s for a response.
 const serveOn = 3 * time.Second
 
-// stopTimeout is how long etcd gets to stop before it is killed. The kubelet allows as much, but only counts if the Pod stops.
+// stopTimeout is how long etcd gets to stop before it is killed. The Pod's grace period is the same, but applies only to Pod deletion.
 const stopTimeout = time.Minute
 
-// Run runs etcd until etcd or ctx ends.
+// Run runs etcd until it exits or ctx is canceled.
 func Run(ctx context.Context, command []string) error {
 	_, err := runUntil(ctx, command, func(context.Context) bool { return false })
 	return err
 }
 
-// runUntil runs etcd until etcd or ctx ends, or shouldEnd returns true. It returns true if shouldEnd stopped etcd.
-func runUntil(ctx context.Context, command []string, shouldEnd func(context.Context) bool) (bool, error) {
+// runUntil runs etcd until it exits or ctx is canceled, or shouldStop returns true. It returns true if shouldStop stopped etcd.
+func runUntil(ctx context.Context, command []string, shouldStop func(context.Context) bool) (bool, error) {
 	runtime.LockOSThread() // Pdeathsig kills etcd when the thread that started it ends, so the thread has to stay
-	running, end := context.WithCancel(ctx)
-	defer end()
+	running, cancel := context.WithCancel(ctx)
+	defer cancel()
 	etcd := exec.CommandContext(running, command[0], command[1:]...)
 	etcd.Stdin = os.Stdin
 	etcd.Stdout = os.Stdout
@@ -36,7 +36,7 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	etcd.WaitDelay = stopTimeout
 	etcd.Cancel = func() error {
 		if ctx.Err() != nil {
-			time.Sleep(serveOn) //nolint:forbidigo // nothing in a Pod shows when all nodes have let go
+			time.Sleep(serveOn) //nolint:forbidigo // nothing in a Pod shows when all nodes have updated their routes
 		}
 		return etcd.Process.Signal(syscall.SIGTERM)
 	}
@@ -45,14 +45,14 @@ func runUntil(ctx context.Context, command []string, shouldEnd func(context.Cont
 	}
 	decision := make(chan bool, 1)
 	go func() {
-		stop := shouldEnd(running)
+		stop := shouldStop(running)
 		decision <- stop
 		if stop {
-			end()
+			cancel()
 		}
 	}()
 	err := etcd.Wait()
-	end()
+	cancel()
 	switch stopped := <-decision; {
 	case ctx.Err() != nil: // the launcher has to stop; ignore etcd's exit code, which depends on whether etcd is PID 1
 		return false, nil

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// StartupCheck starts etcd once, alone and on an empty directory, to see whether it accepts its settings.
+// StartupCheck starts etcd once, alone and on an empty directory, to see whether it accepts its configuration.
 type StartupCheck struct {
 	Command []string
 	URL     string        // where etcd serves clients
@@ -33,13 +33,13 @@ const startupCheckInterval = 30 * time.Millisecond
 
 var errNotServed = errors.New("etcd did not serve in time")
 
-// Run returns nil as soon as etcd serves, a *Refusal if it does not, and another error if ctx ends earlier. etcd has ended when Run
-// returns.
+// Run returns nil as soon as etcd serves, a *Refusal if it does not, and another error if ctx is canceled first.
+// etcd has exited when Run returns.
 func (r StartupCheck) Run(ctx context.Context) error {
 	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
 	defer runtime.UnlockOSThread()
-	running, end := context.WithTimeoutCause(ctx, r.Limit, errNotServed)
-	defer end()
+	running, cancel := context.WithTimeoutCause(ctx, r.Limit, errNotServed)
+	defer cancel()
 	output := &errorFinder{}
 	etcd := exec.CommandContext(running, r.Command[0], r.Command[1:]...)
 	both := io.MultiWriter(os.Stderr, output) // with two writers, os/exec would write to output from two goroutines
@@ -48,7 +48,8 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	etcd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	etcd.WaitDelay = time.Second
 	if r.StopWithin > 0 {
-		etcd.WaitDelay, etcd.Cancel = r.StopWithin, func() error { return etcd.Process.Signal(syscall.SIGTERM) }
+		etcd.WaitDelay = r.StopWithin
+		etcd.Cancel = func() error { return etcd.Process.Signal(syscall.SIGTERM) }
 	}
 	switch err := etcd.Start(); {
 	case ctx.Err() != nil && err != nil:
@@ -57,48 +58,50 @@ func (r StartupCheck) Run(ctx context.Context) error {
 		return refuseStart(StartupCheckFailed, "etcd cannot be started: %v", err)
 	}
 	served := make(chan string, 1)
-	var failedUse error
+	var useErr error
 	go func() {
 		version := r.awaitVersion(running)
 		if version != "" && r.Use != nil {
-			failedUse = r.Use(running)
+			useErr = r.Use(running)
 		}
 		served <- version
-		end()
+		cancel()
 	}()
 	_ = etcd.Wait() // the result is in ProcessState
-	late := errors.Is(context.Cause(running), errNotServed)
-	end()
+	timedOut := errors.Is(context.Cause(running), errNotServed)
+	cancel()
 	version := <-served
 	if ctx.Err() != nil {
 		return fmt.Errorf("check whether etcd starts: %w", ctx.Err())
 	}
-	return cmp.Or(r.judge(version, etcd.ProcessState, late, output), failedUse)
+	return cmp.Or(r.judge(version, etcd.ProcessState, timedOut, output), useErr)
 }
 
-// judge returns the result of a run. version is what etcd has reported, or empty if etcd never served. late means that Limit has passed.
-func (r StartupCheck) judge(version string, end *os.ProcessState, late bool, output *errorFinder) error {
+// judge returns the result of a run. version is what etcd has reported, or empty if etcd never served. timedOut means that Timeout has
+// passed.
+func (r StartupCheck) judge(version string, exit *os.ProcessState, timedOut bool, output *errorFinder) error {
 	switch {
-	case version != "" && r.StopWithin > 0 && !hasStopped(end):
-		return refuseStart(StartupCheckFailed, "etcd may not have written all data before it ended (%s)%s", end, output.quote())
+	case version != "" && r.StopWithin > 0 && !hasStopped(exit):
+		return refuseStart(StartupCheckFailed, "etcd may not have written all data before it exited (%s)%s", exit, output.quote())
 	case version != "" && r.Version != "" && !strings.HasPrefix(version+".", minorOf(r.Version)+"."):
 		return refuseStart(StartupCheckFailed, "the image for version %s contains etcd %s, which is another minor version", r.Version, version)
 	case version != "":
 		return nil
-	case late:
-		return refuseStart(StartupCheckTimedOut, "etcd has not served within %s%s", r.Limit, output.quote())
+	case timedOut:
+		return refuseStart(StartupCheckTimedOut, "etcd did not become ready within %s%s", r.Limit, output.quote())
 	}
-	return refuseStart(StartupCheckFailed, "etcd does not start (%s)%s", end, output.quote())
+	return refuseStart(StartupCheckFailed, "etcd does not start (%s)%s", exit, output.quote())
 }
 
 // hasStopped reports whether etcd has shut down cleanly. After SIGTERM, etcd stores all data and then sends itself the same signal, or
 // exits with 0 if it is PID 1.
-func hasStopped(end *os.ProcessState) bool {
-	status, ok := end.Sys().(syscall.WaitStatus)
-	return end.Success() || ok && status.Signaled() && status.Signal() == syscall.SIGTERM
+func hasStopped(exit *os.ProcessState) bool {
+	status, ok := exit.Sys().(syscall.WaitStatus)
+	terminated := ok && status.Signaled() && status.Signal() == syscall.SIGTERM
+	return exit.Success() || terminated
 }
 
-// awaitVersion waits until etcd is ready, and returns its version. It returns nothing if ctx ends earlier.
+// awaitVersion waits until etcd is ready, and returns its version. It returns nothing if ctx is canceled first.
 func (r StartupCheck) awaitVersion(ctx context.Context) string {
 	tick := time.NewTicker(startupCheckInterval)
 	defer tick.Stop()
@@ -119,7 +122,7 @@ func (r StartupCheck) awaitVersion(ctx context.Context) string {
 	}
 }
 
-// readURL returns the body of an answer with status 200.
+// readURL returns the body of a response with status 200.
 func readURL(ctx context.Context, url string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -135,8 +138,8 @@ func readURL(ctx context.Context, url string) ([]byte, error) {
 	if answer.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("query etcd: %s", answer.Status)
 	}
-	const most = 1 << 16
-	text, err := io.ReadAll(io.LimitReader(answer.Body, most))
+	const maxBytes = 1 << 16
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes))
 	if err != nil {
 		return nil, fmt.Errorf("query etcd: %w", err)
 	}
@@ -149,7 +152,7 @@ func minorOf(version string) string {
 	return major + "." + minor
 }
 
-// errorFinder finds the line of etcd's output that explains best why etcd ended.
+// errorFinder finds the line of etcd's output that explains best why etcd exited.
 type errorFinder struct {
 	line      []byte // the current line, as long as it is incomplete
 	lastError string // the last line with an error

@@ -12,11 +12,11 @@ import (
 )
 
 // Successor prepares the first new member of a recovery while the previous members may still serve. Its Pod runs CheckSettings, fetches
-// the data, runs CheckData, and then waits for its release. Until then, etcd listens only on loopback.
+// the data, runs CheckData, and then waits until the operator releases it to serve clients. Until then, etcd listens only on loopback.
 type Successor struct {
-	Release  string // file that gets content once the member may take clients
+	Release  string // file that becomes non-empty once the member may serve clients
 	Expected int64  // size of the database in bytes, as far as it is known in advance
-	Reserve  int64  // bytes that have to stay free besides, for example for another member on the same volume
+	Reserve  int64  // additional bytes that must stay free, for example for another member on the same volume
 }
 
 const (
@@ -24,14 +24,14 @@ const (
 	settingsTimeout = 5 * time.Minute // enough for etcd's longest election timeout
 )
 
-// IsReleased reports whether the member may take clients. The checks must not run after that, although a Pod repeats its init containers
+// IsReleased reports whether the member may serve clients. The checks must not run after that, although a Pod repeats its init containers
 // when its node restarts: the member may have peers by then.
 func (s Successor) IsReleased() bool {
 	text, err := os.ReadFile(s.Release)
 	return err == nil && len(text) > 0
 }
 
-// AwaitRelease waits until IsReleased, and returns false if ctx ends earlier.
+// AwaitRelease waits until IsReleased, and returns false if ctx is canceled first.
 func (s Successor) AwaitRelease(ctx context.Context) bool {
 	tick := time.NewTicker(releaseInterval)
 	defer tick.Stop()
@@ -45,7 +45,7 @@ func (s Successor) AwaitRelease(ctx context.Context) bool {
 	return true
 }
 
-// CheckSettings checks what needs no data: the volume has room, and etcd starts with its flags and certificates.
+// CheckSettings runs the checks that need no data: the volume has enough free space, and etcd accepts its flags and certificates.
 func (s Successor) CheckSettings(ctx context.Context, v Volume, from Snapshot, command []string) error {
 	if err := s.checkRoom(v, s.Expected); err != nil {
 		return err
@@ -77,7 +77,7 @@ func (s Successor) CheckData(ctx context.Context, l Launcher, from Snapshot, com
 	return startAlone(ctx, command, StartupCheck{Limit: replayTimeout, StopWithin: commitTimeout})
 }
 
-// checkRoom refuses a volume that cannot take a database of this size, unless it has the data already.
+// checkRoom refuses a volume without free space for a database of this size, unless it has the data already.
 func (s Successor) checkRoom(v Volume, size int64) error {
 	if !v.NeverStarted() {
 		return nil
@@ -92,7 +92,7 @@ func (s Successor) checkRoom(v Volume, size int64) error {
 	return nil
 }
 
-// startAlone runs a check with the member's own command, but on free ports of loopback. etcd uses the last value of a flag.
+// startAlone runs a check with the member's own command, but on free loopback ports. etcd uses the last value of a flag.
 func startAlone(ctx context.Context, command []string, check StartupCheck) error {
 	urls, err := ReserveURLs(3)
 	if err != nil {

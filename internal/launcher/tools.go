@@ -9,11 +9,11 @@ import (
 // restoreTool returns the path of etcdutl, given that of etcd.
 func restoreTool(etcd string) string { return filepath.Join(filepath.Dir(etcd), "etcdutl") }
 
-// MissingToolMessage is the termination message after ReportsMissingTool. It begins like RestartMessage, and so is no failure.
+// MissingToolMessage is the termination message after ReportsMissingTool. It begins like RestartMessage, so the exit is not a crash.
 const MissingToolMessage = "the operator has restarted etcd to report that the image lacks etcdutl"
 
-// ReportsMissingTool is true once in each Pod whose image lacks etcdutl. The container then exits before it touches the volume, and the
-// kubelet restarts it at once. Only an exit puts a message into the Pod's status, and an init container would delay good images too.
+// ReportsMissingTool returns true once in each Pod whose image lacks etcdutl. The container then exits before it touches the volume, and
+// the kubelet restarts it at once. Only an exit puts a message into the Pod's status, and an init container would delay good images too.
 func (l Launcher) ReportsMissingTool(program string) bool {
 	if _, err := exec.LookPath(restoreTool(program)); err == nil || filepath.Base(program) != "etcd" {
 		return false

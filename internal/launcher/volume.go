@@ -24,8 +24,8 @@ type Volume struct {
 	Marker  string // file with the Marker, in the root of the volume
 }
 
-// neverStartedFile is a file in the directory for etcd's write-ahead log. While it exists, etcd has never run on this volume, and so has
-// not acknowledged anything: etcd removes the whole directory when it creates its log.
+// neverStartedFile is a file in the directory for etcd's WAL. While it exists, etcd has never run on this volume, and so has
+// not acknowledged anything: etcd removes the whole directory when it creates its WAL.
 const neverStartedFile = "never-started"
 
 func (v Volume) root() string             { return filepath.Dir(v.Marker) }
@@ -34,16 +34,16 @@ func (v Volume) snapDir() string          { return filepath.Join(v.DataDir, "mem
 func (v Volume) db() string               { return filepath.Join(v.snapDir(), "db") }
 func (v Volume) neverStartedPath() string { return filepath.Join(v.walDir(), neverStartedFile) }
 
-// temporarySuffix is the end of the name of a file that is not complete yet.
+// temporarySuffix marks a file that is still being written.
 const temporarySuffix = ".tmp"
 
 // volumeContents are the contents of a volume.
 type volumeContents struct {
 	marker        *Marker
-	hasLog        bool // there is a write-ahead log, by the same check that etcd uses
+	hasLog        bool // there is a WAL, by the same check that etcd uses
 	neverStarted  bool // neverStartedFile exists
 	hasOtherFiles bool // there are other files in the data directory
-	// hasUnfinishedLog means that etcd has prepared its log, and not moved it into place yet. Just before that, etcd removes neverStartedFile.
+	// hasUnfinishedLog means that etcd has created wal.tmp, but not renamed it yet. etcd removes neverStartedFile just before the rename.
 	hasUnfinishedLog bool
 }
 
@@ -126,11 +126,11 @@ func (v Volume) checkAccess() error {
 			return refuseUnreadable(&fs.PathError{Op: "write to", Path: dir, Err: err})
 		}
 	}
-	logs, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
+	walFiles, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
 	if err != nil {
 		return refuseUnreadable(err)
 	}
-	for _, path := range append(logs, v.db()) {
+	for _, path := range append(walFiles, v.db()) {
 		f, err := os.OpenFile(path, os.O_RDWR, 0)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -145,8 +145,8 @@ func (v Volume) checkAccess() error {
 	return nil
 }
 
-// removeUnfinishedCopies removes what interrupted defragmentations have left: copies of up to the whole database. etcd 3.7 keeps them, so
-// that each interruption would take more of the volume. If they cannot be removed, etcd may start anyway.
+// removeUnfinishedCopies removes the database copies that interrupted defragmentations have left. etcd 3.7 keeps them, so each
+// interruption would use up more of the volume. Errors are ignored, because etcd can start anyway.
 func (v Volume) removeUnfinishedCopies() {
 	copies, _ := filepath.Glob(filepath.Join(v.snapDir(), "db.tmp.*"))
 	for _, path := range copies {
@@ -155,7 +155,7 @@ func (v Volume) removeUnfinishedCopies() {
 }
 
 // prepareEmpty prepares an empty volume for the first start. It writes neverStartedFile before the marker. So a marker without
-// neverStartedFile always means that etcd has created a log on this volume.
+// neverStartedFile always means that etcd has created a WAL on this volume.
 func (v Volume) prepareEmpty(m Marker) error {
 	if err := os.MkdirAll(v.walDir(), 0o700); err != nil {
 		return refuseUnreadable(err)

@@ -1,5 +1,5 @@
-// Package permission explains why a file system has refused access. Users have to mend that outside Kubernetes, and the images have no
-// shell in which they could look at the files.
+// Package permission explains file permission errors. Users have to fix them outside Kubernetes, and the images have no shell in which
+// to inspect the files.
 package permission
 
 import (
@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// LogPrefix begins the line with which the launcher names a file that is closed to etcd, after etcd has failed.
+// LogPrefix begins the line in which the launcher names a file that etcd cannot access, after etcd has failed.
 const LogPrefix = "etcd-launcher: no access: "
 
 // explainedError is an error that has its explanation already.
@@ -21,14 +21,15 @@ type explainedError struct{ error }
 
 func (e explainedError) Unwrap() error { return e.error }
 
-// Explain adds to a refusal of a file system the owner and mode that it finds, and those that this process needs. It returns other errors
-// as they are.
+// Explain adds to a permission error the file's actual owner and mode, and the ones that this process needs. Other errors are unchanged.
 func Explain(err error) error { return ExplainIn("", err) }
 
 // ExplainIn is like Explain for an error of an os.Root, whose paths are relative to the directory root.
 func ExplainIn(root string, err error) error {
-	readOnly, path := errors.Is(err, syscall.EROFS), refusedPath(err)
-	if path == "" || !readOnly && !errors.Is(err, fs.ErrPermission) || errors.As(err, new(explainedError)) {
+	path := refusedPath(err)
+	readOnly := errors.Is(err, syscall.EROFS)
+	denied := readOnly || errors.Is(err, fs.ErrPermission)
+	if path == "" || !denied || errors.As(err, new(explainedError)) {
 		return err
 	}
 	if !filepath.IsAbs(path) {
@@ -40,13 +41,13 @@ func ExplainIn(root string, err error) error {
 	}
 	need := "but needs a mount that is not read-only"
 	if !readOnly {
-		more, _ := os.Getgroups() // without them, the advice still works
-		need = f.needOf(os.Geteuid(), append([]int{os.Getegid()}, more...))
+		supplementary, _ := os.Getgroups() // without them, the advice still works
+		need = f.needOf(os.Geteuid(), append([]int{os.Getegid()}, supplementary...))
 	}
 	return explainedError{fmt.Errorf("%w: %s has mode %04o and owner %d:%d, %s", err, f.path, f.mode.Perm(), f.user, f.group, need)}
 }
 
-// refusedPath returns the path whose permissions count for a failed operation, or "". To remove or rename a file changes its directory.
+// refusedPath returns the path whose permissions made an operation fail, or "". For a removal or rename, that is the parent directory.
 func refusedPath(err error) string {
 	if failed, ok := errors.AsType[*os.LinkError](err); ok {
 		return filepath.Dir(failed.New)
@@ -68,7 +69,7 @@ type file struct {
 	user, group int
 }
 
-// nearestFile describes path. If that is missing or out of reach, the obstacle is the nearest directory above it that can be seen.
+// nearestFile describes path. If path is missing or inaccessible, it describes the nearest ancestor that stat can see.
 func nearestFile(path string) (file, bool) {
 	info, err := os.Stat(path)
 	if err == nil {
@@ -81,7 +82,7 @@ func nearestFile(path string) (file, bool) {
 	return file{}, false
 }
 
-// needOf says what gives a user full access to f. groups begins with the user's main group.
+// needOf says which mode and owner would give a user full access to f. groups begins with the user's primary group.
 func (f file) needOf(user int, groups []int) string {
 	need, given := fs.FileMode(0o6), f.mode
 	if f.mode.IsDir() {
@@ -94,7 +95,7 @@ func (f file) needOf(user int, groups []int) string {
 		given >>= 3
 	}
 	if given&need == need {
-		return fmt.Sprintf("which is enough for user %d: check SELinux labels, access lists and the rules of the file server", user)
+		return fmt.Sprintf("which is enough for user %d: check SELinux labels, ACLs and the file server's export rules", user)
 	}
 	return fmt.Sprintf("but needs mode %04o with user %d, or mode %04o with group %d", need<<6, user, need<<6|need<<3, groups[0])
 }

@@ -25,7 +25,7 @@ const (
 	DefaultLeafLife      = 365 * 24 * time.Hour
 )
 
-// Errors of authorities.
+// Errors of reading a CA and issuing certificates.
 var (
 	ErrNotAuthority = errors.New("not a CA")
 	ErrTooLate      = errors.New("the CA has expired or is not valid yet")
@@ -35,7 +35,7 @@ var (
 // Authority is a CA that the operator has created, with its private key.
 type Authority struct{ material Material }
 
-// AuthorityRequest describes a new authority.
+// AuthorityRequest describes a new CA.
 type AuthorityRequest struct {
 	Cluster    string
 	Generation int           // part of the CA's name, so that users can distinguish the CAs of a cluster
@@ -44,8 +44,8 @@ type AuthorityRequest struct {
 	Random     io.Reader
 }
 
-// clockTolerance is the longest time by which a certificate is valid before its creation. So members accept it even if the operator's clock
-// is ahead of theirs by a time zone, and it stays usable after that clock was corrected.
+// clockTolerance is the most by which NotBefore is backdated. Members then accept a certificate even if the operator's clock is ahead
+// of theirs by a time zone, and the certificate stays valid after that clock is corrected.
 const clockTolerance = 24 * time.Hour
 
 // NewAuthority creates a CA that can issue certificates but no other CAs. Every CA has a new key.
@@ -68,13 +68,15 @@ func NewAuthority(r AuthorityRequest) (Authority, error) {
 	return Authority{Material{Chain: []*x509.Certificate{certificate}, Bundle: NewBundle(certificate), key: key}}, nil
 }
 
-// ParseAuthority reads an authority from the data of its Secret.
+// ParseAuthority reads a CA from the data of its Secret.
 func ParseAuthority(data map[string][]byte) (Authority, error) {
 	m, err := ParsePair("CA", data)
 	if err != nil {
 		return Authority{}, fmt.Errorf("read %w", err)
 	}
-	if c := m.Leaf(); !c.IsCA || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 {
+	c := m.Leaf()
+	maySign := c.KeyUsage == 0 || c.KeyUsage&x509.KeyUsageCertSign != 0
+	if !c.IsCA || !maySign {
 		return Authority{}, fmt.Errorf("read CA: %w: %q cannot sign certificates", ErrNotAuthority, c.Subject)
 	}
 	return Authority{m}, nil
@@ -83,7 +85,7 @@ func ParseAuthority(data map[string][]byte) (Authority, error) {
 // Certificate returns the certificate that clients and members trust.
 func (a Authority) Certificate() *x509.Certificate { return a.material.Leaf() }
 
-// Data returns the data for the Secret of the authority. Its ca.crt contains the CAs in trust, which are several while a CA is replaced.
+// Data returns the data for the Secret of the CA. Its ca.crt contains the CAs in trust, which are several while a CA is replaced.
 func (a Authority) Data(trust Bundle) (map[string][]byte, error) {
 	data, err := a.material.Data(trust)
 	if err != nil {
@@ -122,7 +124,7 @@ type LeafRequest struct {
 	DNSNames   []string
 	IPs        []net.IP
 	Usages     []x509.ExtKeyUsage
-	Life       time.Duration // DefaultLeafLife if zero; shorter if the authority expires earlier
+	Life       time.Duration // DefaultLeafLife if zero; shorter if the CA expires earlier
 	Now        time.Time
 	Random     io.Reader
 }
@@ -135,9 +137,10 @@ func (r LeafRequest) subject() pkix.Name {
 	return name
 }
 
-// Issue creates a key and a certificate for it. The certificate never expires after the authority.
+// Issue creates a key and a certificate for it. The certificate never expires after the CA.
 func (a Authority) Issue(r LeafRequest) (Material, error) {
-	if len(r.Usages) == 0 || r.CommonName+r.Unit == "" && len(r.DNSNames) == 0 && len(r.IPs) == 0 {
+	unnamed := r.CommonName+r.Unit == "" && len(r.DNSNames) == 0 && len(r.IPs) == 0
+	if len(r.Usages) == 0 || unnamed {
 		return Material{}, fmt.Errorf("issue certificate for %q: %w: a name or a usage is missing", r.CommonName, ErrRequest)
 	}
 	if len(r.CommonName) > maxCommonNameLength {
@@ -174,11 +177,11 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 // RenewAt returns when c has to be renewed. See RenewBefore.
 func RenewAt(c *x509.Certificate, member string) time.Time { return RenewBefore(c.NotAfter, c, member) }
 
-// AnnotationCopiedCA on the Secret of a CA has its fingerprint if it was copied from another etcd. The clients of that etcd would not learn
-// of a new CA, so this one stays until LastRenewal.
+// AnnotationCopiedCA marks a CA Secret that was copied from another etcd, and holds the CA's fingerprint. That etcd's clients would not
+// learn of a new CA, so the copied CA is not rotated before LastRenewal.
 const AnnotationCopiedCA = "etcd-operator.cozystack.io/copied-ca"
 
-// LastRenewal returns when a CA has to be replaced at the latest. Events and alerts about its end come before that.
+// LastRenewal returns when a CA has to be replaced at the latest. Events and alerts about its expiry come before that.
 func LastRenewal(ca *x509.Certificate) time.Time {
 	return ca.NotAfter.Add(-min(3*24*time.Hour, ca.NotAfter.Sub(ca.NotBefore)/3))
 }

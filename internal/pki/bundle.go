@@ -46,7 +46,8 @@ func ParseBundle(text []byte) (Bundle, error) {
 			return Bundle{}, errManyCertificates
 		}
 		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil && !bytes.Contains(rest, []byte(blockStart)) {
+		block, rest = pem.Decode(rest)
+		if block == nil && !bytes.Contains(rest, []byte(blockStart)) {
 			break
 		}
 		if block == nil || begun-countBlocks(rest) > 1 {

@@ -31,7 +31,7 @@ func PeerUsages() []x509.ExtKeyUsage {
 // ServerUsages returns the usages of the certificate that a member presents to clients. If clients need certificates (mutual), it needs
 // clientAuth too, because etcd's JSON gateway uses it to connect to its own member: server/embed/etcd.go, grpcGatewayDial in 3.5.35, 3.6.16
 // and 3.7.3 (etcd-io/etcd#9785, #16590). Without clientAuth gRPC works, but /v3/ returns errors. Before 3.7, which connects only on demand,
-// these errors also fill the log.
+// these errors also fill the container log.
 func ServerUsages(mutual bool) []x509.ExtKeyUsage {
 	if mutual {
 		return PeerUsages()
@@ -42,7 +42,7 @@ func ServerUsages(mutual bool) []x509.ExtKeyUsage {
 // ClientUsages returns the usages that the certificate of a client needs.
 func ClientUsages() []x509.ExtKeyUsage { return []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }
 
-// Need has the requirements that Check verifies for a certificate.
+// Need lists what Check verifies for a certificate.
 type Need struct {
 	Names  []string // DNS names and IP addresses that the certificate must cover
 	Usages []x509.ExtKeyUsage
@@ -88,7 +88,8 @@ func (p *Problems) add(kind error, format string, args ...any) {
 	p.List = append(p.List, Problem{kind, fmt.Sprintf(format, args...)})
 }
 
-// Check parses the data of a TLS Secret. If the certificate does not meet the need, the error is *Problems with everything that is wrong.
+// Check parses the data of a TLS Secret. If the certificate does not meet the requirements, the error is *Problems with everything that is
+// wrong.
 func Check(name string, data map[string][]byte, need Need) (Material, error) {
 	found := &Problems{Material: name}
 	m, err := Parse(data)
@@ -241,8 +242,8 @@ func earlierOf(a, b time.Time) time.Time {
 
 // allows reports whether a certificate allows a usage. As in package x509, a certificate without usages allows all of them.
 func allows(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
-	return len(leaf.ExtKeyUsage) == 0 && len(leaf.UnknownExtKeyUsage) == 0 ||
-		slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny) || slices.Contains(leaf.ExtKeyUsage, usage)
+	unrestricted := len(leaf.ExtKeyUsage) == 0 && len(leaf.UnknownExtKeyUsage) == 0
+	return unrestricted || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny) || slices.Contains(leaf.ExtKeyUsage, usage)
 }
 
 func usageName(usage x509.ExtKeyUsage) string {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// Users write the Secrets. The work for a key grows with the cube of its size, and cannot be canceled.
+// Secrets are untrusted input. The CPU time for a key grows with the cube of its size, and the computation cannot be canceled.
 const (
 	maxKeyBytes      = 4800 // RSA with 8,192 bits, the most that Go's TLS accepts
 	maxPublicKeyBits = 16384
@@ -15,7 +15,7 @@ const (
 )
 
 var (
-	errLargeKey         = fmt.Errorf("%w: the private key is larger than one of RSA with 8,192 bits", ErrUnparsable)
+	errLargeKey         = fmt.Errorf("%w: the private key is larger than an RSA key with 8,192 bits", ErrUnparsable)
 	errManyCertificates = fmt.Errorf("%w: it holds more than %d blocks", ErrUnparsable, maxCertificates)
 )
 

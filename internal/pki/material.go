@@ -31,19 +31,20 @@ type Material struct {
 // Parse parses the data of a TLS Secret. It does not check whether the certificate is valid: see Check.
 func Parse(data map[string][]byte) (Material, error) {
 	var m Material
-	var errs [3]error
-	if m.Chain, errs[0] = parseChain(data[ChainEntry]); errs[0] != nil {
-		errs[0] = fmt.Errorf("%s %w", ChainEntry, errs[0])
+	var errs []error
+	var err error
+	if m.Chain, err = parseChain(data[ChainEntry]); err != nil {
+		errs = append(errs, fmt.Errorf("%s %w", ChainEntry, err))
 	}
-	if m.key, errs[1] = parseKey(data[PrivateKeyEntry]); errs[1] != nil {
-		errs[1] = fmt.Errorf("%s %w", PrivateKeyEntry, errs[1])
+	if m.key, err = parseKey(data[PrivateKeyEntry]); err != nil {
+		errs = append(errs, fmt.Errorf("%s %w", PrivateKeyEntry, err))
 	}
 	if len(data[BundleEntry]) > 0 {
-		if m.Bundle, errs[2] = ParseBundle(data[BundleEntry]); errs[2] != nil {
-			errs[2] = fmt.Errorf("%s %w", BundleEntry, errs[2])
+		if m.Bundle, err = ParseBundle(data[BundleEntry]); err != nil {
+			errs = append(errs, fmt.Errorf("%s %w", BundleEntry, err))
 		}
 	}
-	return m, errors.Join(errs[:]...)
+	return m, errors.Join(errs...)
 }
 
 // ParsePair parses the data of a TLS Secret, and returns an error if the key and the certificate do not belong together.
@@ -53,7 +54,8 @@ func ParsePair(name string, data map[string][]byte) (Material, error) {
 		return m, fmt.Errorf("%s: %w", name, err)
 	}
 	found := &Problems{Material: name}
-	if found.checkKey(m); len(found.List) > 0 {
+	found.checkKey(m)
+	if len(found.List) > 0 {
 		return m, found
 	}
 	return m, nil

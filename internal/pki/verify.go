@@ -10,8 +10,8 @@ import (
 
 // verify checks that chain leads to a CA in trust, for this usage and at this time.
 //
-// The operator verifies the same chains in every reconcile pass, and checking their signatures again would take most of its time.
-// So verify remembers each success, together with the period in which all certificates up to the CA are valid.
+// The operator verifies the same chains in every reconcile, and checking their signatures again would take most of its time.
+// So verify caches each success, together with the period in which all certificates up to the CA are valid.
 func verify(chain []*x509.Certificate, trust Bundle, usage x509.ExtKeyUsage, at time.Time) error {
 	intermediates := NewBundle(chain[1:]...)
 	in := sha256.Sum256(slices.Concat(digest(chain[0]), intermediates.digest(), trust.digest(), []byte{byte(usage)}))

@@ -33,7 +33,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// respell rewrites a cron expression in lower case for the parser, which knows neither full names nor Sunday as day 7.
+// respell normalizes a lower-case cron expression for the parser, which knows neither full day and month names nor Sunday as day 7.
 func respell(spec string) string {
 	fields := strings.Fields(spec)
 	if len(fields) != 5 {

@@ -55,14 +55,16 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 // 2,3. Such a schedule needs no correction when daylight saving time begins or ends.
 func hasHourInterval(spec string) bool {
 	fields := strings.Fields(spec)
-	return spec == "@hourly" || len(fields) > 1 && strings.ContainsAny(fields[1], "*?/")
+	isInterval := len(fields) > 1 && strings.ContainsAny(fields[1], "*?/")
+	return spec == "@hourly" || isInterval
 }
 
 // nextLocalRun returns the next run of a schedule with fixed hours. It first finds the next matching wall-clock time, and then the moment
 // when the clocks at the location show it. So "30 2 * * *" runs exactly once in a night in which 2:30 is skipped or repeated.
 func nextLocalRun(fields *cron.SpecSchedule, after time.Time, location *time.Location) time.Time {
 	for shown := wallClock(after.In(location)); ; {
-		if shown = fields.Next(shown); shown.IsZero() {
+		shown = fields.Next(shown)
+		if shown.IsZero() {
 			return shown
 		}
 		if at := firstTimeShown(shown, location); at.After(after) {
@@ -84,7 +86,8 @@ func firstTimeShown(shown time.Time, location *time.Location) (at time.Time) {
 	// earlier moment.
 	for _, beside := range []time.Duration{-day, day} {
 		_, offset := shown.Add(beside).In(location).Zone()
-		if at = shown.Add(-time.Duration(offset) * time.Second).In(location); wallClock(at).Equal(shown) {
+		at = shown.Add(-time.Duration(offset) * time.Second).In(location)
+		if wallClock(at).Equal(shown) {
 			return at
 		}
 	}

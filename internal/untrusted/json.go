@@ -1,6 +1,6 @@
-// Package untrusted decodes JSON that a tenant can write, such as an annotation, a record in a bucket or the answer of a Pod.
+// Package untrusted decodes JSON that a tenant can write, such as an annotation, a record in a bucket or a Pod's response.
 //
-// Kubernetes' type for quantities computes 10^N for the exponent N. For "1e-999999999" that takes hours and gigabytes, and cannot be
+// resource.Quantity computes 10^N for the exponent N. For "1e-999999999" that takes hours and gigabytes, and cannot be
 // canceled. A number with a million digits takes minutes.
 package untrusted
 
@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-var errSlowQuantity = errors.New("a quantity has more than 64 digits, or an exponent of more than three")
+var errSlowQuantity = errors.New("a quantity has more than 64 digits, or an exponent of more than three digits")
 
 // Decode is json.Unmarshal, except that a quantity with too many digits or too long an exponent is an error.
 func Decode[T any](text []byte) (value T, err error) {
@@ -25,13 +25,13 @@ func Decode[T any](text []byte) (value T, err error) {
 	return value, err
 }
 
-// MayHang reports whether text has what looks like such a quantity.
+// MayHang reports whether text seems to contain a quantity that is too slow to parse.
 func MayHang(text []byte) bool {
 	_, changed := defuse(text)
 	return changed
 }
 
-// Try calls decode with a harmless copy of text. If that succeeds, it is safe to decode text itself.
+// Try calls decode with a copy of text in which slow quantities are made invalid. If that succeeds, it is safe to decode text itself.
 func Try(text []byte, decode func(harmless []byte) error) error {
 	harmless, changed := defuse(text)
 	err := decode(harmless)
@@ -41,15 +41,17 @@ func Try(text []byte, decode func(harmless []byte) error) error {
 	return err
 }
 
-// defuse returns a copy of text in which such numbers have an x for one character. As quantities they then fail at once. As strings,
-// such as the ID 12e3456, they still decode.
+// defuse replaces one character of each slow number with an x: 1e-999999999 becomes 1x-999999999. In a quantity field, the result fails
+// to parse at once. In a string field, such as the ID 12e3456, it still decodes.
 func defuse(text []byte) (defused []byte, changed bool) {
-	run := 0 // of digits
+	run := 0 // consecutive digits
 	for i, c := range text {
-		if run++; c < '0' || c > '9' {
+		run++
+		if c < '0' || c > '9' {
 			run = 0
 		}
-		if run == maxDigits+1 || (c == 'e' || c == 'E') && beginsLongExponent(text, i) {
+		longExponent := (c == 'e' || c == 'E') && beginsLongExponent(text, i)
+		if run == maxDigits+1 || longExponent {
 			if !changed {
 				defused = bytes.Clone(text)
 				changed = true
@@ -73,14 +75,15 @@ func beginsLongExponent(text []byte, at int) bool {
 }
 
 func isLongExponent(text []byte) bool {
-	if len(text) == 0 || text[0] > '9' { // most cases, quickly
+	if len(text) == 0 || text[0] > '9' { // fast path
 		return false
 	}
 	text = bytes.TrimLeft(text, "+-")
 	rest := bytes.TrimLeft(text, digits)
-	return len(text)-len(rest) >= 4 && (len(rest) == 0 || rest[0] != '-' && !isLetter(rest[0]))
+	partOfWord := len(rest) > 0 && (rest[0] == '-' || isLetter(rest[0])) // as in a UID
+	return len(text)-len(rest) >= 4 && !partOfWord
 }
 
 func endsWithLetter(text []byte) bool { return len(text) > 0 && isLetter(text[len(text)-1]) }
 
-func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+func isLetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }

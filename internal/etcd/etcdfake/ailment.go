@@ -2,10 +2,10 @@ package etcdfake
 
 import "time"
 
-// Ailment is a fault under which a member runs on, and answers the calls that need no quorum. The zero Ailment is none.
+// Ailment is a gray failure: the member keeps running, and serves the calls that need no quorum. The zero value means healthy.
 type Ailment struct {
 	// These two only show in samples.
-	SyncTime  time.Duration // of its log
+	SyncTime  time.Duration // WAL fsync latency
 	BusyCores float64       // clients use up all the CPU that it gets, which is this much
 
 	CutFromAll bool   // it exchanges no messages with any peer
@@ -13,14 +13,14 @@ type Ailment struct {
 
 	// With these, it keeps its leader but fails all reads, and cannot lead.
 	CutOneWay    bool // no peer gets its messages
-	DiskHangs    bool // it stores nothing, and so answers no peer
+	DiskHangs    bool // it stores nothing, and so responds to no peer
 	LosesPackets bool // it replicates and votes, but the leader confirms no read in time
 }
 
-// Afflict sets the ailment of the member with this peer URL. It outlasts a restart.
+// Afflict sets the fault of the member with this peer URL. It outlasts a restart.
 func (w *World) Afflict(peerURL string, a Ailment) { w.change(func() { w.ailments[peerURL] = a }) }
 
-// SlowDisk afflicts a member with nothing but syncs that take this long. With 0, it is well again.
+// SlowDisk makes slow WAL fsyncs a member's only fault. With 0, the member is healthy again.
 func (w *World) SlowDisk(peerURL string, syncTime time.Duration) {
 	w.Afflict(peerURL, Ailment{SyncTime: syncTime})
 }
@@ -29,7 +29,8 @@ func (p *Process) ailment() Ailment { return p.world.ailments[p.args.PeerURL] }
 
 func (p *Process) isCutFrom(q *Process) bool {
 	a := p.ailment()
-	return p.world.cuts[[2]string{p.args.PeerURL, q.args.PeerURL}] || p != q && (a.CutFromAll || a.CutFrom == q.args.PeerURL)
+	cutByFault := p != q && (a.CutFromAll || a.CutFrom == q.args.PeerURL)
+	return p.world.cuts[[2]string{p.args.PeerURL, q.args.PeerURL}] || cutByFault
 }
 
 // isSilent reports whether p sends its peers nothing, not even a vote.

@@ -46,7 +46,7 @@ func (p *Process) refusesWrites(kind etcd.AlarmType) bool {
 	return p.hasAlarm(kind) && !p.state().alarmsLifted
 }
 
-// Disarm implements etcd.Changer. It goes through the log (etcd: apply.go, Alarm).
+// Disarm implements etcd.Changer. It goes through the Raft log (etcd: apply.go, Alarm).
 func (c *client) Disarm(ctx context.Context, alarm etcd.Alarm) error {
 	if alarm.Type != etcd.AlarmNoSpace && alarm.Type != etcd.AlarmCorrupt {
 		return fmt.Errorf("disarm: unknown alarm %q", alarm.Type)

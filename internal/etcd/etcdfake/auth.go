@@ -36,7 +36,8 @@ type token struct {
 
 // clone returns a copy that may be modified, and counts one change in it.
 func (a authority) clone() authority {
-	a.users, a.roles = maps.Clone(a.users), maps.Clone(a.roles)
+	a.users = maps.Clone(a.users)
+	a.roles = maps.Clone(a.roles)
 	if a.users == nil {
 		a.users = map[string]user{}
 		a.roles = map[string][]etcd.Permission{}
@@ -59,8 +60,8 @@ func (p *Process) acceptsToken(t *token) bool {
 	return known && u.passwordChange == t.passwordChange && a.disabled == t.disabled
 }
 
-// caller returns the name of the user that the client is logged in as at p, and logs in if necessary. Without a username, it is the
-// common name of the client's certificate, or empty.
+// caller returns the name of the user that the client is authenticated as at p, and authenticates if necessary. Without a username, it is
+// the common name of the client's certificate, or empty.
 func (c *client) caller(p *Process) (string, error) {
 	if c.target.Username == "" {
 		if secure := c.target.TLS; secure != nil && len(secure.Certificates) > 0 && secure.Certificates[0].Leaf != nil {
@@ -80,12 +81,12 @@ func (c *client) caller(p *Process) (string, error) {
 	return c.token.user, nil
 }
 
-// login logs in at the member. If that is a learner, it tries the voters in turn.
+// login authenticates at the member. If that is a learner, it tries the voters in turn.
 func (c *client) login(p *Process) error {
 	if !p.state().isLearner(p.data.memberID) {
 		return c.loginAt(p)
 	}
-	err := fmt.Errorf("%w: log in: %w", etcd.ErrAuthRequired, etcd.ErrLearnerRefuses)
+	err := fmt.Errorf("%w: authenticate: %w", etcd.ErrAuthRequired, etcd.ErrLearnerRefuses)
 	for _, voter := range c.target.LoginAt {
 		q := c.world.find(func(p *Process) bool { return p.args.ClientURL == voter.Endpoint })
 		if c.world.checkAnswers(q) != nil || q.state().isLearner(q.data.memberID) {
@@ -98,7 +99,7 @@ func (c *client) login(p *Process) error {
 	return err
 }
 
-// LogIn implements etcd.Authority.
+// LogIn implements etcd.AuthClient.
 func (c *client) LogIn(ctx context.Context) error {
 	return c.call(ctx, "LogIn", false, func(p *Process) error {
 		if p.state().auth.on {
@@ -118,7 +119,7 @@ func (c *client) LogIn(ctx context.Context) error {
 // the order of its goroutines.
 func (w *World) HideLogins() { w.change(func() { w.hidesLogins = true }) }
 
-// loginAt logs in at one voter. The token goes through the log (etcd: v3_server.go, Authenticate).
+// loginAt authenticates at one voter. The token goes through the Raft log (etcd: v3_server.go, Authenticate).
 func (c *client) loginAt(p *Process) error {
 	name := c.target.Username
 	u, known := p.state().auth.users[name]
@@ -126,9 +127,9 @@ func (c *client) loginAt(p *Process) error {
 	case c.world.checkRead(p) != nil:
 		return fmt.Errorf("%w: %w", etcd.ErrLoginUnanswered, errNoAnswer)
 	case known && u.password == "":
-		return fmt.Errorf("%w: log in", etcd.ErrNoPassword)
+		return fmt.Errorf("%w: authenticate", etcd.ErrNoPassword)
 	case !known || u.password != c.target.Password.Reveal():
-		return fmt.Errorf("%w: log in", etcd.ErrAuthFailed)
+		return fmt.Errorf("%w: authenticate", etcd.ErrAuthFailed)
 	}
 	next := *p.state()
 	if c.world.hidesLogins {

@@ -86,7 +86,8 @@ func (p *Process) countConnected() int {
 	count := 0
 	for _, m := range p.state().voters() {
 		link, active := p.peers[m.ID]
-		if m.ID == p.data.memberID || active && p.world.clock.Since(link.since) > healthInterval {
+		connected := active && p.world.clock.Since(link.since) > healthInterval
+		if m.ID == p.data.memberID || connected {
 			count++
 		}
 	}

@@ -26,7 +26,7 @@ func (d dialer) Dial(t etcd.Target) (etcd.Client, error) {
 
 func checkURL(s string) error {
 	u, err := url.Parse(s)
-	if err == nil && (u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
+	if err == nil && ((u.Scheme != "http" && u.Scheme != "https") || u.Host == "") {
 		err = fmt.Errorf("%q is not an http or https URL", s)
 	}
 	return err
@@ -91,7 +91,7 @@ func (c *client) fault(method string, changes bool) Fault {
 // errNoAnswer is the error of calls that would run into their deadline with a real etcd.
 var errNoAnswer = fmt.Errorf("no answer in time: %w", context.DeadlineExceeded)
 
-// changeError returns the error of a change. Without an answer, the change may or may not have been made.
+// changeError returns the error of a change. Without a response, the change may or may not have been made.
 func changeError(err error) error {
 	if err == errNoAnswer { //nolint:errorlint // this very value
 		return fmt.Errorf("%w: %w", etcd.ErrAmbiguous, err)
@@ -99,7 +99,7 @@ func changeError(err error) error {
 	return err
 }
 
-// checkAnswers returns an error if a member does not answer clients. A member that is still starting (see publishMembers) refuses even the
+// checkAnswers returns an error if a member does not respond clients. A member that is still starting (see publishMembers) refuses even the
 // connection.
 func (w *World) checkAnswers(p *Process) error {
 	if p == nil || !p.serving {
@@ -217,7 +217,8 @@ func (c *client) Members(ctx context.Context) (etcd.MemberList, error) {
 		}
 		list.ClusterID = p.data.clusterID
 		for _, m := range p.state().members {
-			m.PeerURLs, m.ClientURLs = slices.Clone(m.PeerURLs), slices.Clone(m.ClientURLs)
+			m.PeerURLs = slices.Clone(m.PeerURLs)
+			m.ClientURLs = slices.Clone(m.ClientURLs)
 			list.Members = append(list.Members, m)
 		}
 		return nil
@@ -225,7 +226,7 @@ func (c *client) Members(ctx context.Context) (etcd.MemberList, error) {
 	return list, err
 }
 
-// Alarms implements etcd.Reader. It goes through the log (etcd: v3_server.go, Alarm).
+// Alarms implements etcd.Reader. It goes through the Raft log (etcd: v3_server.go, Alarm).
 func (c *client) Alarms(ctx context.Context) ([]etcd.Alarm, error) {
 	var alarms []etcd.Alarm
 	err := c.call(ctx, "Alarms", false, refusedByLearner(c.asUser(func(p *Process) error {

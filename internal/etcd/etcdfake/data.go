@@ -73,7 +73,7 @@ func (e *entry) keys() []string {
 	return keys
 }
 
-// Compact drops the history before a revision, as a client of the cluster does.
+// Compact compacts the key space up to a revision, as a client of the cluster does.
 func (p *Process) Compact(revision int64) error {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()

@@ -38,7 +38,9 @@ func (w *World) Fork(clock clock.PassiveClock) *World {
 	forked := map[*Process]*Process{}
 	for _, p := range w.processes {
 		q := *p
-		q.world, q.data, q.match = f, copyOf(p.data), maps.Clone(p.match)
+		q.world = f
+		q.data = copyOf(p.data)
+		q.match = maps.Clone(p.match)
 		forked[p] = &q
 		f.processes = append(f.processes, &q)
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// entry is an entry of a raft log. Entries are linked backwards, so an entry also stands for the whole log that ends with it. A nil entry
+// entry is an entry of a Raft log. Entries are linked backwards, so an entry also stands for the whole log that ends with it. A nil entry
 // is the empty log.
 type entry struct {
 	prev        *entry
@@ -64,7 +64,10 @@ func (e *entry) newer(other *entry) bool {
 	if e == nil || other == nil {
 		return e != nil
 	}
-	return e.term > other.term || e.term == other.term && e.index > other.index
+	if e.term != other.term {
+		return e.term > other.term
+	}
+	return e.index > other.index
 }
 
 // continues reports whether the log e begins with the log other.

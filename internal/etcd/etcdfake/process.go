@@ -14,7 +14,7 @@ type Process struct {
 	data  *volume
 	exit  *Exit
 
-	tokensValidAfter *entry // end of the log when the process started or first caught up; it rejects login tokens that were issued before
+	tokensValidAfter *entry // end of the log when the process started or first caught up; it rejects auth tokens that were issued before
 	serving          bool   // it answers clients
 	leader           uint64
 	match            map[uint64]uint64 // while it leads: how many entries of its log each member has
@@ -46,7 +46,7 @@ func (p *Process) Exited() *Exit {
 	return p.exit
 }
 
-// Ready reports whether the member would answer 200 on /readyz: it serves clients, is a voter, and can read linearizably.
+// Ready reports whether the member would respond 200 on /readyz: it serves clients, is a voter, and can read linearizably.
 func (p *Process) Ready() bool {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()
@@ -101,7 +101,7 @@ func (p *Process) SetDBSize(total, inUse int64) {
 	})
 }
 
-// IsDefragmenting reports whether the member does not answer because it is being defragmented.
+// IsDefragmenting reports whether the member does not respond because it is being defragmented.
 func (p *Process) IsDefragmenting() bool {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()

@@ -49,7 +49,9 @@ func (p *Process) count() {
 	if p.world.checkRead(p) != nil {
 		s.LateReads += n
 	}
-	s.Received, s.Trips, s.TripTime = cloneMap(s.Received), cloneMap(s.Trips), cloneMap(s.TripTime) // earlier samples and forks keep theirs
+	s.Received = cloneMap(s.Received) // earlier samples and forks keep their maps
+	s.Trips = cloneMap(s.Trips)
+	s.TripTime = cloneMap(s.TripTime)
 	for id, peer := range p.peers {
 		if !peer.process.isStalled() {
 			s.Received[id] += n

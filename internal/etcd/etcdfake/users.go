@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// readAuth reads users or roles through the log. While authentication is on, that requires root (etcd: apply/auth.go, needAdminPermission).
+// readAuth reads users or roles through the Raft log. While authentication is on, that requires root (etcd: apply/auth.go,
+// needAdminPermission).
 func (c *client) readAuth(ctx context.Context, method string, read func(a authority) error) error {
 	return c.call(ctx, method, false, refusedByLearner(func(p *Process) error {
 		if err := c.world.checkRead(p); err != nil {
@@ -49,7 +50,7 @@ func (c *client) changeAuth(ctx context.Context, method string, change func(a *a
 // errUnchanged means that there is nothing to change.
 var errUnchanged = errors.New("unchanged")
 
-// AuthStatus implements etcd.Authority. 3.7 answers without a login.
+// AuthStatus implements etcd.AuthClient. 3.7 answers without credentials.
 func (c *client) AuthStatus(ctx context.Context) (etcd.AuthStatus, error) {
 	var status etcd.AuthStatus
 	read := func(p *Process) {
@@ -73,7 +74,7 @@ func (c *client) AuthStatus(ctx context.Context) (etcd.AuthStatus, error) {
 	return status, err
 }
 
-// EnableAuth implements etcd.Authority.
+// EnableAuth implements etcd.AuthClient.
 func (c *client) EnableAuth(ctx context.Context) error {
 	return c.changeAuth(ctx, "EnableAuth", func(a *authority) error {
 		if a.on {
@@ -87,7 +88,7 @@ func (c *client) EnableAuth(ctx context.Context) error {
 	})
 }
 
-// DisableAuth implements etcd.Authority.
+// DisableAuth implements etcd.AuthClient.
 func (c *client) DisableAuth(ctx context.Context) error {
 	return c.changeAuth(ctx, "DisableAuth", func(a *authority) error {
 		if !a.on {
@@ -99,7 +100,7 @@ func (c *client) DisableAuth(ctx context.Context) error {
 	})
 }
 
-// Users implements etcd.Authority.
+// Users implements etcd.AuthClient.
 func (c *client) Users(ctx context.Context) (names []string, err error) {
 	err = c.readAuth(ctx, "Users", func(a authority) error {
 		names = slices.Sorted(maps.Keys(a.users))
@@ -108,7 +109,7 @@ func (c *client) Users(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// User implements etcd.Authority.
+// User implements etcd.AuthClient.
 func (c *client) User(ctx context.Context, name string) (found etcd.User, err error) {
 	err = c.readAuth(ctx, "User", func(a authority) error {
 		u, known := a.users[name]
@@ -121,7 +122,7 @@ func (c *client) User(ctx context.Context, name string) (found etcd.User, err er
 	return found, err
 }
 
-// AddUser implements etcd.Authority.
+// AddUser implements etcd.AuthClient.
 func (c *client) AddUser(ctx context.Context, name string, password etcd.Secret) error {
 	if err := etcd.CheckPassword(password); err != nil {
 		return fmt.Errorf("add user: %w", err)
@@ -138,13 +139,14 @@ func (c *client) AddUser(ctx context.Context, name string, password etcd.Secret)
 	})
 }
 
-// ChangePassword implements etcd.Authority.
+// ChangePassword implements etcd.AuthClient.
 func (c *client) ChangePassword(ctx context.Context, name string, password etcd.Secret) error {
 	if err := etcd.CheckPassword(password); err != nil {
 		return fmt.Errorf("change password: %w", err)
 	}
 	return c.changeUser(ctx, "ChangePassword", name, func(a *authority, u user) error {
-		if u.passwordChange = a.changes; u.password != "" {
+		u.passwordChange = a.changes
+		if u.password != "" {
 			u.password = password.Reveal()
 		}
 		a.users[name] = u
@@ -152,7 +154,7 @@ func (c *client) ChangePassword(ctx context.Context, name string, password etcd.
 	})
 }
 
-// AddUserWithoutPassword adds a user that can log in only with a certificate, as "etcdctl user add --no-password" does.
+// AddUserWithoutPassword adds a user that can authenticate only with a certificate, as "etcdctl user add --no-password" does.
 func (p *Process) AddUserWithoutPassword(name string) error {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()
@@ -163,7 +165,7 @@ func (p *Process) AddUserWithoutPassword(name string) error {
 	return p.world.commit(p, &next, "")
 }
 
-// DeleteUser implements etcd.Authority.
+// DeleteUser implements etcd.AuthClient.
 func (c *client) DeleteUser(ctx context.Context, name string) error {
 	return c.changeAuth(ctx, "DeleteUser", func(a *authority) error {
 		if _, known := a.users[name]; a.on && name == etcd.Root {
@@ -186,7 +188,7 @@ func (c *client) changeUser(ctx context.Context, method, name string, change fun
 	})
 }
 
-// GrantRole implements etcd.Authority.
+// GrantRole implements etcd.AuthClient.
 func (c *client) GrantRole(ctx context.Context, name, role string) error {
 	return c.changeUser(ctx, "GrantRole", name, func(a *authority, u user) error {
 		if _, known := a.roles[role]; !known && role != etcd.Root {
@@ -201,7 +203,7 @@ func (c *client) GrantRole(ctx context.Context, name, role string) error {
 	})
 }
 
-// RevokeRole implements etcd.Authority.
+// RevokeRole implements etcd.AuthClient.
 func (c *client) RevokeRole(ctx context.Context, name, role string) error {
 	return c.changeAuth(ctx, "RevokeRole", func(a *authority) error {
 		u, known := a.users[name]
@@ -223,7 +225,7 @@ func without(roles []string, role string) []string {
 	return slices.DeleteFunc(slices.Clone(roles), func(r string) bool { return r == role })
 }
 
-// Roles implements etcd.Authority.
+// Roles implements etcd.AuthClient.
 func (c *client) Roles(ctx context.Context) (names []string, err error) {
 	err = c.readAuth(ctx, "Roles", func(a authority) error {
 		names = slices.Sorted(maps.Keys(a.roles))
@@ -232,7 +234,7 @@ func (c *client) Roles(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// Role implements etcd.Authority.
+// Role implements etcd.AuthClient.
 func (c *client) Role(ctx context.Context, name string) (found etcd.Role, err error) {
 	err = c.readAuth(ctx, "Role", func(a authority) error {
 		permissions, known := a.roles[name]
@@ -245,7 +247,7 @@ func (c *client) Role(ctx context.Context, name string) (found etcd.Role, err er
 	return found, err
 }
 
-// AddRole implements etcd.Authority.
+// AddRole implements etcd.AuthClient.
 func (c *client) AddRole(ctx context.Context, name string) error {
 	return c.changeAuth(ctx, "AddRole", func(a *authority) error {
 		if name == "" {
@@ -259,7 +261,7 @@ func (c *client) AddRole(ctx context.Context, name string) error {
 	})
 }
 
-// DeleteRole implements etcd.Authority.
+// DeleteRole implements etcd.AuthClient.
 func (c *client) DeleteRole(ctx context.Context, name string) error {
 	return c.changeAuth(ctx, "DeleteRole", func(a *authority) error {
 		if _, known := a.roles[name]; a.on && name == etcd.Root {
@@ -277,8 +279,8 @@ func (c *client) DeleteRole(ctx context.Context, name string) error {
 	})
 }
 
-// GrantPermission implements etcd.Authority. Like auth/store.go, it replaces a permission only if it is the first of the role's permissions
-// with the same key.
+// GrantPermission implements etcd.AuthClient. Like auth/store.go, it replaces a permission only if it is the first of the role's
+// permissions with the same key.
 func (c *client) GrantPermission(ctx context.Context, role string, p etcd.Permission) error {
 	if err := p.Check(); err != nil {
 		return fmt.Errorf("grant permission: %w", err)
@@ -301,7 +303,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p etcd.Permis
 	})
 }
 
-// RevokePermission implements etcd.Authority.
+// RevokePermission implements etcd.AuthClient.
 func (c *client) RevokePermission(ctx context.Context, role string, p etcd.Permission) error {
 	return c.changeAuth(ctx, "RevokePermission", func(a *authority) error {
 		permissions, known := a.roles[role]

@@ -73,7 +73,8 @@ func (s *state) continueDowngrade(lowest, highest string) {
 func (w *World) memberVersions(l *Process) (lowest, highest string) {
 	for _, m := range l.state().members {
 		p := w.member(l.data.clusterID, m.ID)
-		if p == nil || p != l && !w.linked(l, p) {
+		reachable := p != nil && (p == l || w.linked(l, p))
+		if !reachable {
 			return "", ""
 		}
 		runs := minor(p.args.Version)
@@ -96,7 +97,7 @@ func isOlder(a, b string) bool {
 	if _, err := fmt.Sscanf(b, "%d.%d", &x, &y); err != nil {
 		return false
 	}
-	return m < x || m == x && n < y
+	return m < x || (m == x && n < y)
 }
 
 // minorBefore returns the previous minor version.
@@ -112,7 +113,8 @@ func minorBefore(version string) string {
 func (c *client) ClusterVersion(ctx context.Context) (string, error) {
 	var version string
 	err := c.call(ctx, "ClusterVersion", false, func(p *Process) error {
-		if version = p.state().version; version != "" {
+		version = p.state().version
+		if version != "" {
 			version += ".0"
 		}
 		return nil

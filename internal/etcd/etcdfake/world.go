@@ -31,13 +31,13 @@ type World struct {
 	versionsChecked time.Time // when leaders last checked the versions of members
 	inject          func(Call) Fault
 
-	defragmentationTime time.Duration // how long members do not answer while they are defragmented
+	defragmentationTime time.Duration // how long members do not respond while they are defragmented
 	hashCheckTime       time.Duration
 }
 
 // volume is a data directory.
 type volume struct {
-	formatted bool // it has a write-ahead log
+	formatted bool // it has a WAL
 	clusterID uint64
 	memberID  uint64
 	term      uint64
@@ -66,7 +66,7 @@ func New(clock clock.PassiveClock) *World {
 // Dialer returns a Dialer for the client URLs of the members.
 func (w *World) Dialer() etcd.Dialer { return dialer{w} }
 
-// HasData reports whether a volume has a write-ahead log. etcd uses the same check to find out whether a member has started before.
+// HasData reports whether a volume has a WAL. etcd uses the same check to find out whether a member has started before.
 func (w *World) HasData(volume string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 
 const (
 	patience       = 2 * time.Minute        // timeout for events that are expected; it costs nothing if they happen
-	deadline       = time.Second            // for a call that gets no answer
+	deadline       = time.Second            // for a call that gets no response
 	pause          = 100 * time.Millisecond // between two attempts
 	maxAttempts    = int(patience / pause)  // attempts until an expected state must be reached
 	healthInterval = 5 * time.Second        // etcd's HealthInterval
@@ -102,7 +102,7 @@ func (c *cluster) dialNow(t testing.TB, name string) etcd.Client {
 	return client
 }
 
-// dialAs returns a client with the given credentials. If the member is a learner, the client logs in at one of the other members.
+// dialAs returns a client with the given credentials. If the member is a learner, the client authenticates at one of the other members.
 func (c *cluster) dialAs(t testing.TB, name, user string, password etcd.Secret) etcd.Client {
 	t.Helper()
 	_, clientURL := c.h.Address(name)
@@ -234,7 +234,8 @@ func (c *cluster) waitExit(t testing.TB, name string) etcdfake.Exit {
 	t.Helper()
 	var exit *etcdfake.Exit
 	c.eventually(t, name+" exit", func() error {
-		if exit = c.h.Exited(t, name); exit == nil {
+		exit = c.h.Exited(t, name)
+		if exit == nil {
 			return errors.New("still running")
 		}
 		return nil
@@ -262,7 +263,7 @@ func (c *cluster) join(t testing.TB, name string, others ...string) {
 	c.waitServing(t, name)
 }
 
-// change repeats do until it succeeds. It retries after the transient errors, and after an attempt without an answer. etcd may have made
+// change repeats do until it succeeds. It retries after the transient errors, and after an attempt without a response. etcd may have made
 // the change in such an attempt, so from then on the error alreadyDone counts as success, such as ErrMemberNotFound for a removal.
 func (c *cluster) change(t testing.TB, what string, do func(context.Context) error, alreadyDone error, transient ...error) {
 	t.Helper()
@@ -283,7 +284,7 @@ func (c *cluster) add(t testing.TB, via, name string) etcd.Member {
 	return c.addRetrying(t, via, name, etcd.ErrUnhealthyCluster)
 }
 
-// addRetrying adds a learner. It retries only after the transient errors, or if it got no answer.
+// addRetrying adds a learner. It retries only after the transient errors, or if it got no response.
 func (c *cluster) addRetrying(t testing.TB, via, name string, transient ...error) etcd.Member {
 	t.Helper()
 	peerURL, _ := c.h.Address(name)
@@ -292,7 +293,7 @@ func (c *cluster) addRetrying(t testing.TB, via, name string, transient ...error
 		added, err = c.dial(t, via).AddLearner(ctx, peerURL)
 		return err
 	}, etcd.ErrPeerURLExists, transient...)
-	if added.ID == 0 { // the answer was lost
+	if added.ID == 0 { // the response was lost
 		added, _ = c.member(t, via, name)
 	}
 	return added
@@ -305,7 +306,7 @@ func (c *cluster) promote(t testing.TB, via string, id uint64) {
 	c.change(t, "promote the learner", promote, etcd.ErrNotLearner, etcd.ErrLearnerNotReady)
 }
 
-// remove removes a member. It retries only after the transient errors, or if it got no answer.
+// remove removes a member. It retries only after the transient errors, or if it got no response.
 func (c *cluster) remove(t testing.TB, via string, id uint64, transient ...error) {
 	t.Helper()
 	remove := func(ctx context.Context) error { return c.dial(t, via).Remove(ctx, id) }

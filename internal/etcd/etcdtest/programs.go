@@ -22,7 +22,7 @@ const (
 	realVariable     = "ETCD_CONTRACT_REAL" // 1 enables the tests that need real programs
 	versionsVariable = "CONTRACT_VERSIONS"  // versions of etcd to test, separated by commas
 	fullVariable     = "CONTRACT_FULL"      // 1 makes randomized tests run for long
-	binVariable      = "ETCD_BIN_DIR"       // folder with the programs; by default .testbed/bin of the repository
+	binVariable      = "ETCD_BIN_DIR"       // directory with the programs; by default .testbed/bin of the repository
 )
 
 // NeedReal skips a test that needs real programs, unless ETCD_CONTRACT_REAL is 1.
@@ -71,12 +71,12 @@ func Program(t testing.TB, name string) string {
 		_, err = exec.LookPath(path)
 	}
 	if err != nil {
-		t.Fatalf(`%v: "make test-contract" builds it, or point %s at a folder that has %s`, err, binVariable, name)
+		t.Fatalf(`%v: "make test-contract" builds it, or point %s at a directory that has %s`, err, binVariable, name)
 	}
 	return path
 }
 
-// BuildLauncher builds etcd-launcher from this source tree into a temporary folder, and returns its path.
+// BuildLauncher builds etcd-launcher from this source tree into a temporary directory, and returns its path.
 func BuildLauncher(t testing.TB) string {
 	t.Helper()
 	run := func(args ...string) string {
@@ -91,7 +91,7 @@ func BuildLauncher(t testing.TB) string {
 		}
 		return string(out)
 	}
-	// Reading the source folders makes the cached result of go test depend on them. An import does not: the linker drops unused code.
+	// Reading the source directorys makes the cached result of go test depend on them. An import does not: the linker drops unused code.
 	for dir := range strings.Lines(run("list", "-deps", "-f", "{{if not .Standard}}{{.Dir}}{{end}}")) {
 		if _, err := os.ReadDir(strings.TrimSpace(dir)); err != nil {
 			t.Fatal(err)

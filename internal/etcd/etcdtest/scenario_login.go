@@ -118,7 +118,7 @@ func (c *cluster) checkRights(t testing.TB, client etcd.Client, has requiredRigh
 		if r.needs > has {
 			want = refusal
 		}
-		if err := r.make(within(t, patience), client); want == nil && err != nil || want != nil && !errors.Is(err, want) {
+		if err := r.make(within(t, patience), client); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", r.name, err, want)
 		}
 	}

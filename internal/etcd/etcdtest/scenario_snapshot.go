@@ -100,7 +100,7 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 			t.Fatalf("begin a snapshot: %v", err)
 		}
 		c.h.Kill(t, others[1])
-		if data, err := io.ReadAll(s); err == nil && int64(len(data)) != s.Bytes || errors.Is(err, io.EOF) {
+		if data, err := io.ReadAll(s); (err == nil && int64(len(data)) != s.Bytes) || errors.Is(err, io.EOF) {
 			t.Errorf("%d of %d bytes end with %v", len(data), s.Bytes, err)
 		}
 		_, err = saver.Snapshot(within(t, patience))

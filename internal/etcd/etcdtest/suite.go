@@ -39,7 +39,7 @@ type Harness interface {
 	Put(t testing.TB, name string, keys int) error
 	// AddUserWithoutPassword adds a user through a member, while authentication is off.
 	AddUserWithoutPassword(t testing.TB, name, user string)
-	// Compact drops the history before a revision, through a member.
+	// Compact compacts the key space up to a revision, through a member.
 	Compact(t testing.TB, name string, revision int64)
 	// Corrupt changes values in the database of a stopped member.
 	Corrupt(t testing.TB, name string)

@@ -8,7 +8,7 @@ type versionFeatures struct {
 	quota          bool // Status contains the quota
 	namesCorrupt   bool // the alarm after a compaction names the member with other data
 	separateAlarms bool // an alarm stops writes until it is disarmed, even if another one was disarmed
-	statusOfAuth   bool // AuthStatus needs no login
+	statusOfAuth   bool // AuthStatus needs no credentials
 }
 
 func featuresOf(version string) versionFeatures {

@@ -20,7 +20,7 @@ const ClusterID = "c1"
 // Answer answers one call.
 type Answer func(grpc.ServerStream) error
 
-// Answers are by the full name of the method. Other calls get the answer of a healthy member.
+// Answers are by the full name of the method. Other calls get the response of a healthy member.
 type Answers map[string]Answer
 
 // Header returns the header of a healthy answer.
@@ -38,7 +38,7 @@ func Serve(listener net.Listener, answers Answers) *grpc.Server {
 				return answer(stream)
 			}
 		}
-		return stream.SendMsg(&pb.RangeResponse{Header: Header()}) // every answer begins with the header
+		return stream.SendMsg(&pb.RangeResponse{Header: Header()}) // every response begins with the header
 	}))
 	go func() { _ = server.Serve(listener) }()
 	return server

@@ -1,5 +1,6 @@
-// Package etcdctl makes etcdctl work without flags in the container of a member. The launcher is installed as etcdctl in the first folder
-// of the container's PATH. It calls the real etcdctl with the flags that are needed to reach the member: its endpoint and the certificates.
+// Package etcdctl makes etcdctl work without flags in the container of a member. The launcher is installed as etcdctl in the first
+// directory of the container's PATH. It calls the real etcdctl with the flags that are needed to reach the member: its endpoint and the
+// certificates.
 //
 // It uses flags and not environment variables, because etcdctl fails if a setting is given in both ways. So users can still set the
 // variables themselves.

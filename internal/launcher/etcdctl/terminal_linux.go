@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// hideInput stops a terminal from showing what people type. It returns a function that undoes this, or nil if file is not a terminal.
+// hideInput turns off terminal echo. It returns a function that undoes this, or nil if file is not a terminal.
 func hideInput(file *os.File) (show func()) {
 	var before syscall.Termios
 	control := func(request uintptr, settings *syscall.Termios) bool {

@@ -18,8 +18,8 @@ const (
 	writable = 0x2
 )
 
-// reportClosedFile names owner and mode of the first file that is closed to the etcd of command. etcd logs only the path. This is no check
-// before the start, because etcd can do without some of these files.
+// reportClosedFile prints the owner and mode of the first file in etcd's flags that etcd cannot access. etcd itself logs only the path.
+// It runs only after etcd has failed, because etcd can start without some of these files.
 func reportClosedFile(command []string) {
 	for _, arg := range command {
 		var err error

@@ -12,47 +12,49 @@ import (
 	"path/filepath"
 )
 
-// CheckLog refuses a write-ahead log that is damaged in a part that etcd had flushed to the disk.
+// CheckLog refuses a WAL that is damaged in a part that etcd had flushed to the disk.
 //
-// A crash can leave the last write incomplete, so etcd cuts its newest log file at a record that has a wrong length or a sector of zeros.
-// But etcd does not look at what follows. If a disk damages a record in the middle, etcd drops all later entries and votes without them.
+// A crash can leave the last write incomplete, so etcd truncates its newest WAL file at a record that has a wrong length or a sector of
+// zeros. But etcd does not look at what follows. If a disk damages a record in the middle, etcd drops all later entries and votes without
+// them.
 //
 // The records after the damage tell the two cases apart. etcd writes entries, then its state, and flushes before it writes anything else:
 //
 //	entry state ????? entry state          the last write may be incomplete: etcd may start
 //	entry state ????? entry state entry    the damaged record had been flushed: etcd must not start
 func (v Volume) CheckLog() error {
-	logs, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
-	if err != nil || len(logs) == 0 {
+	walFiles, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
+	if err != nil || len(walFiles) == 0 {
 		return err
 	}
-	newest := logs[len(logs)-1]
+	newest := walFiles[len(walFiles)-1]
 	at, err := findDamage(newest)
 	if err != nil || at == undamaged {
 		return err
 	}
-	// If etcd still runs, it may have written past the place where the first reading found the end. Real damage stays where it is.
+	// If etcd is still running, it may have appended records where the first scan saw the end. Real damage stays at the same offset.
 	if again, err := findDamage(newest); err != nil || again != at {
 		return err
 	}
-	return refuseStart(CorruptLog, "the write-ahead log %s is damaged at byte %d, and etcd would drop the entries that follow",
+	return refuseStart(CorruptLog, "the WAL file %s is damaged at byte %d, and etcd would drop the entries that follow",
 		filepath.Base(newest), at)
 }
 
 const undamaged = -1
 
-// findDamage returns the offset of the first unreadable record in a log file if etcd had flushed it, and otherwise undamaged.
+// findDamage returns the offset of the first unreadable record in a WAL file if etcd had flushed it, and otherwise undamaged.
 func findDamage(path string) (int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0, refuseUnreadable(err)
 	}
 	defer func() { _ = file.Close() }()
-	log := logReader{file: bufio.NewReaderSize(file, 1<<16)}
-	damage, sawEntry, sawFlush := int64(undamaged), false, false
+	wal := logReader{file: bufio.NewReaderSize(file, 1<<16)}
+	damage := int64(undamaged)
+	var sawEntry, sawFlush bool // after the damage
 	for {
-		at := log.offset
-		kind, err := log.next()
+		at := wal.offset
+		kind, err := wal.next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return undamaged, nil
@@ -69,13 +71,13 @@ func findDamage(path string) (int64, error) {
 			sawEntry = true
 		case kind == recordState:
 			sawFlush = sawEntry
-		case kind == recordSnapshot: // etcd flushes after each
+		case kind == recordSnapshot: // etcd flushes after each snapshot record
 			sawFlush = true
 		}
 	}
 }
 
-// logReader reads the records of a log file. Unlike etcd's decoder, it continues after damage.
+// logReader reads the records of a WAL file. Unlike etcd's decoder, it continues after damage.
 type logReader struct {
 	file     *bufio.Reader
 	offset   int64
@@ -92,7 +94,7 @@ var (
 	checksumTable = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// next reads a record and returns its type. If no record begins here, it moves on to the next place where one could.
+// next reads a record and returns its type. If no record begins here, it moves on to the next offset where one could.
 func (r *logReader) next() (kind byte, err error) {
 	ahead, err := r.file.Peek(sectorSize)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -115,7 +117,7 @@ func (r *logReader) next() (kind byte, err error) {
 			return 0, err
 		}
 		sum = crc32.Update(sum, checksumTable, data)
-		left = left - len(data)
+		left -= len(data)
 		_ = r.skip(len(data)) // cannot fail: the data is in the buffer
 	}
 	r.checksum = head.checksum
@@ -157,7 +159,7 @@ func parseRecordHead(text []byte) (recordHead, bool) {
 	return head, int(frame&frameLength) == length && (length+head.padding)%frameHead == 0
 }
 
-// cutNumber returns the number in a field of a protocol buffer, and the text after it. If text does not begin with that field, it returns
+// cutNumber returns the value of a protobuf varint field, and the text after it. If text does not begin with that field, it returns
 // 0 and the whole text.
 func cutNumber(text []byte, field byte) (uint32, []byte) {
 	if len(text) == 0 || text[0] != field {

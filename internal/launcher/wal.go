@@ -9,9 +9,9 @@ import (
 	"slices"
 )
 
-// These constants describe etcd's write-ahead log (go.etcd.io/etcd/server/v3/storage/wal, encoder.go and walpb.Record). A log is a sequence
+// These constants describe etcd's WAL format (go.etcd.io/etcd/server/v3/storage/wal, encoder.go and walpb.Record). A WAL is a sequence
 // of frames. A frame is a length of 8 bytes, whose highest byte holds the size of the padding, followed by a record: its type, a checksum
-// and its data. A new log contains a checksum, metadata and an empty snapshot.
+// and its data. A new WAL contains a checksum, metadata and an empty snapshot.
 const (
 	frameHead    = 8
 	frameLength  = 1<<56 - 1
@@ -29,15 +29,15 @@ const (
 	recordSnapshot = 5
 )
 
-// removeEmptyLog removes a log that etcd has created but not written to, with the database, and marks the volume as never started. Such a
-// member has not acknowledged anything yet. If it continued with this log, it would have no member list, so it could not elect a leader:
+// removeEmptyLog removes a WAL that etcd has created but not written to, with the database, and marks the volume as never started. Such a
+// member has not acknowledged anything yet. If it continued with this WAL, it would have no member list, so it could not elect a leader:
 // a cluster of one member would never serve.
 func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
-	logs, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
-	if err != nil || len(logs) != 1 {
+	walFiles, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
+	if err != nil || len(walFiles) != 1 {
 		return err
 	}
-	unwritten, err := isUnwritten(logs[0])
+	unwritten, err := isUnwritten(walFiles[0])
 	if err != nil {
 		return refuseUnreadable(err)
 	}
@@ -47,7 +47,7 @@ func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
 	if err := writeDurably(v.neverStartedPath(), m); err != nil {
 		return err
 	}
-	if err := errors.Join(os.RemoveAll(v.snapDir()), os.Remove(logs[0]), syncDir(v.walDir())); err != nil {
+	if err := errors.Join(os.RemoveAll(v.snapDir()), os.Remove(walFiles[0]), syncDir(v.walDir())); err != nil {
 		return refuseUnreadable(err)
 	}
 	found.hasLog = false
@@ -55,16 +55,16 @@ func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
 	return nil
 }
 
-// isUnwritten reports whether a log contains only the records that etcd writes when it creates the log, followed by reserved space. Such a
-// log contains no entry, no vote, and nothing unreadable.
+// isUnwritten reports whether a WAL contains only the records that etcd writes when it creates the WAL, followed by reserved space. Such a
+// WAL contains no entry, no vote, and nothing unreadable.
 func isUnwritten(path string) (bool, error) {
-	log, err := os.Open(path)
+	wal, err := os.Open(path)
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = log.Close() }()
+	defer func() { _ = wal.Close() }()
 	for at, head := int64(0), make([]byte, frameHead+2); ; {
-		if _, err := log.ReadAt(head, at); errors.Is(err, io.EOF) {
+		if _, err := wal.ReadAt(head, at); errors.Is(err, io.EOF) {
 			return false, nil
 		} else if err != nil {
 			return false, err

@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// CreateWithAuth creates the snapshot: it has no keys, and authentication is on. etcd itself makes it, alone and on loopback. The same
-// calls give every initial member the same users and the same revision of them, so that all judge later requests alike.
+// CreateWithAuth creates a snapshot without keys and with authentication enabled, by running a standalone etcd on loopback.
+// Every initial member makes the same calls, so all get the same users and auth revision, and authorize later requests identically.
 func (s Snapshot) CreateWithAuth(ctx context.Context, etcd, rootPassword string) error {
 	if rootPassword == "" {
-		return refuseStart(RestoreFailed, "authentication cannot be turned on, because the operator's Secret has no password for root: "+
+		return refuseStart(RestoreFailed, "cannot enable authentication: the operator's Secret has no password for root; "+
 			"see the condition AuthReady; if the cluster has formed, delete this Pod")
 	}
 	scratch := Volume{DataDir: s.File + temporarySuffix}
@@ -31,15 +31,15 @@ func (s Snapshot) CreateWithAuth(ctx context.Context, etcd, rootPassword string)
 	}
 	run.Use = func(ctx context.Context) error { return enableAuth(ctx, run.URL, rootPassword) }
 	if err := run.Run(ctx); err != nil {
-		return refuseStart(RestoreFailed, "authentication cannot be turned on: %v", err)
+		return refuseStart(RestoreFailed, "cannot enable authentication: %v", err)
 	}
 	database, err := os.ReadFile(scratch.db())
 	if err != nil {
-		return fmt.Errorf("read the first data: %w", err)
+		return fmt.Errorf("read the initial data: %w", err)
 	}
 	sum := sha256.Sum256(database)                                                   // etcdutl refuses a file that was not written completely
 	if err := os.WriteFile(s.File, append(database, sum[:]...), 0o600); err != nil { //nolint:gosec // the operator chooses the path
-		return fmt.Errorf("write the first data: %w", err)
+		return fmt.Errorf("write the initial data: %w", err)
 	}
 	return nil
 }
@@ -64,7 +64,8 @@ func enableAuth(ctx context.Context, url, rootPassword string) error {
 	return nil
 }
 
-// awaitClusterVersion waits until etcd has stored its version. A leader whose data has one would not tell it to a member that lacks it.
+// awaitClusterVersion waits until etcd has stored the cluster version. Every member's initial data needs it: a leader that already has
+// a cluster version does not send it to a member that lacks it.
 func awaitClusterVersion(ctx context.Context, url string) error {
 	for {
 		if text, err := readURL(ctx, url+"/version"); err == nil && !bytes.Contains(text, []byte("not_decided")) {
