@@ -16,7 +16,7 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("rehearse", flag.ContinueOnError)
 	flags.StringVar(&r.URL, "url", "", "URL where etcd will serve clients")
 	flags.StringVar(&r.Version, "version", "", "expected version of etcd; only major and minor count")
-	flags.DurationVar(&r.Limit, "limit", time.Minute, "how long etcd may take until it serves")
+	flags.DurationVar(&r.Timeout, "limit", time.Minute, "how long etcd may take until it serves")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("parse the flags: %w", err)
 	}

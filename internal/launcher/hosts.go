@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// denialLifetime is a little longer than most DNS servers cache NXDOMAIN.
-	denialLifetime = 45 * time.Second
+	// negativeCacheTTL is a little longer than most DNS servers cache NXDOMAIN.
+	negativeCacheTTL = 45 * time.Second
 	// followInterval is how often Follow reads the file with the addresses of the other members.
 	followInterval = 500 * time.Millisecond
 	// startInterval replaces followInterval while etcd may still wait for these addresses.
@@ -31,7 +31,7 @@ type Hosts struct {
 // is an earlier content of peers: nothing is copied until the file differs from it.
 //
 // While a Pod starts, its peers keep resolving its name, and DNS servers cache NXDOMAIN for 30 s.
-// So the operator publishes the new address to every member in peers. Follow removes the addresses again after denialLifetime: DNS
+// So the operator publishes the new address to every member in peers. Follow removes the addresses again after negativeCacheTTL: DNS
 // has them by then, and an old line would hide the Pod's next address if no operator is running to update it.
 func (h Hosts) Follow(ctx context.Context, peers, known string) {
 	poll := time.NewTicker(startInterval)
@@ -41,7 +41,7 @@ func (h Hosts) Follow(ctx context.Context, peers, known string) {
 	for {
 		if current := ReadPeers(peers); current != known {
 			known = current
-			expired = time.After(denialLifetime)
+			expired = time.After(negativeCacheTTL)
 			h.logError(h.Write(current))
 		}
 		select {

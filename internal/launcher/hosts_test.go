@@ -9,7 +9,7 @@ import (
 )
 
 // The operator publishes the addresses of the other members in the file peers. Follow copies them to the hosts file when they change,
-// and removes them after denialLifetime, when DNS servers no longer cache the answer that the name does not exist.
+// and removes them after negativeCacheTTL, when DNS servers no longer cache the answer that the name does not exist.
 func TestChangedPeerAddressesStayInTheHostsFileUntilDNSHasThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -38,7 +38,7 @@ func TestChangedPeerAddressesStayInTheHostsFileUntilDNSHasThem(t *testing.T) {
 		expect("while nothing changes", time.Hour, "")
 		publish(moved)
 		expect("after a member has moved", time.Second, moved)
-		expect("when DNS knows the address", denialLifetime, "")
+		expect("when DNS knows the address", negativeCacheTTL, "")
 		publish(old)
 		expect("after the member has moved again", time.Second, old)
 	})

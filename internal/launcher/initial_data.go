@@ -29,7 +29,7 @@ func (s Snapshot) CreateWithAuth(ctx context.Context, etcd, rootPassword string)
 	if err != nil {
 		return err
 	}
-	run.Use = func(ctx context.Context) error { return enableAuth(ctx, run.URL, rootPassword) }
+	run.WhileServing = func(ctx context.Context) error { return enableAuth(ctx, run.URL, rootPassword) }
 	if err := run.Run(ctx); err != nil {
 		return refuseStart(RestoreFailed, "cannot enable authentication: %v", err)
 	}
@@ -88,13 +88,13 @@ func postJSON(ctx context.Context, url string, body map[string]string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if text, err = io.ReadAll(io.LimitReader(answer.Body, maxQuoteLength)); answer.StatusCode != http.StatusOK {
-		return errors.Join(fmt.Errorf("%s: %s", answer.Status, text), err)
+	defer response.Body.Close()
+	if text, err = io.ReadAll(io.LimitReader(response.Body, maxQuoteLength)); response.StatusCode != http.StatusOK {
+		return errors.Join(fmt.Errorf("%s: %s", response.Status, text), err)
 	}
 	return nil
 }

@@ -61,11 +61,11 @@ func readProgress(ctx context.Context, url string) (joinProgress, error) {
 	if err != nil {
 		return joinProgress{}, fmt.Errorf("read etcd's metrics: %w", err)
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return joinProgress{}, fmt.Errorf("read etcd's metrics: %w", err)
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	var p joinProgress
 	values := map[string]*float64{
 		"etcd_server_proposals_committed_total":        &p.committed,
@@ -73,7 +73,7 @@ func readProgress(ctx context.Context, url string) (joinProgress, error) {
 		"etcd_server_snapshot_apply_in_progress_total": &p.applying,
 		"etcd_server_proposals_pending":                &p.pending,
 	}
-	lines := bufio.NewScanner(answer.Body)
+	lines := bufio.NewScanner(response.Body)
 	for lines.Scan() {
 		name, value, _ := strings.Cut(lines.Text(), " ")
 		if v, wanted := values[name]; wanted {

@@ -189,7 +189,7 @@ func TestEtcdServesOnUntilTheServiceHasLetGo(t *testing.T) {
 		stopped <- time.Now()
 		stop()
 	}()
-	if err := Run(ctx, command); err != nil || time.Since(<-stopped) < serveOn {
+	if err := Run(ctx, command); err != nil || time.Since(<-stopped) < shutdownDelay {
 		t.Errorf("etcd got the signal at once: %v", err)
 	}
 }

@@ -63,8 +63,8 @@ func (l Launcher) checkAndRecord() error {
 		return err
 	}
 	switch {
-	case !found.hasLog:
-		return found.reportEmpty(l.admitWithoutLog(found, admitted))
+	case !found.hasWAL:
+		return found.reportEmpty(l.admitWithoutWAL(found, admitted))
 	case found.marker == nil && l.Grant != GrantAdopted:
 		return refuseStart(ForeignData, "the volume holds data without a marker file that names its member, so its owner is unknown")
 	case found.marker != nil && *found.marker != l.Marker:
@@ -76,7 +76,7 @@ func (l Launcher) checkAndRecord() error {
 	if err := l.Volume.checkDatabase(); err != nil {
 		return err
 	}
-	if err := l.Volume.CheckLog(); err != nil {
+	if err := l.Volume.CheckWAL(); err != nil {
 		return err
 	}
 	l.Volume.removeUnfinishedCopies()
@@ -101,9 +101,9 @@ func (l Launcher) inspectVolume() (volumeContents, error) {
 	switch {
 	case err != nil, l.HasRun, found.marker == nil, *found.marker != l.Marker:
 		return found, err
-	case found.hasLog:
-		err = l.Volume.removeEmptyLog(l.Marker, &found)
-	case found.hasUnfinishedLog && !found.neverStarted:
+	case found.hasWAL:
+		err = l.Volume.removeEmptyWAL(l.Marker, &found)
+	case found.hasUnfinishedWAL && !found.neverStarted:
 		found.neverStarted = true
 		err = l.Volume.prepareEmpty(l.Marker)
 	}
@@ -124,8 +124,8 @@ func (l Launcher) claimData(found volumeContents) error {
 	return nil
 }
 
-// admitWithoutLog admits a first start, or a start after one that was interrupted before etcd had created its WAL.
-func (l Launcher) admitWithoutLog(found volumeContents, admitted bool) error {
+// admitWithoutWAL admits a first start, or a start after one that was interrupted before etcd had created its WAL.
+func (l Launcher) admitWithoutWAL(found volumeContents, admitted bool) error {
 	switch {
 	case found.marker != nil && *found.marker != l.Marker:
 		return refuseStart(DataLost, "the volume holds no data, and belongs to %s instead of %s", *found.marker, l.Marker)

@@ -25,9 +25,9 @@ func (s Snapshot) isMemberCopy() bool {
 // After a crash of etcd 3.6 the database may even be ahead of the WAL, and etcd would refuse to start on the two.
 const DatabaseAheadFile = "database-ahead"
 
-// replayLog lets etcd apply the copy's whole WAL, and returns the path of the resulting database. etcd runs as a single-member
+// replayWAL lets etcd apply the copy's whole WAL, and returns the path of the resulting database. etcd runs as a single-member
 // cluster that listens only on loopback.
-func (s Snapshot) replayLog(ctx context.Context, etcd string) (string, error) {
+func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 	if _, err := os.Stat(filepath.Join(s.File, DatabaseAheadFile)); err == nil {
 		return Volume{DataDir: s.File}.db(), nil
 	}
@@ -57,6 +57,6 @@ func onLoopback(etcd, dataDir string, flags ...string) (StartupCheck, error) {
 			"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 			"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=copy=" + peer,
 		}, flags...),
-		URL: client, Limit: replayTimeout, StopWithin: commitTimeout,
+		URL: client, Timeout: replayTimeout, StopWithin: commitTimeout,
 	}, nil
 }

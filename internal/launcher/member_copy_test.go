@@ -15,7 +15,7 @@ func TestTheLogIsReplayedWithoutAQuota(t *testing.T) {
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\" > "+flags+"\nexit 1\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (Snapshot{File: dir}).replayLog(t.Context(), program); err == nil {
+	if _, err := (Snapshot{File: dir}).replayWAL(t.Context(), program); err == nil {
 		t.Error("no error, although etcd did not start")
 	}
 	if given, err := os.ReadFile(flags); err != nil || !strings.Contains(string(given), "--quota-backend-bytes=-1") {

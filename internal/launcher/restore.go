@@ -46,7 +46,7 @@ func (l Launcher) makeData(ctx context.Context, s Snapshot, command []string) er
 		return err
 	}
 	switch {
-	case found.hasLog:
+	case found.hasWAL:
 		return l.Volume.removeLeftovers(s)
 	case !found.neverStarted || found.marker == nil || *found.marker != l.Marker:
 		return refuseStart(DataLost, "cannot restore the snapshot: the volume is not marked as new and unused for this member")
@@ -73,7 +73,7 @@ func (v Volume) unpack(ctx context.Context, s Snapshot, command []string) error 
 		return err
 	}
 	if s.isMemberCopy() {
-		if args[2], err = s.replayLog(ctx, command[0]); err != nil {
+		if args[2], err = s.replayWAL(ctx, command[0]); err != nil {
 			return err
 		}
 		args = append(args, "--skip-hash-check") // only snapshots have a checksum

@@ -244,7 +244,7 @@ func TestTheLogIsMovedLast(t *testing.T) {
 	if err := b.Volume.moveIntoPlace(); err == nil {
 		t.Fatal("the data was moved without a database")
 	}
-	if found, err := b.Volume.inspect(); err != nil || found.hasLog || !found.neverStarted {
+	if found, err := b.Volume.inspect(); err != nil || found.hasWAL || !found.neverStarted {
 		t.Errorf("the log was moved without the database: %+v, %v", found, err)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// serveOn is how long etcd keeps serving after its Pod starts terminating, so that all nodes stop routing connections to it.
+// shutdownDelay is how long etcd keeps serving after its Pod starts terminating, so that all nodes stop routing connections to it.
 // Otherwise a client that reconnects at once could reach the address of a deleted Pod, and gRPC would wait 20 s for a response.
-const serveOn = 3 * time.Second
+const shutdownDelay = 3 * time.Second
 
 // stopTimeout is how long etcd gets to stop before it is killed. The Pod's grace period is the same, but applies only to Pod deletion.
 const stopTimeout = time.Minute
@@ -36,7 +36,7 @@ func runUntil(ctx context.Context, command []string, shouldStop func(context.Con
 	etcd.WaitDelay = stopTimeout
 	etcd.Cancel = func() error {
 		if ctx.Err() != nil {
-			time.Sleep(serveOn) //nolint:forbidigo // nothing in a Pod shows when all nodes have updated their routes
+			time.Sleep(shutdownDelay) //nolint:forbidigo // nothing in a Pod shows when all nodes have updated their routes
 		}
 		return etcd.Process.Signal(syscall.SIGTERM)
 	}
@@ -59,7 +59,7 @@ func runUntil(ctx context.Context, command []string, shouldStop func(context.Con
 	case stopped:
 		return true, nil
 	case err != nil:
-		reportClosedFile(command)
+		reportInaccessibleFile(command)
 	}
 	return false, err
 }

@@ -22,11 +22,11 @@ type StartupCheck struct {
 	Command []string
 	URL     string        // where etcd serves clients
 	Version string        // expected version of etcd; only major and minor count; empty accepts any
-	Limit   time.Duration // longest time until etcd must serve
+	Timeout time.Duration // longest time until etcd must serve
 	// StopWithin is how long etcd may take to stop afterwards, so that its data is complete. With 0, etcd is killed.
 	StopWithin time.Duration
-	// Use is called while etcd serves, unless it is nil. Run returns its error.
-	Use func(context.Context) error
+	// WhileServing is called while etcd serves, unless it is nil. Run returns its error.
+	WhileServing func(context.Context) error
 }
 
 const startupCheckInterval = 30 * time.Millisecond
@@ -38,7 +38,7 @@ var errNotServed = errors.New("etcd did not serve in time")
 func (r StartupCheck) Run(ctx context.Context) error {
 	runtime.LockOSThread() // Pdeathsig refers to the thread that starts the process
 	defer runtime.UnlockOSThread()
-	running, cancel := context.WithTimeoutCause(ctx, r.Limit, errNotServed)
+	running, cancel := context.WithTimeoutCause(ctx, r.Timeout, errNotServed)
 	defer cancel()
 	output := &errorFinder{}
 	etcd := exec.CommandContext(running, r.Command[0], r.Command[1:]...)
@@ -61,8 +61,8 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	var useErr error
 	go func() {
 		version := r.awaitVersion(running)
-		if version != "" && r.Use != nil {
-			useErr = r.Use(running)
+		if version != "" && r.WhileServing != nil {
+			useErr = r.WhileServing(running)
 		}
 		served <- version
 		cancel()
@@ -74,28 +74,28 @@ func (r StartupCheck) Run(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("check whether etcd starts: %w", ctx.Err())
 	}
-	return cmp.Or(r.judge(version, etcd.ProcessState, timedOut, output), useErr)
+	return cmp.Or(r.result(version, etcd.ProcessState, timedOut, output), useErr)
 }
 
-// judge returns the result of a run. version is what etcd has reported, or empty if etcd never served. timedOut means that Timeout has
+// result returns the result of a run. version is what etcd has reported, or empty if etcd never served. timedOut means that Timeout has
 // passed.
-func (r StartupCheck) judge(version string, exit *os.ProcessState, timedOut bool, output *errorFinder) error {
+func (r StartupCheck) result(version string, exit *os.ProcessState, timedOut bool, output *errorFinder) error {
 	switch {
-	case version != "" && r.StopWithin > 0 && !hasStopped(exit):
+	case version != "" && r.StopWithin > 0 && !stoppedCleanly(exit):
 		return refuseStart(StartupCheckFailed, "etcd may not have written all data before it exited (%s)%s", exit, output.quote())
 	case version != "" && r.Version != "" && !strings.HasPrefix(version+".", minorOf(r.Version)+"."):
 		return refuseStart(StartupCheckFailed, "the image for version %s contains etcd %s, which is another minor version", r.Version, version)
 	case version != "":
 		return nil
 	case timedOut:
-		return refuseStart(StartupCheckTimedOut, "etcd did not become ready within %s%s", r.Limit, output.quote())
+		return refuseStart(StartupCheckTimedOut, "etcd did not become ready within %s%s", r.Timeout, output.quote())
 	}
 	return refuseStart(StartupCheckFailed, "etcd does not start (%s)%s", exit, output.quote())
 }
 
-// hasStopped reports whether etcd has shut down cleanly. After SIGTERM, etcd stores all data and then sends itself the same signal, or
+// stoppedCleanly reports whether etcd has shut down cleanly. After SIGTERM, etcd stores all data and then sends itself the same signal, or
 // exits with 0 if it is PID 1.
-func hasStopped(exit *os.ProcessState) bool {
+func stoppedCleanly(exit *os.ProcessState) bool {
 	status, ok := exit.Sys().(syscall.WaitStatus)
 	terminated := ok && status.Signaled() && status.Signal() == syscall.SIGTERM
 	return exit.Success() || terminated
@@ -115,9 +115,9 @@ func (r StartupCheck) awaitVersion(ctx context.Context) string {
 		if _, err := readURL(ctx, r.URL+"/health?exclude=NOSPACE&exclude=CORRUPT"); err != nil {
 			continue
 		}
-		var answer struct{ Etcdserver string }
-		if text, err := readURL(ctx, r.URL+"/version"); err == nil && json.Unmarshal(text, &answer) == nil && answer.Etcdserver != "" {
-			return answer.Etcdserver
+		var response struct{ Etcdserver string }
+		if text, err := readURL(ctx, r.URL+"/version"); err == nil && json.Unmarshal(text, &response) == nil && response.Etcdserver != "" {
+			return response.Etcdserver
 		}
 	}
 }
@@ -130,16 +130,16 @@ func readURL(ctx context.Context, url string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("query etcd: %w", err)
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("query etcd: %w", err)
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("query etcd: %s", answer.Status)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("query etcd: %s", response.Status)
 	}
 	const maxBytes = 1 << 16
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxBytes))
 	if err != nil {
 		return nil, fmt.Errorf("query etcd: %w", err)
 	}

@@ -53,7 +53,7 @@ exit 1`, nowhere, ": failed to verify flags: too short"},
 	} {
 		t.Run(tc.pvc, func(t *testing.T) {
 			t.Parallel()
-			r := StartupCheck{Command: []string{"/bin/sh", "-c", tc.script}, URL: tc.url, Version: "3.6.16", Limit: time.Minute}
+			r := StartupCheck{Command: []string{"/bin/sh", "-c", tc.script}, URL: tc.url, Version: "3.6.16", Timeout: time.Minute}
 			err := r.Run(t.Context())
 			refusal := (*Refusal)(nil)
 			switch {
@@ -83,7 +83,7 @@ func TestARunWithStopWithinFailsUnlessEtcdStopsCleanly(t *testing.T) {
 			server := httptest.NewServer(http.FileServer(http.Dir(answers)))
 			t.Cleanup(server.Close)
 			command := []string{"/bin/sh", "-c", script, filepath.Join(answers, "health")}
-			err := StartupCheck{Command: command, URL: server.URL, Limit: time.Minute, StopWithin: time.Minute}.Run(t.Context())
+			err := StartupCheck{Command: command, URL: server.URL, Timeout: time.Minute, StopWithin: time.Minute}.Run(t.Context())
 			if refusal := (*Refusal)(nil); (err != nil) != (want != "") || errors.As(err, &refusal) && !strings.Contains(refusal.Message, want) {
 				t.Errorf("got %v", err)
 			}
@@ -94,7 +94,7 @@ func TestARunWithStopWithinFailsUnlessEtcdStopsCleanly(t *testing.T) {
 func TestAStartupCheckTimesOut(t *testing.T) {
 	r := StartupCheck{
 		Command: []string{"/bin/sh", "-c", "echo I am slow; exec sleep 60"}, URL: "http://127.0.0.1:1", Version: "3.6.16",
-		Limit: 300 * time.Millisecond,
+		Timeout: 300 * time.Millisecond,
 	}
 	refusal := (*Refusal)(nil)
 	if err := r.Run(t.Context()); !errors.As(err, &refusal) || refusal.Message != "etcd has not served within 300ms: I am slow" ||
@@ -104,7 +104,7 @@ func TestAStartupCheckTimesOut(t *testing.T) {
 }
 
 func TestAStartupCheckWithoutEtcdFails(t *testing.T) {
-	r := StartupCheck{Command: []string{"/nowhere/etcd"}, URL: "http://127.0.0.1:1", Version: "3.6.16", Limit: time.Minute}
+	r := StartupCheck{Command: []string{"/nowhere/etcd"}, URL: "http://127.0.0.1:1", Version: "3.6.16", Timeout: time.Minute}
 	refusal := (*Refusal)(nil)
 	if err := r.Run(t.Context()); !errors.As(err, &refusal) || !strings.Contains(refusal.Message, "no such file or directory") {
 		t.Errorf("got %v", err)
@@ -115,7 +115,7 @@ func TestAStartupCheckWithoutEtcdFails(t *testing.T) {
 func TestAnInterruptedStartupCheckIsNoRefusal(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	r := StartupCheck{Command: []string{"/bin/sleep", "60"}, URL: "http://127.0.0.1:1", Version: "3.6.16", Limit: time.Minute}
+	r := StartupCheck{Command: []string{"/bin/sleep", "60"}, URL: "http://127.0.0.1:1", Version: "3.6.16", Timeout: time.Minute}
 	refusal := (*Refusal)(nil)
 	if err := r.Run(ctx); err == nil || errors.As(err, &refusal) {
 		t.Errorf("got %v", err)

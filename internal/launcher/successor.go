@@ -47,12 +47,12 @@ func (s Successor) AwaitRelease(ctx context.Context) bool {
 
 // CheckSettings runs the checks that need no data: the volume has enough free space, and etcd accepts its flags and certificates.
 func (s Successor) CheckSettings(ctx context.Context, v Volume, from Snapshot, command []string) error {
-	if err := s.checkRoom(v, s.Expected); err != nil {
+	if err := s.checkFreeSpace(v, s.Expected); err != nil {
 		return err
 	}
 	empty := filepath.Join(filepath.Dir(from.File), "empty")
-	err := startAlone(ctx, append(slices.Clone(command), "--data-dir="+empty, "--initial-cluster-state=new", "--unsafe-no-fsync"),
-		StartupCheck{Limit: settingsTimeout})
+	err := startStandalone(ctx, append(slices.Clone(command), "--data-dir="+empty, "--initial-cluster-state=new", "--unsafe-no-fsync"),
+		StartupCheck{Timeout: settingsTimeout})
 	return errors.Join(err, os.RemoveAll(empty))
 }
 
@@ -63,7 +63,7 @@ func (s Successor) CheckData(ctx context.Context, l Launcher, from Snapshot, com
 		database = Volume{DataDir: from.File}.db()
 	}
 	if info, err := os.Stat(database); err == nil {
-		if err := s.checkRoom(l.Volume, info.Size()); err != nil {
+		if err := s.checkFreeSpace(l.Volume, info.Size()); err != nil {
 			return err
 		}
 	}
@@ -74,11 +74,11 @@ func (s Successor) CheckData(ctx context.Context, l Launcher, from Snapshot, com
 	if err := syncDir(filepath.Dir(l.Volume.root())); err != nil && s.Reserve > 0 {
 		return refuseUnreadable(err)
 	}
-	return startAlone(ctx, command, StartupCheck{Limit: replayTimeout, StopWithin: commitTimeout})
+	return startStandalone(ctx, command, StartupCheck{Timeout: replayTimeout, StopWithin: commitTimeout})
 }
 
-// checkRoom refuses a volume without free space for a database of this size, unless it has the data already.
-func (s Successor) checkRoom(v Volume, size int64) error {
+// checkFreeSpace refuses a volume without free space for a database of this size, unless it has the data already.
+func (s Successor) checkFreeSpace(v Volume, size int64) error {
 	if !v.NeverStarted() {
 		return nil
 	}
@@ -92,8 +92,8 @@ func (s Successor) checkRoom(v Volume, size int64) error {
 	return nil
 }
 
-// startAlone runs a check with the member's own command, but on free loopback ports. etcd uses the last value of a flag.
-func startAlone(ctx context.Context, command []string, check StartupCheck) error {
+// startStandalone runs a check with the member's own command, but on free loopback ports. etcd uses the last value of a flag.
+func startStandalone(ctx context.Context, command []string, check StartupCheck) error {
 	urls, err := ReserveURLs(3)
 	if err != nil {
 		return err

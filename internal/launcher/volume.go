@@ -40,11 +40,11 @@ const temporarySuffix = ".tmp"
 // volumeContents are the contents of a volume.
 type volumeContents struct {
 	marker        *Marker
-	hasLog        bool // there is a WAL, by the same check that etcd uses
+	hasWAL        bool // there is a WAL, by the same check that etcd uses
 	neverStarted  bool // neverStartedFile exists
 	hasOtherFiles bool // there are other files in the data directory
-	// hasUnfinishedLog means that etcd has created wal.tmp, but not renamed it yet. etcd removes neverStartedFile just before the rename.
-	hasUnfinishedLog bool
+	// hasUnfinishedWAL means that etcd has created wal.tmp, but not renamed it yet. etcd removes neverStartedFile just before the rename.
+	hasUnfinishedWAL bool
 }
 
 // inspect reads what is on the volume. A read error is refused as DataUnreadable and not as DataLost, because it may go away.
@@ -97,10 +97,10 @@ func (v Volume) classifyFile(path string, found *volumeContents) {
 		found.neverStarted = true
 	case path == v.neverStartedPath()+temporarySuffix: // an earlier start of the launcher was interrupted
 	case filepath.Dir(path) == v.walDir() && filepath.Ext(path) == ".wal":
-		found.hasLog = true
+		found.hasWAL = true
 	default:
 		found.hasOtherFiles = true
-		found.hasUnfinishedLog = found.hasUnfinishedLog || filepath.Dir(path) == v.walDir()+temporarySuffix
+		found.hasUnfinishedWAL = found.hasUnfinishedWAL || filepath.Dir(path) == v.walDir()+temporarySuffix
 	}
 }
 

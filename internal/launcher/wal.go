@@ -29,10 +29,10 @@ const (
 	recordSnapshot = 5
 )
 
-// removeEmptyLog removes a WAL that etcd has created but not written to, with the database, and marks the volume as never started. Such a
+// removeEmptyWAL removes a WAL that etcd has created but not written to, with the database, and marks the volume as never started. Such a
 // member has not acknowledged anything yet. If it continued with this WAL, it would have no member list, so it could not elect a leader:
 // a cluster of one member would never serve.
-func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
+func (v Volume) removeEmptyWAL(m Marker, found *volumeContents) error {
 	walFiles, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
 	if err != nil || len(walFiles) != 1 {
 		return err
@@ -50,7 +50,7 @@ func (v Volume) removeEmptyLog(m Marker, found *volumeContents) error {
 	if err := errors.Join(os.RemoveAll(v.snapDir()), os.Remove(walFiles[0]), syncDir(v.walDir())); err != nil {
 		return refuseUnreadable(err)
 	}
-	found.hasLog = false
+	found.hasWAL = false
 	found.neverStarted = true
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// CheckLog refuses a WAL that is damaged in a part that etcd had flushed to the disk.
+// CheckWAL refuses a WAL that is damaged in a part that etcd had flushed to the disk.
 //
 // A crash can leave the last write incomplete, so etcd truncates its newest WAL file at a record that has a wrong length or a sector of
 // zeros. But etcd does not look at what follows. If a disk damages a record in the middle, etcd drops all later entries and votes without
@@ -22,7 +22,7 @@ import (
 //
 //	entry state ????? entry state          the last write may be incomplete: etcd may start
 //	entry state ????? entry state entry    the damaged record had been flushed: etcd must not start
-func (v Volume) CheckLog() error {
+func (v Volume) CheckWAL() error {
 	walFiles, err := filepath.Glob(filepath.Join(v.walDir(), "*.wal"))
 	if err != nil || len(walFiles) == 0 {
 		return err
@@ -49,7 +49,7 @@ func findDamage(path string) (int64, error) {
 		return 0, refuseUnreadable(err)
 	}
 	defer func() { _ = file.Close() }()
-	wal := logReader{file: bufio.NewReaderSize(file, 1<<16)}
+	wal := walReader{file: bufio.NewReaderSize(file, 1<<16)}
 	damage := int64(undamaged)
 	var sawEntry, sawFlush bool // after the damage
 	for {
@@ -77,8 +77,8 @@ func findDamage(path string) (int64, error) {
 	}
 }
 
-// logReader reads the records of a WAL file. Unlike etcd's decoder, it continues after damage.
-type logReader struct {
+// walReader reads the records of a WAL file. Unlike etcd's decoder, it continues after damage.
+type walReader struct {
 	file     *bufio.Reader
 	offset   int64
 	checksum uint32 // of the last record; each checksum continues the one before
@@ -95,7 +95,7 @@ var (
 )
 
 // next reads a record and returns its type. If no record begins here, it moves on to the next offset where one could.
-func (r *logReader) next() (kind byte, err error) {
+func (r *walReader) next() (kind byte, err error) {
 	ahead, err := r.file.Peek(sectorSize)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return 0, err
@@ -127,7 +127,7 @@ func (r *logReader) next() (kind byte, err error) {
 	return head.kind, r.skip(head.padding)
 }
 
-func (r *logReader) skip(n int) error {
+func (r *walReader) skip(n int) error {
 	n, err := r.file.Discard(n)
 	r.offset += int64(n)
 	return err
@@ -147,8 +147,8 @@ func parseRecordHead(text []byte) (recordHead, bool) {
 		return recordHead{}, false
 	}
 	kind, rest := text[frameHead+1], text[frameHead+2:]
-	checksum, rest := cutNumber(rest, checksumField)
-	dataSize, rest := cutNumber(rest, dataField)
+	checksum, rest := cutVarint(rest, checksumField)
+	dataSize, rest := cutVarint(rest, dataField)
 	head := recordHead{kind: kind, checksum: checksum, size: len(text) - len(rest), dataSize: int(dataSize)}
 
 	frame := binary.LittleEndian.Uint64(text)
@@ -159,9 +159,9 @@ func parseRecordHead(text []byte) (recordHead, bool) {
 	return head, int(frame&frameLength) == length && (length+head.padding)%frameHead == 0
 }
 
-// cutNumber returns the value of a protobuf varint field, and the text after it. If text does not begin with that field, it returns
+// cutVarint returns the value of a protobuf varint field, and the text after it. If text does not begin with that field, it returns
 // 0 and the whole text.
-func cutNumber(text []byte, field byte) (uint32, []byte) {
+func cutVarint(text []byte, field byte) (uint32, []byte) {
 	if len(text) == 0 || text[0] != field {
 		return 0, text
 	}

@@ -70,7 +70,7 @@ func (l *savedLog) isRefused(t *testing.T, change func(text []byte) []byte) bool
 	if err := errors.Join(os.Remove(l.path), os.WriteFile(l.path, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	err := l.CheckLog()
+	err := l.CheckWAL()
 	if refusal := (*Refusal)(nil); err != nil && (!errors.As(err, &refusal) || refusal.Reason != CorruptLog) {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestAnIntactLogOfSeveralFilesIsAccepted(t *testing.T) {
 		if err := w.Save(&raftpb.HardState{Term: entry.Term, Commit: entry.Index}, []*raftpb.Entry{entry}); err != nil {
 			t.Fatal(err)
 		}
-		if err := v.CheckLog(); err != nil {
+		if err := v.CheckWAL(); err != nil {
 			t.Fatalf("after write %d: %v", i, err)
 		}
 	}

@@ -91,7 +91,7 @@ func whyNoLog(dir string) error {
 
 // checkLog finds the damage that etcd's decoder takes for the end of the log. A recovery would otherwise count a part of a log as whole.
 func checkLog(dir string) error {
-	err := launcher.Volume{DataDir: dir}.CheckLog()
+	err := launcher.Volume{DataDir: dir}.CheckWAL()
 	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) && refusal.Reason == launcher.CorruptLog {
 		return fmt.Errorf("%w: %s", ErrDamaged, refusal.Message)
 	}
