@@ -122,7 +122,7 @@ func TestEtcdRefusesEditsAsAWhole(t *testing.T) {
 				{[]etcd.Edit{{Key: a}, {Key: c, Value: make([]byte, 3<<20), Lease: 7}}, nil},
 				{[]etcd.Edit{{Key: b}, {Key: a}}, etcd.ErrKeyChanged},
 				{[]etcd.Edit{{Key: a, Delete: true, ModRevision: 1}}, etcd.ErrKeyChanged},
-				{[]etcd.Edit{{Key: b, Lease: 8}}, etcd.ErrLeaseEnded},
+				{[]etcd.Edit{{Key: b, Lease: 8}}, etcd.ErrLeaseNotFound},
 				{slices.Repeat([]etcd.Edit{{Key: b, Delete: true}}, 129), etcd.ErrEditTooLarge},
 				{[]etcd.Edit{{Key: b, Value: make([]byte, 10_000_001)}}, etcd.ErrEditTooLarge},
 				{[]etcd.Edit{{Key: b, Value: make([]byte, 12<<20)}}, etcd.ErrEditTooLarge},
@@ -134,8 +134,8 @@ func TestEtcdRefusesEditsAsAWhole(t *testing.T) {
 			}
 			for _, prefix := range []string{"", "\xff"} {
 				var leases []int64
-				revision := orPanic(editor.ReadPresent(ctx, prefix, func(kv etcd.KeyValue) { leases = append(leases, kv.Lease) }))
-				if got := fmt.Sprint(revision, leases, orPanic(editor.LivingLeases(ctx))); got != "3 [7] map[7:true]" {
+				revision := orPanic(editor.ReadCurrent(ctx, prefix, func(kv etcd.KeyValue) { leases = append(leases, kv.Lease) }))
+				if got := fmt.Sprint(revision, leases, orPanic(editor.ActiveLeases(ctx))); got != "3 [7] map[7:true]" {
 					t.Errorf("prefix %q: got %s", prefix, got)
 				}
 			}

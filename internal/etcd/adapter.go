@@ -79,11 +79,11 @@ func (a Adapter) get(ctx context.Context, t Target, path string) (*http.Response
 		DisableKeepAlives: true, MaxResponseHeaderBytes: maxHeaderBytes, TLSClientConfig: t.TLS.Clone(),
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return a.connect(ctx, t, address) },
 	}
-	answer, err := transport.RoundTrip(request)
+	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // services are clientv3's APIs on our own connection. clientv3's connection would retry some calls that change the cluster.
@@ -116,7 +116,7 @@ func (c *client) begin(ctx context.Context) (context.Context, *callState) {
 func (c *client) read(ctx context.Context, call func(context.Context, *services) error) error {
 	defer hang.Watch(ctx)()
 	ctx, state := c.begin(ctx)
-	state.repeatable = true
+	state.retryable = true
 	return readError(call(ctx, c.etcd), state)
 }
 

@@ -22,9 +22,9 @@ var permissionTypes = map[Access]authpb.Permission_Type{
 func (c *client) AuthStatus(ctx context.Context) (AuthStatus, error) {
 	var status AuthStatus
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.AuthStatus(ctx)
+		response, err := etcd.AuthStatus(ctx)
 		if err == nil {
-			status = AuthStatus{Enabled: answer.Enabled}
+			status = AuthStatus{Enabled: response.Enabled}
 		}
 		return err
 	})
@@ -51,9 +51,9 @@ func (c *client) DisableAuth(ctx context.Context) error {
 func (c *client) Users(ctx context.Context) ([]string, error) {
 	var names []string
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.UserList(ctx)
+		response, err := etcd.UserList(ctx)
 		if err == nil {
-			names = slices.Sorted(slices.Values(answer.Users))
+			names = slices.Sorted(slices.Values(response.Users))
 		}
 		return err
 	})
@@ -64,9 +64,9 @@ func (c *client) Users(ctx context.Context) ([]string, error) {
 func (c *client) User(ctx context.Context, name string) (User, error) {
 	user := User{Name: name}
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.UserGet(ctx, name)
+		response, err := etcd.UserGet(ctx, name)
 		if err == nil {
-			user.Roles = slices.Sorted(slices.Values(answer.Roles))
+			user.Roles = slices.Sorted(slices.Values(response.Roles))
 		}
 		return err
 	})
@@ -146,9 +146,9 @@ func (c *client) RevokeRole(ctx context.Context, user, role string) error {
 func (c *client) Roles(ctx context.Context) ([]string, error) {
 	var names []string
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.RoleList(ctx)
+		response, err := etcd.RoleList(ctx)
 		if err == nil {
-			names = slices.Sorted(slices.Values(answer.Roles))
+			names = slices.Sorted(slices.Values(response.Roles))
 		}
 		return err
 	})
@@ -159,9 +159,9 @@ func (c *client) Roles(ctx context.Context) ([]string, error) {
 func (c *client) Role(ctx context.Context, name string) (Role, error) {
 	var role Role
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.RoleGet(ctx, name)
+		response, err := etcd.RoleGet(ctx, name)
 		if err == nil {
-			role = toRole(name, answer.Perm)
+			role = toRole(name, response.Perm)
 		}
 		return err
 	})

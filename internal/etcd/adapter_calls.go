@@ -15,9 +15,9 @@ import (
 func (c *client) Status(ctx context.Context) (Status, error) {
 	var status Status
 	err := c.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewMaintenanceClient(c.conn).Status(ctx, &etcdserverpb.StatusRequest{})
+		response, err := etcdserverpb.NewMaintenanceClient(c.conn).Status(ctx, &etcdserverpb.StatusRequest{})
 		if err == nil {
-			status = toStatus(answer)
+			status = toStatus(response)
 		}
 		return err
 	})
@@ -81,12 +81,12 @@ func (c *client) ReadLocal(ctx context.Context) error {
 func (c *client) Members(ctx context.Context) (MemberList, error) {
 	var list MemberList
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.MemberList(ctx)
+		response, err := etcd.MemberList(ctx)
 		if err != nil {
 			return err
 		}
-		list = MemberList{ClusterID: answer.Header.ClusterId, Members: make([]Member, 0, len(answer.Members))}
-		for _, m := range answer.Members {
+		list = MemberList{ClusterID: response.Header.ClusterId, Members: make([]Member, 0, len(response.Members))}
+		for _, m := range response.Members {
 			list.Members = append(list.Members, toMember(m))
 		}
 		return nil
@@ -102,11 +102,11 @@ func toMember(m *etcdserverpb.Member) Member {
 func (c *client) Alarms(ctx context.Context) ([]Alarm, error) {
 	var alarms []Alarm
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.AlarmList(ctx)
+		response, err := etcd.AlarmList(ctx)
 		if err != nil {
 			return err
 		}
-		for _, a := range answer.Alarms {
+		for _, a := range response.Alarms {
 			alarms = append(alarms, Alarm{MemberID: a.MemberID, Type: AlarmType(a.Alarm.String())})
 		}
 		return nil
@@ -118,9 +118,9 @@ func (c *client) Alarms(ctx context.Context) ([]Alarm, error) {
 func (c *client) AddLearner(ctx context.Context, peerURL string) (Member, error) {
 	var added Member
 	err := c.change(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.MemberAddAsLearner(ctx, []string{peerURL})
+		response, err := etcd.MemberAddAsLearner(ctx, []string{peerURL})
 		if err == nil {
-			added = toMember(answer.Member)
+			added = toMember(response.Member)
 		}
 		return err
 	})
@@ -205,10 +205,10 @@ func (c *client) Defragment(ctx context.Context) error {
 func (c *client) HashKV(ctx context.Context, revision int64) (HashKV, error) {
 	var hash HashKV
 	err := c.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewMaintenanceClient(c.conn).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
+		response, err := etcdserverpb.NewMaintenanceClient(c.conn).HashKV(ctx, &etcdserverpb.HashKVRequest{Revision: revision})
 		if err == nil {
-			hash = HashKV{Hash: answer.Hash, Revision: cmp.Or(answer.HashRevision, revision), CompactRevision: answer.CompactRevision}
-			hash.Revision = cmp.Or(hash.Revision, answer.Header.GetRevision()) // 3.5 reports only its current revision
+			hash = HashKV{Hash: response.Hash, Revision: cmp.Or(response.HashRevision, revision), CompactRevision: response.CompactRevision}
+			hash.Revision = cmp.Or(hash.Revision, response.Header.GetRevision()) // 3.5 reports only its current revision
 		}
 		return err
 	})

@@ -50,8 +50,8 @@ var refusedErrors = map[string]error{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionNotGranted):               ErrNotGranted,
 }
 
-// noLeaderAnswers are etcd's errors after it gave up waiting for its leader or for a quorum.
-var noLeaderAnswers = map[string]bool{
+// noLeaderErrors are etcd's errors after it gave up waiting for its leader or for a quorum.
+var noLeaderErrors = map[string]bool{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNoLeader):                   true,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCLeaderChanged):              true,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCTimeout):                    true,
@@ -82,11 +82,11 @@ func readError(err error, c *callState) error {
 	switch refusal := refusedErrors[errorText(err)]; {
 	case err == nil:
 		return nil
-	case c.login != nil:
-		return c.login
+	case c.authErr != nil:
+		return c.authErr
 	case refusal != nil:
 		return fmt.Errorf("%w: %w", refusal, err)
-	case noLeaderAnswers[errorText(err)]:
+	case noLeaderErrors[errorText(err)]:
 		return fmt.Errorf("%w: %w", ErrNoLeader, err)
 	case !c.sent.Load() || codeOf(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -102,8 +102,8 @@ func changeError(err error, c *callState) error {
 	switch {
 	case err == nil:
 		return nil
-	case c.login != nil:
-		return c.login
+	case c.authErr != nil:
+		return c.authErr
 	case refusal != nil:
 		return fmt.Errorf("%w: %w", refusal, err)
 	case !c.sent.Load():
@@ -137,10 +137,10 @@ type callKey struct{}
 
 // callState collects what happens during a call.
 type callState struct {
-	repeatable bool        // the call changes nothing
-	sent       atomic.Bool // a request was sent to the member
-	loggedIn   bool        // the client authenticated during this call
-	login      error       // why authentication failed; if set, the call changed nothing
+	retryable     bool        // the call changes nothing
+	sent          atomic.Bool // a request was sent to the member
+	authenticated bool        // the client authenticated during this call
+	authErr       error       // why authentication failed; if set, the call changed nothing
 }
 
 // trackCall returns a context that carries a new callState.

@@ -35,7 +35,7 @@ type fakeServer struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedAuthServer
 
-	answer      func(context.Context) error
+	response    func(context.Context) error
 	status      *pb.StatusResponse
 	login       error // if set, logins fail with it
 	logins      atomic.Int32
@@ -47,15 +47,15 @@ func (m *fakeServer) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeRe
 	if !r.CountOnly {
 		return nil, errors.New("the request is for a value, which may be larger than the operator's memory")
 	}
-	return &pb.RangeResponse{}, m.answer(ctx)
+	return &pb.RangeResponse{}, m.response(ctx)
 }
 
 func (m *fakeServer) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
-	return &pb.MemberAddResponse{Member: &pb.Member{ID: 7, PeerURLs: r.PeerURLs, IsLearner: r.IsLearner}}, m.answer(ctx)
+	return &pb.MemberAddResponse{Member: &pb.Member{ID: 7, PeerURLs: r.PeerURLs, IsLearner: r.IsLearner}}, m.response(ctx)
 }
 
 func (m *fakeServer) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
-	return m.status, m.answer(ctx)
+	return m.status, m.response(ctx)
 }
 
 func (m *fakeServer) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
@@ -102,7 +102,7 @@ func (m *fakeServer) serve(t *testing.T, address string, options ...grpc.ServerO
 
 // serverWith returns a server that answers every request with err.
 func serverWith(err error) *fakeServer {
-	return &fakeServer{answer: func(context.Context) error { return err }, status: &pb.StatusResponse{}}
+	return &fakeServer{response: func(context.Context) error { return err }, status: &pb.StatusResponse{}}
 }
 
 func connect(t *testing.T, target etcd.Target) etcd.Client {
@@ -131,7 +131,7 @@ func within(t *testing.T, d time.Duration) context.Context {
 // The change in this test adds a learner. ErrAmbiguous means that a change may or may not have taken effect, so a read never returns it.
 func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 	for _, c := range []struct {
-		answer       error
+		response     error
 		change, read error // sentinels that a change and a read return after this answer; nil means none
 	}{
 		{rpctypes.ErrGRPCMemberNotFound, etcd.ErrMemberNotFound, etcd.ErrMemberNotFound},
@@ -166,11 +166,11 @@ func TestAdapterTranslatesErrorsOfEtcd(t *testing.T) {
 		{status.Error(codes.Unknown, "raft proposal dropped"), etcd.ErrAmbiguous, nil},
 		{rpctypes.ErrGRPCMemberBadURLs, nil, nil},
 	} {
-		t.Run(rpctypes.ErrorDesc(c.answer), func(t *testing.T) {
+		t.Run(rpctypes.ErrorDesc(c.response), func(t *testing.T) {
 			t.Parallel()
-			client := connect(t, etcd.Target{Endpoint: "http://" + serverWith(c.answer).serve(t, "127.0.0.1:0")})
-			wantSentinel(t, "change", addLearner(within(t, patience), client), c.change, c.answer)
-			wantSentinel(t, "read", client.Read(within(t, patience)), c.read, c.answer)
+			client := connect(t, etcd.Target{Endpoint: "http://" + serverWith(c.response).serve(t, "127.0.0.1:0")})
+			wantSentinel(t, "change", addLearner(within(t, patience), client), c.change, c.response)
+			wantSentinel(t, "read", client.Read(within(t, patience)), c.read, c.response)
 		})
 	}
 }
@@ -187,9 +187,9 @@ func TestAdapterReportsTheDeadlineIfTheMemberNoticesItFirst(t *testing.T) {
 }
 
 // wantSentinel checks that err matches the given sentinel and no other, and still contains the text of etcd's answer.
-func wantSentinel(t *testing.T, what string, err, sentinel, answer error) {
+func wantSentinel(t *testing.T, what string, err, sentinel, response error) {
 	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), rpctypes.ErrorDesc(answer)) {
+	if err == nil || !strings.Contains(err.Error(), rpctypes.ErrorDesc(response)) {
 		t.Fatalf("%s: got %v, want the text of etcd's error in it", what, err)
 	}
 	for _, s := range []error{
@@ -233,7 +233,7 @@ func TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent(t *testing.T) {
 			return c
 		}, patience, etcd.ErrUnreachable},
 		"the member does not answer": {func(t *testing.T, giveUp func()) etcd.Client {
-			m := &fakeServer{answer: func(ctx context.Context) error {
+			m := &fakeServer{response: func(ctx context.Context) error {
 				giveUp()
 				<-ctx.Done()
 				return ctx.Err()
@@ -242,7 +242,7 @@ func TestAdapterCallsAChangeAmbiguousOnlyIfItWasSent(t *testing.T) {
 		}, patience, etcd.ErrAmbiguous},
 		"the member dies during the call": {func(t *testing.T, _ func()) etcd.Client {
 			m := &fakeServer{}
-			m.answer = func(ctx context.Context) error {
+			m.response = func(ctx context.Context) error {
 				go m.server.Stop()
 				<-ctx.Done()
 				return ctx.Err()
@@ -402,14 +402,14 @@ func (m *fakeServer) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snaps
 			return err
 		}
 	}
-	return m.answer(stream.Context())
+	return m.response(stream.Context())
 }
 
 // The commands reach members through a distant API server. With 64 KiB for each round trip of 50 ms, 1 GB would take 13 minutes.
 func TestMemberSendsMegabytesInOneRoundTrip(t *testing.T) {
 	ctx, sent := context.WithTimeout(t.Context(), time.Minute)
 	defer sent()
-	server := &fakeServer{answer: func(context.Context) error { sent(); return nil }}
+	server := &fakeServer{response: func(context.Context) error { sent(); return nil }}
 	saver, _ := etcd.SaverOf(connect(t, etcd.Target{Endpoint: "http://" + server.serve(t, "127.0.0.1:0")}))
 	if _, err := saver.Snapshot(t.Context()); err != nil {
 		t.Fatal(err)

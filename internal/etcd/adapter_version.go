@@ -21,31 +21,31 @@ const notDecided = "not_decided"
 // credentials.
 func (c *client) ClusterVersion(ctx context.Context) (string, error) {
 	defer hang.Watch(ctx)()
-	answer, err := c.session.adapter.get(ctx, c.session.target, "/version")
+	response, err := c.session.adapter.get(ctx, c.session.target, "/version")
 	if err != nil {
 		return "", fmt.Errorf("read the cluster version: %w", err)
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("read the cluster version: %w: status %d", ErrNoVersion, answer.StatusCode)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("read the cluster version: %w: status %d", ErrNoVersion, response.StatusCode)
 	}
-	return parseClusterVersion(io.LimitReader(answer.Body, 4096))
+	return parseClusterVersion(io.LimitReader(response.Body, 4096))
 }
 
 func parseClusterVersion(body io.Reader) (string, error) {
-	var answer struct {
+	var response struct {
 		Cluster *string `json:"etcdcluster"`
 	}
-	if err := json.NewDecoder(body).Decode(&answer); err != nil {
+	if err := json.NewDecoder(body).Decode(&response); err != nil {
 		return "", fmt.Errorf("parse the cluster version: %w: %w", ErrNoVersion, err)
 	}
 	switch {
-	case answer.Cluster == nil:
+	case response.Cluster == nil:
 		return "", fmt.Errorf("parse the cluster version: %w: etcdcluster is missing", ErrNoVersion)
-	case *answer.Cluster == notDecided:
+	case *response.Cluster == notDecided:
 		return "", nil
 	}
-	return *answer.Cluster, checkNames(*answer.Cluster)
+	return *response.Cluster, checkNames(*response.Cluster)
 }
 
 // downgradeTarget returns the target of the current downgrade. After a downgrade etcd still reports its target, but not as enabled.

@@ -132,7 +132,7 @@ type Client interface {
 	Reader
 	Changer
 	Downgrader
-	Authority
+	AuthClient
 	Close() error
 }
 

@@ -55,7 +55,7 @@ type Role struct {
 	Permissions []Permission
 }
 
-// Authority reads and changes users and roles. All calls, even reads, need a quorum and write an entry to the Raft log, so do not use
+// AuthClient reads and changes users and roles. All calls, even reads, need a quorum and write an entry to the Raft log, so do not use
 // them for polling. While authentication is on, all of them require root.
 //
 // While authentication is on, the other calls of a Client require these permissions. Package etcdtest checks this with real members.
@@ -66,7 +66,7 @@ type Role struct {
 //
 // Authenticating with a password needs a quorum and a voter (see Target.LoginAt). The client authenticates again when etcd
 // rejects its token. A client certificate with the name root needs neither a quorum nor a voter.
-type Authority interface {
+type AuthClient interface {
 	// LogIn checks the name and the password of the Target, even if a certificate would be enough. It returns ErrAuthFailed if they are
 	// wrong, ErrNoPassword if the user has no password, and ErrAuthOff while etcd does not check them.
 	LogIn(ctx context.Context) error

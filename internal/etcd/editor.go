@@ -15,9 +15,9 @@ import (
 
 // Errors of EditKeys. After any of them, nothing was changed.
 var (
-	ErrKeyChanged   = errors.New("a client has changed the key meanwhile")
-	ErrLeaseEnded   = errors.New("the lease has expired or was revoked")
-	ErrEditTooLarge = errors.New("the request exceeds a limit of etcd")
+	ErrKeyChanged    = errors.New("a client has changed the key meanwhile")
+	ErrLeaseNotFound = errors.New("the lease has expired or was revoked")
+	ErrEditTooLarge  = errors.New("the request exceeds a limit of etcd")
 )
 
 // Edit is a compare-and-swap: it writes or deletes a key only if the key is still at ModRevision.
@@ -32,32 +32,32 @@ type Edit struct {
 // KeyEditor is a connection to a member that can change keys while clients use them.
 type KeyEditor interface {
 	Client
-	// ReadPresent visits the current keys with a prefix in key order, and returns the revision at which it has read them.
-	ReadPresent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error)
+	// ReadCurrent visits the current keys with a prefix in key order, and returns the revision at which it has read them.
+	ReadCurrent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error)
 	// EditKeys makes all edits in one transaction, or none.
 	EditKeys(ctx context.Context, edits []Edit) error
-	// LivingLeases returns the IDs of all leases.
-	LivingLeases(ctx context.Context) (map[int64]bool, error)
+	// ActiveLeases returns the IDs of all leases.
+	ActiveLeases(ctx context.Context) (map[int64]bool, error)
 	// EnsureLease grants a lease with this ID, unless it exists.
 	EnsureLease(ctx context.Context, id, seconds int64) error
 }
 
 // KeyEditorOf returns c as a KeyEditor, also if c comes from a Pool. It returns false if c cannot edit keys.
 func KeyEditorOf(c Client) (KeyEditor, bool) {
-	if l, ok := c.(*lease); ok {
+	if l, ok := c.(*poolHandle); ok {
 		c = l.Client
 	}
 	k, ok := c.(KeyEditor)
 	return k, ok
 }
 
-// ReadPresent implements KeyEditor.
-func (c *client) ReadPresent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error) {
+// ReadCurrent implements KeyEditor.
+func (c *client) ReadCurrent(ctx context.Context, prefix string, visit func(KeyValue)) (revision int64, err error) {
 	first := cmp.Or(prefix, "\x00")
 	err = c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.Get(ctx, first, clientv3.WithCountOnly())
+		response, err := etcd.Get(ctx, first, clientv3.WithCountOnly())
 		if err == nil {
-			revision = answer.Header.GetRevision()
+			revision = response.Header.GetRevision()
 		}
 		return err
 	})
@@ -79,9 +79,9 @@ func (c *client) EditKeys(ctx context.Context, edits []Edit) error {
 	}
 	var refused error
 	err := c.change(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
+		response, err := etcdserverpb.NewKVClient(c.conn).Txn(ctx, request)
 		refused = editRefusal(err)
-		if err == nil && !answer.Succeeded {
+		if err == nil && !response.Succeeded {
 			refused = ErrKeyChanged
 		}
 		return err
@@ -101,7 +101,7 @@ func (e Edit) operation() *etcdserverpb.RequestOp {
 func editRefusal(err error) error {
 	switch text := errorText(err); {
 	case text == errorText(rpctypes.ErrGRPCLeaseNotFound):
-		return ErrLeaseEnded
+		return ErrLeaseNotFound
 	case text == errorText(rpctypes.ErrGRPCTooManyOps), text == errorText(rpctypes.ErrGRPCRequestTooLarge),
 		codeOf(err) == codes.ResourceExhausted && strings.Contains(text, "larger than max"): // from gRPC; a full database has this code too
 		return ErrEditTooLarge
@@ -109,16 +109,16 @@ func editRefusal(err error) error {
 	return nil
 }
 
-// LivingLeases implements KeyEditor.
-func (c *client) LivingLeases(ctx context.Context) (map[int64]bool, error) {
-	living := map[int64]bool{}
-	return living, c.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewLeaseClient(c.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
+// ActiveLeases implements KeyEditor.
+func (c *client) ActiveLeases(ctx context.Context) (map[int64]bool, error) {
+	active := map[int64]bool{}
+	return active, c.read(ctx, func(ctx context.Context, _ *services) error {
+		response, err := etcdserverpb.NewLeaseClient(c.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
 		if err != nil {
 			return err
 		}
-		for _, l := range answer.Leases {
-			living[l.ID] = true
+		for _, l := range response.Leases {
+			active[l.ID] = true
 		}
 		return nil
 	})

@@ -74,10 +74,10 @@ var (
 	ErrCompacted = errors.New("revision has been compacted")
 	// ErrFutureRevision: the member has not reached the revision yet.
 	ErrFutureRevision = errors.New("revision does not exist yet")
-	// ErrBadAnswer: the response is incomplete, or exceeds a limit.
-	ErrBadAnswer = errors.New("invalid response")
-	// errOversized is an ErrBadAnswer: a request for less may succeed.
-	errOversized = fmt.Errorf("%w: it is too large", ErrBadAnswer)
+	// ErrBadResponse: the response is incomplete, or exceeds a limit.
+	ErrBadResponse = errors.New("invalid response")
+	// errOversized is an ErrBadResponse: a request for less may succeed.
+	errOversized = fmt.Errorf("%w: it is too large", ErrBadResponse)
 	// ErrUnreachable: there is no connection to the member. If the call was a change, it was not sent.
 	ErrUnreachable = errors.New("member cannot be reached")
 	// ErrAmbiguous: there was no response in time, so a change may or may not have been made. Check before you retry it.

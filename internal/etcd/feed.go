@@ -72,8 +72,8 @@ func FeedOf(c Client, clusterID uint64) (Feed, bool) {
 	return f, ok
 }
 
-// checkAnswer returns the error of a call, or ErrOtherCluster.
-func (f feed) checkAnswer(header *etcdserverpb.ResponseHeader, err error) error {
+// checkResponse returns the error of a call, or ErrOtherCluster.
+func (f feed) checkResponse(header *etcdserverpb.ResponseHeader, err error) error {
 	if err == nil && header.GetClusterId() != f.clusterID {
 		return fmt.Errorf("%w: its ID is %x instead of %x", ErrOtherCluster, header.GetClusterId(), f.clusterID)
 	}
@@ -83,9 +83,9 @@ func (f feed) checkAnswer(header *etcdserverpb.ResponseHeader, err error) error 
 // Revision implements Feed.
 func (f feed) Revision(ctx context.Context) (revision int64, err error) {
 	err = f.read(clientv3.WithRequireLeader(ctx), func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewKVClient(f.conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
-		revision = answer.GetHeader().GetRevision()
-		return f.checkAnswer(answer.GetHeader(), err)
+		response, err := etcdserverpb.NewKVClient(f.conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
+		revision = response.GetHeader().GetRevision()
+		return f.checkResponse(response.GetHeader(), err)
 	})
 	return revision, err
 }
@@ -93,11 +93,11 @@ func (f feed) Revision(ctx context.Context) (revision int64, err error) {
 // Leases implements Feed.
 func (f feed) Leases(ctx context.Context) (ids []int64, err error) {
 	err = f.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewLeaseClient(f.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
-		for _, l := range answer.GetLeases() {
+		response, err := etcdserverpb.NewLeaseClient(f.conn).LeaseLeases(ctx, &etcdserverpb.LeaseLeasesRequest{})
+		for _, l := range response.GetLeases() {
 			ids = append(ids, l.GetID())
 		}
-		return f.checkAnswer(answer.GetHeader(), err)
+		return f.checkResponse(response.GetHeader(), err)
 	})
 	return ids, err
 }
@@ -105,9 +105,9 @@ func (f feed) Leases(ctx context.Context) (ids []int64, err error) {
 // GrantedTTL implements Feed.
 func (f feed) GrantedTTL(ctx context.Context, id int64) (seconds int64, err error) {
 	err = f.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewLeaseClient(f.conn).LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: id})
-		seconds = answer.GetGrantedTTL()
-		return f.checkAnswer(answer.GetHeader(), err)
+		response, err := etcdserverpb.NewLeaseClient(f.conn).LeaseTimeToLive(ctx, &etcdserverpb.LeaseTimeToLiveRequest{ID: id})
+		seconds = response.GetGrantedTTL()
+		return f.checkResponse(response.GetHeader(), err)
 	})
 	return seconds, err
 }
@@ -115,9 +115,9 @@ func (f feed) GrantedTTL(ctx context.Context, id int64) (seconds int64, err erro
 // AuthVersion implements Feed.
 func (f feed) AuthVersion(ctx context.Context) (version AuthVersion, err error) {
 	err = f.read(ctx, func(ctx context.Context, _ *services) error {
-		answer, err := etcdserverpb.NewAuthClient(f.conn).AuthStatus(ctx, &etcdserverpb.AuthStatusRequest{})
-		version = AuthVersion{Revision: answer.GetAuthRevision(), Enabled: answer.GetEnabled()}
-		return f.checkAnswer(answer.GetHeader(), err)
+		response, err := etcdserverpb.NewAuthClient(f.conn).AuthStatus(ctx, &etcdserverpb.AuthStatusRequest{})
+		version = AuthVersion{Revision: response.GetAuthRevision(), Enabled: response.GetEnabled()}
+		return f.checkResponse(response.GetHeader(), err)
 	})
 	return version, err
 }
@@ -151,25 +151,25 @@ const maxWatchEvents = 200_000
 
 // receive reads one watch response, and calls visit for each revision. Without fragments, a response has only whole revisions.
 func (f feed) receive(stream etcdserverpb.Watch_WatchClient, visit func([]Event) error) error {
-	answer, err := stream.Recv()
-	switch err = f.checkAnswer(answer.GetHeader(), err); {
+	response, err := stream.Recv()
+	switch err = f.checkResponse(response.GetHeader(), err); {
 	case codeOf(err) == codes.ResourceExhausted:
 		return fmt.Errorf("%w: %w", ErrTooLarge, err)
 	case err != nil:
 		return err
-	case answer.CompactRevision != 0:
-		return fmt.Errorf("%w: the history begins at %d", ErrCompacted, answer.CompactRevision)
-	case answer.Canceled:
-		return fmt.Errorf("the member has canceled the watch: %s", answer.CancelReason)
+	case response.CompactRevision != 0:
+		return fmt.Errorf("%w: the history begins at %d", ErrCompacted, response.CompactRevision)
+	case response.Canceled:
+		return fmt.Errorf("the member has canceled the watch: %s", response.CancelReason)
 	}
 	var events []Event
-	for i, e := range answer.Events {
+	for i, e := range response.Events {
 		kv := e.GetKv()
 		events = append(events, Event{
 			Deleted: e.GetType() == mvccpb.Event_DELETE, Key: kv.GetKey(), Value: kv.GetValue(),
 			CreateRevision: kv.GetCreateRevision(), ModRevision: kv.GetModRevision(), Version: kv.GetVersion(), Lease: kv.GetLease(),
 		})
-		if i+1 < len(answer.Events) && answer.Events[i+1].GetKv().GetModRevision() == kv.GetModRevision() {
+		if i+1 < len(response.Events) && response.Events[i+1].GetKv().GetModRevision() == kv.GetModRevision() {
 			continue
 		}
 		if err := visit(events); err != nil {

@@ -36,7 +36,7 @@ type KeyCopier interface {
 
 // KeyCopierOf returns c as a KeyCopier, also if c comes from a Pool. It returns false if c cannot copy keys.
 func KeyCopierOf(c Client) (KeyCopier, bool) {
-	if l, ok := c.(*lease); ok {
+	if l, ok := c.(*poolHandle); ok {
 		c = l.Client
 	}
 	k, ok := c.(KeyCopier)
@@ -59,9 +59,9 @@ func (c *client) WriteKey(ctx context.Context, kv KeyValue, overwrite bool) (wri
 		if !overwrite {
 			write = write.If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0))
 		}
-		answer, err := write.Then(clientv3.OpPut(key, string(kv.Value))).Commit()
+		response, err := write.Then(clientv3.OpPut(key, string(kv.Value))).Commit()
 		if err == nil {
-			written = answer.Succeeded
+			written = response.Succeeded
 		}
 		return err
 	})

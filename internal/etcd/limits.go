@@ -29,36 +29,36 @@ const (
 	maxDataBytes = 16 << 20
 )
 
-// answerLimit bounds a response. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
-type answerLimit struct{ bytes, entries int }
+// responseLimit bounds a response. Bytes alone would not do: an empty entry of a list takes two bytes, and over a hundred once decoded.
+type responseLimit struct{ bytes, entries int }
 
-func limitOf(request any) answerLimit {
+func limitOf(request any) responseLimit {
 	switch r := request.(type) {
 	case *etcdserverpb.RangeRequest:
 		if !r.CountOnly {
-			return answerLimit{maxDataBytes, 1 << 15}
+			return responseLimit{maxDataBytes, 1 << 15}
 		}
 	case *etcdserverpb.LeaseLeasesRequest:
-		return answerLimit{maxDataBytes, 1 << 21}
+		return responseLimit{maxDataBytes, 1 << 21}
 	case *etcdserverpb.TxnRequest, *etcdserverpb.AuthUserListRequest, *etcdserverpb.AuthUserGetRequest,
 		*etcdserverpb.AuthRoleListRequest, *etcdserverpb.AuthRoleGetRequest:
-		return answerLimit{2 << 20, 1 << 15}
+		return responseLimit{2 << 20, 1 << 15}
 	}
-	return answerLimit{64 << 10, 1 << 10}
+	return responseLimit{64 << 10, 1 << 10}
 }
 
-// checkAnswers is an interceptor that turns a response that no real etcd sends into ErrBadAnswer. It also truncates errors, which may end
-// up in a status.
-func checkAnswers(
-	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+// checkResponses is an interceptor that turns a response that no real etcd sends into ErrBadResponse. It also truncates errors, which may
+// end up in a status.
+func checkResponses(
+	ctx context.Context, method string, request, response any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
 	limit := limitOf(request)
 	codec := newCountingCodec(limit.entries)
 	options = append(slices.Clip(options), grpc.MaxCallRecvMsgSize(limit.bytes), grpc.ForceCodecV2(codec))
 	_, mayBeLarge := request.(*etcdserverpb.TxnRequest) // gRPC has the same error text for an oversized request and an oversized response
-	switch err := invoke(ctx, method, request, answer, conn, options...); {
+	switch err := invoke(ctx, method, request, response, conn, options...); {
 	case err == nil:
-		return checkAnswer(answer)
+		return checkResponse(response)
 	case codec.exceeded:
 		return fmt.Errorf("%w, with more than %d entries", errOversized, limit.entries)
 	case !mayBeLarge && status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max"):
@@ -107,13 +107,13 @@ func countEntries(message []byte) (entries int) {
 	return entries
 }
 
-func checkAnswer(answer any) error {
-	switch a := answer.(type) {
+func checkResponse(response any) error {
+	switch a := response.(type) {
 	case *etcdserverpb.StatusResponse:
 		return checkNames(a.Version, a.StorageVersion, a.DowngradeInfo.GetTargetVersion())
 	case *etcdserverpb.MemberListResponse:
 		if a.Header == nil {
-			return fmt.Errorf("%w: the member list has no header", ErrBadAnswer)
+			return fmt.Errorf("%w: the member list has no header", ErrBadResponse)
 		}
 		return checkMembers(a.Members)
 	case *etcdserverpb.MemberAddResponse:
@@ -124,14 +124,14 @@ func checkAnswer(answer any) error {
 
 func checkMembers(members []*etcdserverpb.Member) error {
 	if len(members) > maxMembers {
-		return fmt.Errorf("%w: it has more than %d members", ErrBadAnswer, maxMembers)
+		return fmt.Errorf("%w: it has more than %d members", ErrBadResponse, maxMembers)
 	}
 	for _, m := range members {
 		switch {
 		case m.GetID() == 0 || len(m.PeerURLs) == 0 || slices.Contains(m.PeerURLs, ""):
-			return fmt.Errorf("%w: a member lacks its ID or peer URL", ErrBadAnswer)
+			return fmt.Errorf("%w: a member lacks its ID or peer URL", ErrBadResponse)
 		case len(m.PeerURLs) > maxPeerURLs || len(m.ClientURLs) > maxClientURLs:
-			return fmt.Errorf("%w: a member has more than %d peer URLs or %d client URLs", ErrBadAnswer, maxPeerURLs, maxClientURLs)
+			return fmt.Errorf("%w: a member has more than %d peer URLs or %d client URLs", ErrBadResponse, maxPeerURLs, maxClientURLs)
 		}
 		if err := checkNames(slices.Concat([]string{m.Name}, m.PeerURLs, m.ClientURLs)...); err != nil {
 			return err
@@ -142,7 +142,7 @@ func checkMembers(members []*etcdserverpb.Member) error {
 
 func checkNames(names ...string) error {
 	if slices.ContainsFunc(names, func(name string) bool { return len(name) > maxNameBytes }) {
-		return fmt.Errorf("%w: a name, URL or version has more than %d bytes", ErrBadAnswer, maxNameBytes)
+		return fmt.Errorf("%w: a name, URL or version has more than %d bytes", ErrBadResponse, maxNameBytes)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func TestAMemberListIsReadOnlyWithinItsLimits(t *testing.T) {
 		"too many bytes":   {impostor.Misbehaviors("")["huge"], false},
 		"too many entries": {impostor.Misbehaviors("")["crowded"], false},
 	} {
-		if _, err := dialImpostor(t, tc.answers).Members(t.Context()); tc.valid && err != nil || !tc.valid && !errors.Is(err, etcd.ErrBadAnswer) {
+		if _, err := dialImpostor(t, tc.answers).Members(t.Context()); tc.valid && err != nil || !tc.valid && !errors.Is(err, etcd.ErrBadResponse) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestNoAnswerIsDecodedIntoMuchMemory(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		err := call()
 		runtime.ReadMemStats(&after)
-		if objects := after.Mallocs - before.Mallocs; !errors.Is(err, etcd.ErrBadAnswer) || objects > 500_000 {
+		if objects := after.Mallocs - before.Mallocs; !errors.Is(err, etcd.ErrBadResponse) || objects > 500_000 {
 			t.Errorf("%s: %d objects, %v", name, objects, err)
 		}
 	}

@@ -25,7 +25,7 @@ type Counters struct {
 	requests, applied, slow float64
 	watchers, cpuSeconds    float64
 	trips, tripSeconds      float64
-	logSync, commit         map[float64]float64 // histograms: upper bound in seconds -> cumulative number of operations
+	walFsync, commit        map[float64]float64 // histograms: upper bound in seconds -> cumulative number of operations
 }
 
 // Load is the work of a member between two readings of its Counters. The durations are 0 without operations.
@@ -42,8 +42,8 @@ type Load struct {
 
 // ReadCounters reads the counters of a member.
 func (m *Metrics) ReadCounters(ctx context.Context, port Target) (c Counters, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		c, err = parseCounters(answer.Body, m.now())
+	err = m.read(ctx, port, func(response *http.Response) error {
+		c, err = parseCounters(response.Body, m.now())
 		return err
 	})
 	return c, err
@@ -51,13 +51,13 @@ func (m *Metrics) ReadCounters(ctx context.Context, port Target) (c Counters, er
 
 func parseCounters(body io.Reader, now time.Time) (Counters, error) {
 	families, err := parseFamilies(body, requestsMetric, appliedMetric, slowAppliesMetric, watchersMetric,
-		logSyncMetric, logSyncMetric+"_bucket", commitMetric, commitMetric+"_bucket", roundTripMetric, cpuMetric)
+		walFsyncMetric, walFsyncMetric+"_bucket", commitMetric, commitMetric+"_bucket", roundTripMetric, cpuMetric)
 	if err != nil {
 		return Counters{}, err
 	}
 	c := Counters{
 		at: now, requests: sum(families[requestsMetric]), applied: sum(families[appliedMetric]), slow: sum(families[slowAppliesMetric]),
-		watchers: sum(families[watchersMetric]), logSync: buckets(families[logSyncMetric]), commit: buckets(families[commitMetric]),
+		watchers: sum(families[watchersMetric]), walFsync: buckets(families[walFsyncMetric]), commit: buckets(families[commitMetric]),
 		cpuSeconds: sum(families[cpuMetric]),
 	}
 	for _, metric := range families[roundTripMetric].GetMetric() {
@@ -87,7 +87,7 @@ func (c Counters) Since(before Counters) Load {
 	return Load{
 		Requests: (c.requests - before.requests) / seconds, Writes: (c.applied - before.applied) / seconds,
 		SlowWrites: int(c.slow - before.slow), Watchers: int(c.watchers),
-		LogSync: percentile99(c.logSync, before.logSync), Commit: percentile99(c.commit, before.commit),
+		LogSync: percentile99(c.walFsync, before.walFsync), Commit: percentile99(c.commit, before.commit),
 		RoundTrip: time.Duration((c.tripSeconds - before.tripSeconds) / max(c.trips-before.trips, 1) * float64(time.Second)),
 		CPU:       (c.cpuSeconds - before.cpuSeconds) / seconds,
 	}

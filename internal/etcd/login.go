@@ -46,10 +46,10 @@ func (s *session) storeToken(token string) {
 
 // intercept sends a request with the current token. If the member rejects the token, it authenticates and sends the request once more.
 func (s *session) intercept(
-	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+	ctx context.Context, method string, request, response any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
 	send := func(ctx context.Context) error {
-		return normalizeError(invoke(ctx, method, request, answer, conn, options...))
+		return normalizeError(invoke(ctx, method, request, response, conn, options...))
 	}
 	token, state := s.token(), callOf(ctx)
 	err := send(withToken(ctx, token))
@@ -58,7 +58,7 @@ func (s *session) intercept(
 		s.storeToken(token)
 		err = send(ctx)
 	}
-	if s.target.Username == "" || method == etcdserverpb.Auth_Authenticate_FullMethodName || state.loggedIn || !needsLogin(err, token) {
+	if s.target.Username == "" || method == etcdserverpb.Auth_Authenticate_FullMethodName || state.authenticated || !needsLogin(err, token) {
 		return err
 	}
 	token, failure := s.login(ctx, conn)
@@ -66,11 +66,11 @@ func (s *session) intercept(
 	case errors.Is(failure, rpctypes.ErrAuthNotEnabled):
 		return err
 	case failure != nil:
-		state.login = loginError(failure)
+		state.authErr = loginError(failure)
 		return status.Error(codes.FailedPrecondition, "login failed")
 	}
 	s.storeToken(token)
-	state.loggedIn = true
+	state.authenticated = true
 	return send(withToken(ctx, token))
 }
 
@@ -137,11 +137,11 @@ func (s *session) loginAt(ctx context.Context, at Target) (token string, err err
 
 func (s *session) requestToken(ctx context.Context, conn grpc.ClientConnInterface) (token string, err error) {
 	request := &etcdserverpb.AuthenticateRequest{Name: s.target.Username, Password: s.target.Password.Reveal()}
-	answer, err := etcdserverpb.NewAuthClient(conn).Authenticate(ctx, request)
+	response, err := etcdserverpb.NewAuthClient(conn).Authenticate(ctx, request)
 	if err != nil {
 		return "", clientv3.ContextError(ctx, err)
 	}
-	return answer.Token, nil
+	return response.Token, nil
 }
 
 // loginError wraps the reason why authenticating failed. The result is ErrAuthFailed if etcd rejected the credentials, else

@@ -32,8 +32,8 @@ func serverWithLogin(refusal error) *fakeServer {
 	})
 }
 
-func (m *fakeServer) withAnswer(answer func(context.Context) error) *fakeServer {
-	m.answer = answer
+func (m *fakeServer) withAnswer(response func(context.Context) error) *fakeServer {
+	m.response = response
 	return m
 }
 
@@ -68,12 +68,12 @@ func TestAdapterLogsInWhenTheMemberRequiresIt(t *testing.T) {
 
 func TestAdapterLogsInOnceAndAgainAfterTheTokenExpires(t *testing.T) {
 	m, expired := serverWithLogin(rpctypes.ErrGRPCUserEmpty), atomic.Bool{}
-	answer := m.answer
-	m.answer = func(ctx context.Context) error {
+	response := m.response
+	m.response = func(ctx context.Context) error {
 		if expired.CompareAndSwap(true, false) {
 			return status.Error(codes.Unknown, "auth: invalid auth token")
 		}
-		return answer(ctx)
+		return response(ctx)
 	}
 	c := connect(t, asRoot("http://"+m.serve(t, "127.0.0.1:0"), "right"))
 	for i, want := range []int32{1, 1, 2, 2} {

@@ -33,9 +33,9 @@ type Measurements struct {
 
 // Measure reads the measurements of a member.
 func (m *Metrics) Measure(ctx context.Context, port Target) (measured Measurements, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		measured, err = parseMeasurements(answer.Body)
-		measured.Clock, _ = http.ParseTime(answer.Header.Get("Date")) // stays zero if it is missing
+	err = m.read(ctx, port, func(response *http.Response) error {
+		measured, err = parseMeasurements(response.Body)
+		measured.Clock, _ = http.ParseTime(response.Header.Get("Date")) // stays zero if it is missing
 		return err
 	})
 	return measured, err
@@ -43,8 +43,8 @@ func (m *Metrics) Measure(ctx context.Context, port Target) (measured Measuremen
 
 // ReadText returns the metrics of a member as text.
 func (m *Metrics) ReadText(ctx context.Context, port Target) (text []byte, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		text, err = io.ReadAll(answer.Body)
+	err = m.read(ctx, port, func(response *http.Response) error {
+		text, err = io.ReadAll(response.Body)
 		return err
 	})
 	return text, err
@@ -55,16 +55,16 @@ func (m *Metrics) read(ctx context.Context, port Target, parse func(*http.Respon
 	defer hang.Watch(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute) // only a safeguard: the caller's context should end earlier
 	defer cancel()
-	answer, err := m.adapter.get(ctx, port, "/metrics")
+	response, err := m.adapter.get(ctx, port, "/metrics")
 	if err != nil {
 		return fmt.Errorf("read metrics: %w", err)
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("read metrics: %w: status %d", ErrNoMetrics, answer.StatusCode)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("read metrics: %w: status %d", ErrNoMetrics, response.StatusCode)
 	}
-	answer.Body = http.MaxBytesReader(nil, answer.Body, maxMetricsBytes)
-	if err = parse(answer); errors.As(err, new(*http.MaxBytesError)) {
+	response.Body = http.MaxBytesReader(nil, response.Body, maxMetricsBytes)
+	if err = parse(response); errors.As(err, new(*http.MaxBytesError)) {
 		return fmt.Errorf("read metrics: %w: the page has more than %d MiB", ErrNoMetrics, maxMetricsBytes>>20)
 	}
 	return err

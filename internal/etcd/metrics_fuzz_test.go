@@ -10,7 +10,7 @@ import (
 func FuzzAPageOfMetricsIsReadOrRefused(f *testing.F) {
 	for _, lines := range []string{
 		"", receivedMetric + `{From="a1"} NaN`, receivedMetric + `{From="-"} 1`,
-		"# TYPE " + logSyncMetric + " histogram\n" + logSyncMetric + " 1",
+		"# TYPE " + walFsyncMetric + " histogram\n" + walFsyncMetric + " 1",
 		"# TYPE " + commitMetric + " histogram\n" + commitMetric + `_bucket{le="+Inf"} -1e300`,
 		"# TYPE " + roundTripMetric + " histogram\n" + roundTripMetric + `_sum{To="-"} NaN`, startedRPCsMetric + `{grpc_method="Hash"} +Inf`,
 	} {

@@ -35,8 +35,8 @@ type MVCC struct {
 
 // MVCC implements PeerReader.
 func (m *Metrics) MVCC(ctx context.Context, port Target) (s MVCC, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		s, err = parseMVCC(answer.Body)
+	err = m.read(ctx, port, func(response *http.Response) error {
+		s, err = parseMVCC(response.Body)
 		return err
 	})
 	return s, err

@@ -26,17 +26,17 @@ type PageHash struct {
 
 // HashPage implements Reader.
 func (c *client) HashPage(ctx context.Context, p Page) (PageHash, error) {
-	var answer *clientv3.GetResponse
+	var response *clientv3.GetResponse
 	err := c.read(ctx, func(ctx context.Context, etcd *services) (err error) {
-		answer, err = etcd.Get(ctx, cmp.Or(p.From, "\x00"), clientv3.WithRange(cmp.Or(p.To, "\x00")),
+		response, err = etcd.Get(ctx, cmp.Or(p.From, "\x00"), clientv3.WithRange(cmp.Or(p.To, "\x00")),
 			clientv3.WithLimit(p.Limit), clientv3.WithRev(p.Revision), clientv3.WithSerializable())
 		return err
 	})
 	if err != nil {
 		return PageHash{}, err
 	}
-	page := PageHash{Left: answer.Count - int64(len(answer.Kvs))}
-	for _, kv := range answer.Kvs {
+	page := PageHash{Left: response.Count - int64(len(response.Kvs))}
+	for _, kv := range response.Kvs {
 		head := fmt.Appendln(nil, len(kv.Key), len(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease)
 		for _, part := range [][]byte{head, kv.Key, kv.Value} {
 			page.Hash = crc32.Update(page.Hash, crc32.IEEETable, part)

@@ -41,18 +41,18 @@ type Metrics struct {
 	adapter Adapter
 	now     func() time.Time
 
-	mu    sync.Mutex
-	pages map[string]page // by endpoint
+	mu      sync.Mutex
+	scrapes map[string]scrape // by endpoint
 }
 
-// page is the latest scrape of a member.
-type page struct {
+// scrape is the latest scrape of a member.
+type scrape struct {
 	seen    time.Time
-	senders map[uint64]sample
+	senders map[uint64]counterValue
 }
 
-// sample is the last value of a counter.
-type sample struct {
+// counterValue is the last value of a counter.
+type counterValue struct {
 	bytes float64
 	since time.Time // when the counter reached this value
 }
@@ -61,13 +61,13 @@ var _ PeerReader = (*Metrics)(nil)
 
 // NewMetrics returns a Metrics that connects as the adapter does.
 func NewMetrics(adapter Adapter) *Metrics {
-	return &Metrics{adapter: adapter, now: clock.RealClock{}.Now, pages: map[string]page{}}
+	return &Metrics{adapter: adapter, now: clock.RealClock{}.Now, scrapes: map[string]scrape{}}
 }
 
 // ConnectedPeers implements PeerReader.
 func (m *Metrics) ConnectedPeers(ctx context.Context, port Target) (peers []uint64, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		received, err := parseReceived(answer.Body)
+	err = m.read(ctx, port, func(response *http.Response) error {
+		received, err := parseReceived(response.Body)
 		if err == nil {
 			peers = m.recentSenders(port.Endpoint, received)
 		}
@@ -81,21 +81,21 @@ func (m *Metrics) recentSenders(endpoint string, received map[uint64]float64) []
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	last := m.pages[endpoint]
-	next := page{seen: now, senders: map[uint64]sample{}}
+	last := m.scrapes[endpoint]
+	next := scrape{seen: now, senders: map[uint64]counterValue{}}
 	var peers []uint64
 	for from, bytes := range received {
 		s, known := last.senders[from]
 		if !known || s.bytes != bytes {
-			s = sample{bytes: bytes, since: now}
+			s = counterValue{bytes: bytes, since: now}
 		}
 		next.senders[from] = s
 		if now.Sub(s.since) < SilenceLimit {
 			peers = append(peers, from)
 		}
 	}
-	m.pages[endpoint] = next
-	maps.DeleteFunc(m.pages, func(_ string, p page) bool { return now.Sub(p.seen) > sampleLifetime })
+	m.scrapes[endpoint] = next
+	maps.DeleteFunc(m.scrapes, func(_ string, p scrape) bool { return now.Sub(p.seen) > sampleLifetime })
 	slices.Sort(peers)
 	return peers
 }

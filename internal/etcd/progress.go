@@ -19,8 +19,8 @@ type Progress struct {
 
 // Progress implements PeerReader.
 func (m *Metrics) Progress(ctx context.Context, port Target) (p Progress, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		families, err := parseFamilies(answer.Body, idMetric, appliedMetric)
+	err = m.read(ctx, port, func(response *http.Response) error {
+		families, err := parseFamilies(response.Body, idMetric, appliedMetric)
 		if err != nil {
 			return err
 		}

@@ -29,8 +29,8 @@ func TestAMemberThatSendsNothingIsNotConnected(t *testing.T) {
 		}
 	}
 	now = now.Add(2 * time.Hour)
-	if m.recentSenders("http://other", nil); len(m.pages) != 1 {
-		t.Errorf("%d pages are remembered although only one member is still read", len(m.pages))
+	if m.recentSenders("http://other", nil); len(m.scrapes) != 1 {
+		t.Errorf("%d pages are remembered although only one member is still read", len(m.scrapes))
 	}
 }
 
@@ -39,7 +39,7 @@ func TestOnlyTheSendersOfTheLastPageAreRemembered(t *testing.T) {
 	for sender := range uint64(100) {
 		m.recentSenders("http://leader", map[uint64]float64{sender: 1})
 	}
-	if got := len(m.pages["http://leader"].senders); got != 1 {
+	if got := len(m.scrapes["http://leader"].senders); got != 1 {
 		t.Errorf("%d senders are remembered", got)
 	}
 }

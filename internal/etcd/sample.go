@@ -13,11 +13,11 @@ import (
 
 // The metrics that Sample reads.
 const (
-	logSyncMetric       = "etcd_disk_wal_fsync_duration_seconds"
+	walFsyncMetric      = "etcd_disk_wal_fsync_duration_seconds"
 	commitMetric        = "etcd_disk_backend_commit_duration_seconds"
 	roundTripMetric     = "etcd_network_peer_round_trip_time_seconds"
 	leaderChangesMetric = "etcd_server_leader_changes_seen_total"
-	loggedMetric        = "etcd_server_proposals_committed_total"
+	committedMetric     = "etcd_server_proposals_committed_total"
 	lateReadsMetric     = "etcd_server_slow_read_indexes_total"
 	defragMetric        = "etcd_disk_defrag_inflight"
 	receivingMetric     = "etcd_network_snapshot_receive_inflights_total"
@@ -59,8 +59,8 @@ type Sample struct {
 
 // Sample implements PeerReader.
 func (m *Metrics) Sample(ctx context.Context, port Target) (s Sample, err error) {
-	err = m.read(ctx, port, func(answer *http.Response) error {
-		s, err = parseSample(answer.Body)
+	err = m.read(ctx, port, func(response *http.Response) error {
+		s, err = parseSample(response.Body)
 		return err
 	})
 	return s, err
@@ -68,8 +68,8 @@ func (m *Metrics) Sample(ctx context.Context, port Target) (s Sample, err error)
 
 func parseSample(body io.Reader) (Sample, error) {
 	families, err := parseFamilies(body, startTimeMetric, defragMetric, receivingMetric, installingMetric, startedRPCsMetric, requestsMetric,
-		loggedMetric, appliedMetric, leaderChangesMetric, lateReadsMetric, logSyncMetric, commitMetric, receivedMetric, roundTripMetric,
-		logSyncMetric+"_bucket", sendingMetric, cpuMetric, maxProcsMetric, snapshotsMetric)
+		committedMetric, appliedMetric, leaderChangesMetric, lateReadsMetric, walFsyncMetric, commitMetric, receivedMetric, roundTripMetric,
+		walFsyncMetric+"_bucket", sendingMetric, cpuMetric, maxProcsMetric, snapshotsMetric)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -79,13 +79,13 @@ func parseSample(body io.Reader) (Sample, error) {
 		HasLeader: total(leaderMetric) > 0,
 		Occupied:  total(defragMetric)+total(receivingMetric)+total(installingMetric) > 0,
 		Scanning:  countScans(families[startedRPCsMetric]) > countScans(families[requestsMetric]) || total(sendingMetric) > 0,
-		FastSyncs: uint64(buckets(families[logSyncMetric])[FastSync.Seconds()]),
+		FastSyncs: uint64(buckets(families[walFsyncMetric])[FastSync.Seconds()]),
 		CPUTime:   time.Duration(sum(families[cpuMetric]) * float64(time.Second)), MaxProcs: total(maxProcsMetric),
-		Logged: total(loggedMetric), Applied: total(appliedMetric),
+		Logged: total(committedMetric), Applied: total(appliedMetric),
 		Elections: total(leaderChangesMetric), LateReads: total(lateReadsMetric),
 		Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{}, Snapshots: map[uint64]int64{},
 	}
-	for _, metric := range families[logSyncMetric].GetMetric() {
+	for _, metric := range families[walFsyncMetric].GetMetric() {
 		s.Syncs, s.SyncTime = operationsOf(metric)
 	}
 	for _, metric := range families[commitMetric].GetMetric() {

@@ -54,7 +54,7 @@ func (a Adapter) DialSaver(t Target) (Saver, error) {
 
 // SaverOf returns c as a Saver, also if c comes from a Pool. It returns false if c cannot download snapshots.
 func SaverOf(c Client) (Saver, bool) {
-	if l, ok := c.(*lease); ok {
+	if l, ok := c.(*poolHandle); ok {
 		c = l.Client
 	}
 	s, ok := c.(Saver)
@@ -82,7 +82,7 @@ func (s *session) stream(ctx context.Context, conn *grpc.ClientConn) (*Snapshot,
 	}
 	token, failure := s.login(ctx, conn)
 	if failure != nil {
-		state.login = loginError(failure)
+		state.authErr = loginError(failure)
 		return nil, err
 	}
 	s.storeToken(token)
@@ -124,8 +124,8 @@ func (s *Snapshot) Read(p []byte) (int, error) {
 var (
 	// errNoData: etcd sends empty messages for ever if it cannot read its own file.
 	errNoData = errors.New("the member sends empty messages although data is missing")
-	// errSilent: the connection is open, but no message arrives.
-	errSilent = fmt.Errorf("the member has sent nothing for %s", messageTimeout)
+	// errStalled: the connection is open, but no message arrives.
+	errStalled = fmt.Errorf("the member has sent nothing for %s", messageTimeout)
 )
 
 // nextMessage waits for the next message. After an error the stream has ended.
@@ -143,7 +143,7 @@ func (s *Snapshot) nextMessage() error {
 	}
 	s.stop()
 	if !inTime && !errors.Is(err, io.EOF) {
-		return errSilent
+		return errStalled
 	}
 	return err
 }
@@ -152,10 +152,10 @@ func (s *Snapshot) nextMessage() error {
 func (c *client) CountKeys(ctx context.Context, revision int64) (int64, error) {
 	var count int64
 	err := c.read(ctx, func(ctx context.Context, etcd *services) error {
-		answer, err := etcd.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly(), clientv3.WithSerializable(),
+		response, err := etcd.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly(), clientv3.WithSerializable(),
 			clientv3.WithRev(revision))
 		if err == nil {
-			count = answer.Count
+			count = response.Count
 		}
 		return err
 	})

@@ -39,7 +39,7 @@ func TestAStreamThatStopsSendingTimesOut(t *testing.T) {
 			}
 		}
 		_, err := s.Read(page)
-		if waited := time.Since(began) - 3*time.Hour; !errors.Is(err, errSilent) || waited != messageTimeout {
+		if waited := time.Since(began) - 3*time.Hour; !errors.Is(err, errStalled) || waited != messageTimeout {
 			t.Errorf("after %s: %v", waited, err)
 		}
 	})

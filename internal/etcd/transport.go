@@ -57,7 +57,7 @@ func dialOptions(scheme string, s *session) []grpc.DialOption {
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxDataBytes)),
 		grpc.WithDisableRetry(), // gRPC still resends a request that the member has provably not processed
 		grpc.WithStatsHandler(sentMarker{}),
-		grpc.WithChainUnaryInterceptor(repeatReads, s.intercept, checkAnswers),
+		grpc.WithChainUnaryInterceptor(retryReads, s.intercept, checkResponses),
 	}
 	if scheme == "http" { // gRPC lends a plain socket a buffer only while it has data
 		return append(options, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -66,13 +66,13 @@ func dialOptions(scheme string, s *session) []grpc.DialOption {
 	return append(options, grpc.WithTransportCredentials(credentials.NewTLS(s.target.TLS)), noBuffer)
 }
 
-// repeatReads retries a read that finds no connection or no leader. It sends a change only once.
-func repeatReads(
-	ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+// retryReads retries a read that finds no connection or no leader. It sends a change only once.
+func retryReads(
+	ctx context.Context, method string, request, response any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
 	for attempt := 1; ; attempt++ {
-		err := invoke(ctx, method, request, answer, conn, options...)
-		if status.Code(err) != codes.Unavailable || !callOf(ctx).repeatable || attempt == readAttempts {
+		err := invoke(ctx, method, request, response, conn, options...)
+		if status.Code(err) != codes.Unavailable || !callOf(ctx).retryable || attempt == readAttempts {
 			return err
 		}
 		select {

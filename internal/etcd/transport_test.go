@@ -23,7 +23,7 @@ import (
 type wire struct {
 	etcd.Client
 	server       *grpc.Server
-	answer       func() (any, error)
+	response     func() (any, error)
 	calls, dials atomic.Int32
 	down         atomic.Bool  // connections are refused
 	connectTime  atomic.Int64 // a time.Duration
@@ -46,7 +46,7 @@ func (c *lossyConn) Write(p []byte) (int, error) {
 // onWire runs a test against a member that limits pings as etcd does, and takes two calls at once.
 func onWire(t *testing.T, minPingInterval time.Duration, test func(*testing.T, *wire)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &wire{answer: answerAfter(0)}
+		w := &wire{response: answerAfter(0)}
 		listener := bufconn.Listen(1 << 20)
 		w.server = grpc.NewServer(grpc.UnknownServiceHandler(w.serve), grpc.MaxConcurrentStreams(2), grpc.WaitForHandlers(true),
 			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: max(minPingInterval, 5*time.Second)}))
@@ -68,11 +68,11 @@ func answerAfter(d time.Duration) func() (any, error) {
 
 func (w *wire) serve(_ any, stream grpc.ServerStream) error {
 	w.calls.Add(1)
-	answer, err := w.answer()
+	response, err := w.response()
 	if err != nil {
 		return err
 	}
-	return stream.SendMsg(answer)
+	return stream.SendMsg(response)
 }
 
 func (w *wire) connect(ctx context.Context, listener *bufconn.Listener) (net.Conn, error) {
@@ -118,7 +118,7 @@ func TestAChangeIsSentOnlyOnce(t *testing.T) {
 		} {
 			for _, failure := range []error{rpctypes.ErrGRPCLeaderChanged, rpctypes.ErrGRPCCanceled, rpctypes.ErrGRPCDeadlineExceeded} {
 				w.calls.Store(0)
-				w.answer = func() (any, error) { return nil, failure }
+				w.response = func() (any, error) { return nil, failure }
 				if err := change(); !errors.Is(err, etcd.ErrAmbiguous) || w.calls.Load() != 1 {
 					t.Errorf("%s was sent %d times, and ended with %v", name, w.calls.Load(), err)
 				}
@@ -129,7 +129,7 @@ func TestAChangeIsSentOnlyOnce(t *testing.T) {
 
 func TestAReadOutlastsAChangeOfTheLeader(t *testing.T) {
 	onWire(t, 0, func(t *testing.T, w *wire) {
-		w.answer = func() (any, error) {
+		w.response = func() (any, error) {
 			if w.calls.Load() <= 2 {
 				return nil, rpctypes.ErrGRPCLeaderChanged
 			}
@@ -164,7 +164,7 @@ func TestAVanishedMemberCostsOnlyTheFirstCallItsTime(t *testing.T) {
 
 func TestCallsWaitForRoomOnAFullConnection(t *testing.T) {
 	onWire(t, 0, func(t *testing.T, w *wire) {
-		w.answer = answerAfter(time.Millisecond)
+		w.response = answerAfter(time.Millisecond)
 		var all sync.WaitGroup
 		for range 30 {
 			all.Go(func() { w.wantRead(t, time.Second, nil) })
@@ -201,7 +201,7 @@ func TestShortCallsReplaceASilentConnection(t *testing.T) {
 func TestPingsEndNeitherASlowCallNorAnIdleConnection(t *testing.T) {
 	for _, limit := range []time.Duration{0, time.Minute} {
 		onWire(t, limit, func(t *testing.T, w *wire) {
-			w.answer = answerAfter(10 * time.Minute)
+			w.response = answerAfter(10 * time.Minute)
 			for range 5 {
 				if err := w.Defragment(t.Context()); err != nil {
 					t.Errorf("with a limit of %s: %v", limit, err)
@@ -215,7 +215,7 @@ func TestPingsEndNeitherASlowCallNorAnIdleConnection(t *testing.T) {
 
 func TestCanceledCallsKeepTheConnection(t *testing.T) {
 	onWire(t, 0, func(t *testing.T, w *wire) {
-		w.answer = answerAfter(time.Second)
+		w.response = answerAfter(time.Second)
 		for range 20 {
 			_ = w.Read(within(t, time.Second/2))
 			time.Sleep(time.Second)

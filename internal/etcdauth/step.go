@@ -14,7 +14,7 @@ var ErrNotForEtcd = errors.New("step is not for etcd")
 
 // TakeStep carries out a step that is one write to etcd. It succeeds if a role to add already exists, or if something to delete or revoke
 // is already gone. Adding a user that exists is an error, because its password is unknown.
-func (d Connection) TakeStep(ctx context.Context, client etcd.Authority, step auth.Step) error {
+func (d Connection) TakeStep(ctx context.Context, client etcd.AuthClient, step auth.Step) error {
 	switch s := step.(type) {
 	case auth.EnableAuth:
 		return client.EnableAuth(ctx)
@@ -35,7 +35,7 @@ func (d Connection) TakeStep(ctx context.Context, client etcd.Authority, step au
 	}
 }
 
-func takeRoleStep(ctx context.Context, client etcd.Authority, step auth.Step) error {
+func takeRoleStep(ctx context.Context, client etcd.AuthClient, step auth.Step) error {
 	switch s := step.(type) {
 	case auth.AddRole:
 		return ignoreDone(etcd.ErrRoleExists, client.AddRole(ctx, s.Role))

@@ -132,7 +132,7 @@ func (s *State) problemAt(c *contact) plan.Condition {
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
 		return plan.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
-	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadAnswer):
+	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadResponse):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
 		return rejected("set spec.tls.client, with the CA of the outside members")

@@ -38,7 +38,7 @@ func (k *editableKeys) put(key, value string, lease int64) {
 	k.keys[key] = etcd.KeyValue{Key: []byte(key), Value: []byte(value), Lease: lease, ModRevision: k.revision}
 }
 
-func (k *editableKeys) ReadPresent(_ context.Context, prefix string, visit func(etcd.KeyValue)) (int64, error) {
+func (k *editableKeys) ReadCurrent(_ context.Context, prefix string, visit func(etcd.KeyValue)) (int64, error) {
 	for _, key := range slices.Sorted(maps.Keys(k.keys)) {
 		if strings.HasPrefix(key, prefix) {
 			visit(k.keys[key])
@@ -56,7 +56,7 @@ func (k *editableKeys) EditKeys(_ context.Context, edits []etcd.Edit) error {
 	case slices.ContainsFunc(edits, func(e etcd.Edit) bool { return k.keys[string(e.Key)].ModRevision != e.ModRevision }):
 		return etcd.ErrKeyChanged
 	case slices.ContainsFunc(edits, func(e etcd.Edit) bool { return e.Lease != 0 && k.leases[e.Lease] == 0 }):
-		return etcd.ErrLeaseEnded
+		return etcd.ErrLeaseNotFound
 	}
 	for _, e := range edits {
 		if k.put(string(e.Key), string(e.Value), e.Lease); e.Delete {
@@ -66,7 +66,7 @@ func (k *editableKeys) EditKeys(_ context.Context, edits []etcd.Edit) error {
 	return nil
 }
 
-func (k *editableKeys) LivingLeases(context.Context) (map[int64]bool, error) {
+func (k *editableKeys) ActiveLeases(context.Context) (map[int64]bool, error) {
 	living := map[int64]bool{}
 	for id := range k.leases {
 		living[id] = true

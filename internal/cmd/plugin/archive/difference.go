@@ -53,11 +53,11 @@ func (d *difference) pending() []etcd.Edit {
 func (r rules) compare(ctx context.Context, from etcd.KeyEditor, past []archive.KeyValue) (d *difference, err error) {
 	d = &difference{}
 	if slices.ContainsFunc(past, func(kv archive.KeyValue) bool { return kv.Lease != 0 }) {
-		if d.living, err = from.LivingLeases(ctx); err != nil {
+		if d.living, err = from.ActiveLeases(ctx); err != nil {
 			return nil, fmt.Errorf("list the leases: %w", err)
 		}
 	}
-	d.revision, err = from.ReadPresent(ctx, r.keys.prefix, func(now etcd.KeyValue) {
+	d.revision, err = from.ReadCurrent(ctx, r.keys.prefix, func(now etcd.KeyValue) {
 		for ; len(past) > 0 && bytes.Compare(past[0].Key, now.Key) < 0; past = past[1:] {
 			r.add(d, putOf(past[0]), etcd.KeyValue{})
 		}

@@ -58,7 +58,7 @@ func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
 		return nil
 	case errors.Is(err, etcd.ErrKeyChanged):
 		f = changedSince
-	case errors.Is(err, etcd.ErrLeaseEnded):
+	case errors.Is(err, etcd.ErrLeaseNotFound):
 		f = leaseEnded
 	case errors.Is(err, etcd.ErrEditTooLarge):
 		f = tooLarge
