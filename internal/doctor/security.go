@@ -75,7 +75,7 @@ func (s *Subject) planes() [2]plane {
 // renewAuto sets the renewal times of certificates that the operator issues: a third of their lifetime before expiry, as pki.RenewBefore.
 func (p *plane) renewAuto(of v1alpha2.AutoCertificates) {
 	p.renewCertificates = ptr.Deref(of.CertificateDuration, metav1.Duration{Duration: pki.DefaultLeafLife}).Duration / 3
-	p.renewAuthority = ptr.Deref(of.CADuration, metav1.Duration{Duration: pki.DefaultAuthorityLife}).Duration / 3
+	p.renewAuthority = ptr.Deref(of.CADuration, metav1.Duration{Duration: pki.DefaultCALife}).Duration / 3
 }
 
 // renewByCertManager sets the renewal time from the spec, or else from cert-manager's defaults: a third of a lifetime of 90 days.

@@ -48,7 +48,8 @@ func TestAMemberListIsReadOnlyWithinItsLimits(t *testing.T) {
 		"too many bytes":   {impostor.Misbehaviors("")["huge"], false},
 		"too many entries": {impostor.Misbehaviors("")["crowded"], false},
 	} {
-		if _, err := dialImpostor(t, tc.answers).Members(t.Context()); tc.valid && err != nil || !tc.valid && !errors.Is(err, etcd.ErrBadResponse) {
+		_, err := dialImpostor(t, tc.answers).Members(t.Context())
+		if tc.valid && err != nil || !tc.valid && !errors.Is(err, etcd.ErrBadResponse) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // newPeerCertificate returns a certificate of a new CA, and that CA as text.
 func newPeerCertificate(t *testing.T) ([]tls.Certificate, string) {
 	t.Helper()
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "old", Generation: 1, Life: 9 * time.Hour, Now: time.Now(), Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: "old", Generation: 1, Life: 9 * time.Hour, Now: time.Now(), Random: rand.Reader})
 	kubetest.Must(t, err)
 	leaf, err := ca.Issue(pki.LeafRequest{
 		CommonName: "peer", DNSNames: []string{"old-0"}, Usages: pki.PeerUsages(), Life: time.Hour, Now: time.Now(), Random: rand.Reader,

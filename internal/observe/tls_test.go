@@ -28,7 +28,7 @@ func stateWithTLS(change func(*v1alpha2.EtcdCluster)) *State {
 
 func issueCertificates(t *testing.T) (ca, leaf map[string][]byte) {
 	t.Helper()
-	a, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "c", Generation: 1, Now: noon, Random: rand.Reader})
+	a, err := pki.NewCA(pki.CARequest{Cluster: "c", Generation: 1, Now: noon, Random: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}

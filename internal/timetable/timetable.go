@@ -34,7 +34,7 @@ func Parse(spec, zone string, created time.Time) (next func(after time.Time) tim
 	if duration, ok := strings.CutPrefix(spec, everyPrefix); ok {
 		return parseEvery(duration, created)
 	}
-	spec = respell(strings.ToLower(spec))
+	spec = normalize(strings.ToLower(spec))
 	parsed, err := cron.ParseStandard(spec)
 	if err != nil {
 		return nil, fmt.Errorf(`spec.schedule: %w: use minute, hour, day, month and weekday, as in "30 2 * * *", or "@every 6h"`, err)

@@ -110,7 +110,7 @@ func TestFurtherCAIssuesUsersWithoutPasswords(t *testing.T) {
 		o.Spec.Auth.RootCredentialsSecretRef, o.Spec.Auth.Users[0].PasswordSecretRef.Name = nil, ""
 	})
 	c.awaitReady(3)
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "company", Now: time.Now(), Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: "company", Now: time.Now(), Random: rand.Reader})
 	c.Expect(err).NotTo(gomega.HaveOccurred())
 	app, err := ca.Issue(pki.LeafRequest{CommonName: "app", Usages: pki.ClientUsages(), Now: time.Now(), Random: rand.Reader})
 	c.Expect(err).NotTo(gomega.HaveOccurred())

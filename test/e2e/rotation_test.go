@@ -39,7 +39,7 @@ func userCertificates(o *v1alpha2.EtcdCluster) {
 // userCA issues the user's certificates. Its CA can be replaced.
 type userCA struct {
 	*cluster
-	ca pki.Authority
+	ca pki.CA
 }
 
 func (c *cluster) newUserCA() *userCA {
@@ -53,7 +53,7 @@ func (c *cluster) newUserCA() *userCA {
 func (p *userCA) replaceCA(generation int, life, ago time.Duration) {
 	p.t.Helper()
 	var err error
-	p.ca, err = pki.NewAuthority(pki.AuthorityRequest{
+	p.ca, err = pki.NewCA(pki.CARequest{
 		Cluster: "of the user", Generation: generation, Life: life, Now: time.Now().Add(-ago), Random: rand.Reader,
 	})
 	p.Expect(err).NotTo(gomega.HaveOccurred())

@@ -19,7 +19,7 @@ const day = 24 * time.Hour
 // user simulates the owner of the cluster. It has a CA and passwords, and writes them into Secrets.
 type user struct {
 	*world
-	ca            pki.Authority
+	ca            pki.CA
 	caCount       int
 	passwords     map[string]string // current password by Secret
 	passwordCount int
@@ -35,7 +35,7 @@ func (p *user) createCA() {
 	p.t.Helper()
 	p.caCount++
 	var err error
-	p.ca, err = pki.NewAuthority(pki.AuthorityRequest{
+	p.ca, err = pki.NewCA(pki.CARequest{
 		Cluster: "people", Generation: p.caCount, Life: 3000 * day, Now: p.clock.Now(), Random: rand.Reader,
 	})
 	p.must(err)

@@ -141,7 +141,7 @@ func TestNewClusterGetsTheOldCAAndTheOldNames(t *testing.T) {
 		for _, name := range []string{"main-ca", "main-peer-ca"} {
 			secret := stored(w, "shop", name, &corev1.Secret{})
 			expectEqual(t, name, secret.Data["tls.crt"], own)
-			ca, err := pki.ParseAuthority(secret.Data)
+			ca, err := pki.ParseCA(secret.Data)
 			w.must(err)
 			expectEqual(t, "stays to its end", secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(ca.Certificate()), name == "main-ca")
 			expectEqual(t, "label", secret.Labels[v1alpha2.LabelClusterUID], "new")

@@ -32,7 +32,7 @@ type oldPlane struct {
 	chains    [][]*x509.Certificate // of the members, as far as they are known
 	trusted   pki.Bundle            // members accept certificates of these CAs
 	roots     pki.Bundle            // CAs of the members' own certificates
-	authority *pki.Authority        // one of roots; nil if no key was found
+	authority *pki.CA               // one of roots; nil if no key was found
 	keyFrom   string                // where its key was found
 	renewed   bool                  // cert-manager writes that Secret
 }
@@ -134,7 +134,7 @@ func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
 
 func (p *oldPlane) tryKey(key []byte, from string) {
 	for _, ca := range p.roots.Certificates() {
-		authority, err := pki.ParseAuthority(map[string][]byte{pki.ChainEntry: pki.NewBundle(ca).PEM(), pki.PrivateKeyEntry: key})
+		authority, err := pki.ParseCA(map[string][]byte{pki.ChainEntry: pki.NewBundle(ca).PEM(), pki.PrivateKeyEntry: key})
 		if err == nil && p.authority == nil {
 			p.authority = &authority
 			p.keyFrom = from

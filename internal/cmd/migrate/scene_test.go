@@ -112,7 +112,7 @@ func withSpec(spec string) func(*scene) {
 // newCertificate returns a certificate for these names, with its CA of this age in ca.crt and ca.key.
 func newCertificate(t *testing.T, age time.Duration, names ...string) map[string][]byte {
 	t.Helper()
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "old", Now: time.Now().Add(-age), Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: "old", Now: time.Now().Add(-age), Random: rand.Reader})
 	kubetest.Must(t, err)
 	leaf, err := ca.Issue(pki.LeafRequest{DNSNames: names, Usages: pki.PeerUsages(), Now: time.Now(), Random: rand.Reader})
 	kubetest.Must(t, err)

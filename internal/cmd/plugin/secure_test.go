@@ -22,9 +22,9 @@ import (
 
 // securedState is a cluster with TLS for clients. With mutual, clients need certificates. It also returns the CA, and the objects that
 // clients need to connect: a ConfigMap with the CA and, with mutual, a Secret with a client certificate.
-func securedState(t *testing.T, mutual bool) (*observe.State, pki.Authority, []client.Object) {
+func securedState(t *testing.T, mutual bool) (*observe.State, pki.CA, []client.Object) {
 	t.Helper()
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "demo", Generation: 1, Now: now, Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: "demo", Generation: 1, Now: now, Random: rand.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func securedState(t *testing.T, mutual bool) (*observe.State, pki.Authority, []c
 	return s, ca, objects
 }
 
-func issueCertificate(t *testing.T, ca pki.Authority, name string, life time.Duration) map[string][]byte {
+func issueCertificate(t *testing.T, ca pki.CA, name string, life time.Duration) map[string][]byte {
 	t.Helper()
 	m, err := ca.Issue(pki.LeafRequest{CommonName: name, Unit: "u", Usages: pki.ClientUsages(), Life: life, Now: now, Random: rand.Reader})
 	if err != nil {

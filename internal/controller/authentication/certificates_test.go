@@ -28,7 +28,7 @@ func (w *world) giveRootCertificate() {
 		members.Items[i].Spec.TLS.ClientMTLS = true
 		kubetest.Must(w.t, w.store.Update(ctx, &members.Items[i]))
 	}
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: demo.Name, Now: noon, Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: demo.Name, Now: noon, Random: rand.Reader})
 	kubetest.Must(w.t, err)
 	m, err := ca.Issue(pki.LeafRequest{CommonName: "root", Usages: pki.ClientUsages(), Now: noon, Random: rand.Reader})
 	kubetest.Must(w.t, err)

@@ -102,7 +102,7 @@ func (w *world) createCluster(auth *v1alpha2.AuthSpec) {
 	for i, name := range initialMembers {
 		w.createMember(name, ids[i])
 	}
-	authority, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: demo.Name, Generation: 1, Now: noon, Random: rand.Reader})
+	authority, err := pki.NewCA(pki.CARequest{Cluster: demo.Name, Generation: 1, Now: noon, Random: rand.Reader})
 	kubetest.Must(w.t, err)
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), resource.TrustConfigMap(cluster, resource.ClientPlane, "b1",
 		string(pki.NewBundle(authority.Certificate()).PEM()))))

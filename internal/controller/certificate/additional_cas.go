@@ -51,7 +51,7 @@ func parseAdditionalCAs(secret *corev1.Secret, key string) (pki.Bundle, error) {
 	}
 	for _, c := range bundle.Certificates() {
 		if !c.IsCA && c.Version >= 3 { // earlier versions of X.509 cannot mark a CA
-			return bundle, fmt.Errorf("%q in %s is %w", c.Subject, key, pki.ErrNotAuthority)
+			return bundle, fmt.Errorf("%q in %s is %w", c.Subject, key, pki.ErrNotCA)
 		}
 	}
 	return bundle, nil

@@ -23,7 +23,7 @@ func (a *authorities) publishSigner(p *plane, data map[string][]byte) {
 	if !operator.usable {
 		return // these are peers, clients need no certificates, or the operator gets its certificate first
 	}
-	for key, ca := range map[string]*pki.Authority{pki.PrivateKeyEntry: &a.current, formerKey: a.former} {
+	for key, ca := range map[string]*pki.CA{pki.PrivateKeyEntry: &a.current, formerKey: a.former} {
 		if ca == nil || operator.material.Leaf().CheckSignatureFrom(ca.Certificate()) != nil {
 			continue
 		}

@@ -23,7 +23,7 @@ import (
 // certManager simulates cert-manager: it issues Certificates with the CAs of the test.
 type certManager struct {
 	*world
-	issuers  map[string]pki.Authority     // by the name of the issuer
+	issuers  map[string]pki.CA            // by the name of the issuer
 	shortCAs map[string]*x509.Certificate // short-lived CAs that replace the issuer's own CA in ca.crt, by the name of the issuer
 	omitCA   bool                         // leaves out ca.crt, as some issuers do
 }
@@ -43,7 +43,7 @@ func certManagerTLS(server, operator, peer string) v1alpha2.EtcdClusterTLS {
 // newCertManager returns a new cluster whose members are not started yet. It has the issuers "one", "two" and "three", each with a CA.
 func newCertManager(t *testing.T, tls v1alpha2.EtcdClusterTLS) *certManager {
 	t.Helper()
-	m := &certManager{world: newWorld(t, tls), issuers: map[string]pki.Authority{}, shortCAs: map[string]*x509.Certificate{}}
+	m := &certManager{world: newWorld(t, tls), issuers: map[string]pki.CA{}, shortCAs: map[string]*x509.Certificate{}}
 	for _, name := range []string{"one", "two", "three"} {
 		m.replaceCA(name)
 	}
@@ -74,7 +74,7 @@ func (m *certManager) issueInitial() {
 // replaceCA gives an issuer a new CA, and creates the issuer if it does not exist. It reissues no certificates.
 func (m *certManager) replaceCA(name string) {
 	m.t.Helper()
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: name, Generation: 1, Life: 3000 * day, Now: m.clock.Now(), Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: name, Generation: 1, Life: 3000 * day, Now: m.clock.Now(), Random: rand.Reader})
 	kubetest.Must(m.t, err)
 	m.issuers[name] = ca
 	delete(m.shortCAs, name)
@@ -154,7 +154,7 @@ func (m *certManager) setCondition(c *cmv1.Certificate, status cmmeta.ConditionS
 }
 
 // issue writes the Secret as cert-manager does: it updates an existing one, and copies the metadata of the template.
-func (m *certManager) issue(c *cmv1.Certificate, ca pki.Authority) {
+func (m *certManager) issue(c *cmv1.Certificate, ca pki.CA) {
 	m.t.Helper()
 	r := pki.LeafRequest{CommonName: c.Spec.CommonName, DNSNames: c.Spec.DNSNames, Life: 90 * day, Now: m.clock.Now(), Random: rand.Reader}
 	for _, ip := range c.Spec.IPAddresses {

@@ -82,7 +82,7 @@ func (r *Reconciler) formerSource(p *plane) certificateSource {
 
 // missesDeletedAuthority reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
 func (p *plane) missesDeletedAuthority() bool {
-	isOwn := func(ca *x509.Certificate) bool { return pki.IsAuthorityOf(p.cluster.Name, ca) }
+	isOwn := func(ca *x509.Certificate) bool { return pki.IsCAOf(p.cluster.Name, ca) }
 	successor := resource.SuccessorName(p.cluster)
 	successorWaits := successor != "" && !p.certificates[successor].usable && resource.StageOf(p.cluster, p.kind) != v1alpha2.TLSPlain
 	isNeeded := successorWaits || slices.ContainsFunc(p.members, p.hasLostSecret)
@@ -100,7 +100,7 @@ func (p *plane) keepFormerClientCAs(want pki.Bundle) pki.Bundle {
 	published := p.publishedCAs()
 	changes := slices.ContainsFunc(want.Fingerprints(), func(ca string) bool { return !slices.Contains(published.Fingerprints(), ca) })
 	for _, ca := range published.Without(p.additionalCAs.Fingerprints()).Certificates() {
-		if own := pki.IsAuthorityOf(p.cluster.Name, ca); !own && (!changes || p.now.Before(ca.NotAfter)) {
+		if own := pki.IsCAOf(p.cluster.Name, ca); !own && (!changes || p.now.Before(ca.NotAfter)) {
 			former = append(former, ca)
 		}
 	}

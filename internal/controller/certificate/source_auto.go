@@ -34,9 +34,9 @@ const rootUser = "root"
 // authorities are the CAs in one Secret.
 type authorities struct {
 	secret      *corev1.Secret
-	current     pki.Authority
-	former      *pki.Authority // the previous CA; nil if there is none or it has expired
-	notYetValid bool           // the clock was ahead when current was created, so its certificate cannot be used yet
+	current     pki.CA
+	former      *pki.CA // the previous CA; nil if there is none or it has expired
+	notYetValid bool    // the clock was ahead when current was created, so its certificate cannot be used yet
 }
 
 // autoSource reads the CA from its Secret and offers certificates of it. If the Secret is missing or the CA is old, the first step of the
@@ -49,14 +49,14 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 		s.firstStep = p.createAuthority(nil, durations)
 		return s
 	}
-	current, err := pki.ParseAuthority(secret.Data)
+	current, err := pki.ParseCA(secret.Data)
 	if err != nil {
 		s.problems = []problem{{v1alpha2.ReasonCertificateInvalid,
 			fmt.Sprintf("Secret %s: %v; to get a new CA, delete the Secret", name, err)}}
 		return s
 	}
 	a := &authorities{secret: secret, current: current, notYetValid: p.now.Before(current.Certificate().NotBefore)}
-	former, err := pki.ParseAuthority(map[string][]byte{pki.ChainEntry: secret.Data[formerChain], pki.PrivateKeyEntry: secret.Data[formerKey]})
+	former, err := pki.ParseCA(map[string][]byte{pki.ChainEntry: secret.Data[formerChain], pki.PrivateKeyEntry: secret.Data[formerKey]})
 	if err == nil && p.now.Before(former.Certificate().NotAfter) {
 		a.former = &former
 	}
@@ -75,10 +75,10 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 }
 
 // parseAuthorities returns the CAs in a Secret, the current one before the previous one. It skips what does not parse.
-func parseAuthorities(secret *corev1.Secret) (all []pki.Authority) {
+func parseAuthorities(secret *corev1.Secret) (all []pki.CA) {
 	for _, keys := range [][2]string{{pki.ChainEntry, pki.PrivateKeyEntry}, {formerChain, formerKey}} {
 		data := map[string][]byte{pki.ChainEntry: secret.Data[keys[0]], pki.PrivateKeyEntry: secret.Data[keys[1]]}
-		if ca, err := pki.ParseAuthority(data); err == nil {
+		if ca, err := pki.ParseCA(data); err == nil {
 			all = append(all, ca)
 		}
 	}
@@ -105,7 +105,7 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		description = fmt.Sprintf("replace CA %s in Secret %s", pki.Fingerprint(before.current.Certificate()), name)
 	}
 	return &step{description: description, run: func(ctx context.Context, r *Reconciler) error {
-		fresh, err := pki.NewAuthority(pki.AuthorityRequest{
+		fresh, err := pki.NewCA(pki.CARequest{
 			Cluster: p.cluster.Name, Generation: nextGeneration(p.knownCAs), Life: durationOf(durations.CADuration), Now: p.now, Random: r.Random,
 		})
 		if err != nil {
@@ -166,7 +166,7 @@ func (a *authorities) maintainSecret(p *plane) *step {
 }
 
 // addOffers offers the certificates that a CA can issue, to members and to clients.
-func (s *certificateSource) addOffers(p *plane, by pki.Authority, durations v1alpha2.AutoCertificates) {
+func (s *certificateSource) addOffers(p *plane, by pki.CA, durations v1alpha2.AutoCertificates) {
 	ca := by.Certificate()
 	life := durationOf(durations.CertificateDuration)
 	if life == 0 {

@@ -25,12 +25,12 @@ import (
 type userCA struct {
 	t *testing.T
 	w *world
-	pki.Authority
+	pki.CA
 }
 
 func newUserCA(t *testing.T, w *world, generation int) userCA {
 	t.Helper()
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{
+	ca, err := pki.NewCA(pki.CARequest{
 		Cluster: "user", Generation: generation, Life: 3000 * day, Now: w.clock.Now(), Random: rand.Reader,
 	})
 	kubetest.Must(t, err)

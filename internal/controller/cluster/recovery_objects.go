@@ -154,7 +154,7 @@ func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdC
 	if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), &corev1.Secret{}); !apierrors.IsNotFound(err) {
 		return err
 	}
-	ca, err := pki.NewAuthority(pki.AuthorityRequest{Cluster: "transfer", Life: life, Now: r.Now(), Random: rand.Reader})
+	ca, err := pki.NewCA(pki.CARequest{Cluster: "transfer", Life: life, Now: r.Now(), Random: rand.Reader})
 	if err != nil {
 		return err
 	}

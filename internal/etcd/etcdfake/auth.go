@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// authority holds the users and their rights (etcd: auth/store.go). It is never modified.
-type authority struct {
+// authStore holds the users and their rights (etcd: auth/store.go). It is never modified.
+type authStore struct {
 	on       bool
 	changes  uint64 // number of changes to users, roles and permissions
 	disabled int    // how often authentication was disabled; that invalidates all tokens
@@ -35,7 +35,7 @@ type token struct {
 }
 
 // clone returns a copy that may be modified, and counts one change in it.
-func (a authority) clone() authority {
+func (a authStore) clone() authStore {
 	a.users = maps.Clone(a.users)
 	a.roles = maps.Clone(a.roles)
 	if a.users == nil {
@@ -144,7 +144,7 @@ func (c *client) loginAt(p *Process) error {
 }
 
 // withRight wraps do, so that it runs only if check accepts the caller. While authentication is off, every caller is accepted.
-func (c *client) withRight(check func(a authority, caller string) error, do func(p *Process) error) func(p *Process) error {
+func (c *client) withRight(check func(a authStore, caller string) error, do func(p *Process) error) func(p *Process) error {
 	return func(p *Process) error {
 		if a := p.state().auth; a.on {
 			caller, err := c.caller(p)
@@ -165,15 +165,15 @@ func (c *client) asUser(do func(p *Process) error) func(p *Process) error {
 }
 
 func (c *client) asRoot(do func(p *Process) error) func(p *Process) error {
-	return c.withRight(authority.requireRoot, do)
+	return c.withRight(authStore.requireRoot, do)
 }
 
 func (c *client) asReader(do func(p *Process) error) func(p *Process) error {
-	return c.withRight(authority.requireProbeRight, do)
+	return c.withRight(authStore.requireProbeRight, do)
 }
 
 // anyUser accepts every user (etcd: v3_server.go, requireAuthInfo).
-func anyUser(_ authority, caller string) error {
+func anyUser(_ authStore, caller string) error {
 	if caller == "" {
 		return fmt.Errorf("%w: user name is empty", etcd.ErrAuthRequired)
 	}
@@ -181,7 +181,7 @@ func anyUser(_ authority, caller string) error {
 }
 
 // requireRoot accepts users with the role root (etcd: auth/store.go, IsAdminPermitted).
-func (a authority) requireRoot(caller string) error {
+func (a authStore) requireRoot(caller string) error {
 	u, known := a.users[caller]
 	switch {
 	case caller == "":
@@ -195,7 +195,7 @@ func (a authority) requireRoot(caller string) error {
 }
 
 // requireProbeRight accepts users that may read etcd.ProbeKey (etcd: auth/store.go, isOpPermitted).
-func (a authority) requireProbeRight(caller string) error {
+func (a authStore) requireProbeRight(caller string) error {
 	u, known := a.users[caller]
 	switch {
 	case caller == "":

@@ -22,7 +22,7 @@ type state struct {
 	members      []etcd.Member // ordered by ID
 	removed      []uint64
 	alarms       []etcd.Alarm
-	auth         authority
+	auth         authStore
 	hiddenLogins uint64 // entries that reported indexes leave out
 	compact      int64  // revision of the last compaction
 	compactions  int64  // their number

@@ -13,7 +13,7 @@ import (
 
 // readAuth reads users or roles through the Raft log. While authentication is on, that requires root (etcd: apply/auth.go,
 // needAdminPermission).
-func (c *client) readAuth(ctx context.Context, method string, read func(a authority) error) error {
+func (c *client) readAuth(ctx context.Context, method string, read func(a authStore) error) error {
 	return c.call(ctx, method, false, refusedByLearner(func(p *Process) error {
 		if err := c.world.checkRead(p); err != nil {
 			return err
@@ -28,7 +28,7 @@ func (c *client) readAuth(ctx context.Context, method string, read func(a author
 }
 
 // changeAuth changes users and roles. The change is checked when it is applied. It succeeds if there is nothing to change.
-func (c *client) changeAuth(ctx context.Context, method string, change func(a *authority) error) error {
+func (c *client) changeAuth(ctx context.Context, method string, change func(a *authStore) error) error {
 	return c.call(ctx, method, true, refusedByLearner(func(p *Process) error {
 		l := c.world.leaderOf(p)
 		if l == nil || !c.world.canCommit(l) {
@@ -76,7 +76,7 @@ func (c *client) AuthStatus(ctx context.Context) (etcd.AuthStatus, error) {
 
 // EnableAuth implements etcd.AuthClient.
 func (c *client) EnableAuth(ctx context.Context) error {
-	return c.changeAuth(ctx, "EnableAuth", func(a *authority) error {
+	return c.changeAuth(ctx, "EnableAuth", func(a *authStore) error {
 		if a.on {
 			return errUnchanged
 		}
@@ -90,7 +90,7 @@ func (c *client) EnableAuth(ctx context.Context) error {
 
 // DisableAuth implements etcd.AuthClient.
 func (c *client) DisableAuth(ctx context.Context) error {
-	return c.changeAuth(ctx, "DisableAuth", func(a *authority) error {
+	return c.changeAuth(ctx, "DisableAuth", func(a *authStore) error {
 		if !a.on {
 			return errUnchanged
 		}
@@ -102,7 +102,7 @@ func (c *client) DisableAuth(ctx context.Context) error {
 
 // Users implements etcd.AuthClient.
 func (c *client) Users(ctx context.Context) (names []string, err error) {
-	err = c.readAuth(ctx, "Users", func(a authority) error {
+	err = c.readAuth(ctx, "Users", func(a authStore) error {
 		names = slices.Sorted(maps.Keys(a.users))
 		return nil
 	})
@@ -111,7 +111,7 @@ func (c *client) Users(ctx context.Context) (names []string, err error) {
 
 // User implements etcd.AuthClient.
 func (c *client) User(ctx context.Context, name string) (found etcd.User, err error) {
-	err = c.readAuth(ctx, "User", func(a authority) error {
+	err = c.readAuth(ctx, "User", func(a authStore) error {
 		u, known := a.users[name]
 		if !known {
 			return etcd.ErrUserNotFound
@@ -130,7 +130,7 @@ func (c *client) AddUser(ctx context.Context, name string, password etcd.Secret)
 	if name == "" {
 		return errors.New("add user: the name is empty")
 	}
-	return c.changeAuth(ctx, "AddUser", func(a *authority) error {
+	return c.changeAuth(ctx, "AddUser", func(a *authStore) error {
 		if _, known := a.users[name]; known {
 			return etcd.ErrUserExists
 		}
@@ -144,7 +144,7 @@ func (c *client) ChangePassword(ctx context.Context, name string, password etcd.
 	if err := etcd.CheckPassword(password); err != nil {
 		return fmt.Errorf("change password: %w", err)
 	}
-	return c.changeUser(ctx, "ChangePassword", name, func(a *authority, u user) error {
+	return c.changeUser(ctx, "ChangePassword", name, func(a *authStore, u user) error {
 		u.passwordChange = a.changes
 		if u.password != "" {
 			u.password = password.Reveal()
@@ -167,7 +167,7 @@ func (p *Process) AddUserWithoutPassword(name string) error {
 
 // DeleteUser implements etcd.AuthClient.
 func (c *client) DeleteUser(ctx context.Context, name string) error {
-	return c.changeAuth(ctx, "DeleteUser", func(a *authority) error {
+	return c.changeAuth(ctx, "DeleteUser", func(a *authStore) error {
 		if _, known := a.users[name]; a.on && name == etcd.Root {
 			return etcd.ErrRootProtected
 		} else if !known {
@@ -178,8 +178,8 @@ func (c *client) DeleteUser(ctx context.Context, name string) error {
 	})
 }
 
-func (c *client) changeUser(ctx context.Context, method, name string, change func(a *authority, u user) error) error {
-	return c.changeAuth(ctx, method, func(a *authority) error {
+func (c *client) changeUser(ctx context.Context, method, name string, change func(a *authStore, u user) error) error {
+	return c.changeAuth(ctx, method, func(a *authStore) error {
 		u, known := a.users[name]
 		if !known {
 			return etcd.ErrUserNotFound
@@ -190,7 +190,7 @@ func (c *client) changeUser(ctx context.Context, method, name string, change fun
 
 // GrantRole implements etcd.AuthClient.
 func (c *client) GrantRole(ctx context.Context, name, role string) error {
-	return c.changeUser(ctx, "GrantRole", name, func(a *authority, u user) error {
+	return c.changeUser(ctx, "GrantRole", name, func(a *authStore, u user) error {
 		if _, known := a.roles[role]; !known && role != etcd.Root {
 			return etcd.ErrRoleNotFound
 		}
@@ -205,7 +205,7 @@ func (c *client) GrantRole(ctx context.Context, name, role string) error {
 
 // RevokeRole implements etcd.AuthClient.
 func (c *client) RevokeRole(ctx context.Context, name, role string) error {
-	return c.changeAuth(ctx, "RevokeRole", func(a *authority) error {
+	return c.changeAuth(ctx, "RevokeRole", func(a *authStore) error {
 		u, known := a.users[name]
 		switch {
 		case a.on && name == etcd.Root && role == etcd.Root:
@@ -227,7 +227,7 @@ func without(roles []string, role string) []string {
 
 // Roles implements etcd.AuthClient.
 func (c *client) Roles(ctx context.Context) (names []string, err error) {
-	err = c.readAuth(ctx, "Roles", func(a authority) error {
+	err = c.readAuth(ctx, "Roles", func(a authStore) error {
 		names = slices.Sorted(maps.Keys(a.roles))
 		return nil
 	})
@@ -236,7 +236,7 @@ func (c *client) Roles(ctx context.Context) (names []string, err error) {
 
 // Role implements etcd.AuthClient.
 func (c *client) Role(ctx context.Context, name string) (found etcd.Role, err error) {
-	err = c.readAuth(ctx, "Role", func(a authority) error {
+	err = c.readAuth(ctx, "Role", func(a authStore) error {
 		permissions, known := a.roles[name]
 		if !known {
 			return etcd.ErrRoleNotFound
@@ -249,7 +249,7 @@ func (c *client) Role(ctx context.Context, name string) (found etcd.Role, err er
 
 // AddRole implements etcd.AuthClient.
 func (c *client) AddRole(ctx context.Context, name string) error {
-	return c.changeAuth(ctx, "AddRole", func(a *authority) error {
+	return c.changeAuth(ctx, "AddRole", func(a *authStore) error {
 		if name == "" {
 			return errors.New("etcdserver: role name is empty")
 		}
@@ -263,7 +263,7 @@ func (c *client) AddRole(ctx context.Context, name string) error {
 
 // DeleteRole implements etcd.AuthClient.
 func (c *client) DeleteRole(ctx context.Context, name string) error {
-	return c.changeAuth(ctx, "DeleteRole", func(a *authority) error {
+	return c.changeAuth(ctx, "DeleteRole", func(a *authStore) error {
 		if _, known := a.roles[name]; a.on && name == etcd.Root {
 			return etcd.ErrRootProtected
 		} else if !known {
@@ -285,7 +285,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p etcd.Permis
 	if err := p.Check(); err != nil {
 		return fmt.Errorf("grant permission: %w", err)
 	}
-	return c.changeAuth(ctx, "GrantPermission", func(a *authority) error {
+	return c.changeAuth(ctx, "GrantPermission", func(a *authStore) error {
 		permissions, known := a.roles[role]
 		if !known {
 			return etcd.ErrRoleNotFound
@@ -305,7 +305,7 @@ func (c *client) GrantPermission(ctx context.Context, role string, p etcd.Permis
 
 // RevokePermission implements etcd.AuthClient.
 func (c *client) RevokePermission(ctx context.Context, role string, p etcd.Permission) error {
-	return c.changeAuth(ctx, "RevokePermission", func(a *authority) error {
+	return c.changeAuth(ctx, "RevokePermission", func(a *authStore) error {
 		permissions, known := a.roles[role]
 		if !known {
 			return etcd.ErrRoleNotFound

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	patience       = 2 * time.Minute        // timeout for events that are expected; it costs nothing if they happen
+	timeout        = 2 * time.Minute        // timeout for events that are expected; it costs nothing if they happen
 	deadline       = time.Second            // for a call that gets no response
 	pause          = 100 * time.Millisecond // between two attempts
-	maxAttempts    = int(patience / pause)  // attempts until an expected state must be reached
+	maxAttempts    = int(timeout / pause)   // attempts until an expected state must be reached
 	healthInterval = 5 * time.Second        // etcd's HealthInterval
 )
 
@@ -98,7 +98,7 @@ func (c *cluster) dial(t testing.TB, name string) etcd.Client {
 func (c *cluster) dialNow(t testing.TB, name string) etcd.Client {
 	t.Helper()
 	client := c.dial(t, name)
-	wantOK(t, "connect to "+name, client.ReadLocal(within(t, patience)))
+	wantOK(t, "connect to "+name, client.ReadLocal(within(t, timeout)))
 	return client
 }
 
@@ -122,7 +122,7 @@ func (c *cluster) dialAs(t testing.TB, name, user string, password etcd.Secret) 
 
 func (c *cluster) status(t testing.TB, name string) etcd.Status {
 	t.Helper()
-	s, err := c.dial(t, name).Status(within(t, patience))
+	s, err := c.dial(t, name).Status(within(t, timeout))
 	if err != nil {
 		t.Fatalf("read status of %s: %v", name, err)
 	}
@@ -133,7 +133,7 @@ func (c *cluster) list(t testing.TB, from string) etcd.MemberList {
 	t.Helper()
 	var list etcd.MemberList
 	c.eventually(t, "list members from "+from, func() (err error) {
-		list, err = c.dial(t, from).Members(within(t, patience))
+		list, err = c.dial(t, from).Members(within(t, timeout))
 		return retryOnly(t, err, etcd.ErrNoLeader)
 	})
 	return list
@@ -176,7 +176,7 @@ func (c *cluster) rolesAndTerm(t testing.TB, names ...string) (leader string, fo
 		followers = nil
 		seen := map[uint64]bool{}
 		for _, name := range names {
-			s, err := c.dial(t, name).Status(within(t, patience))
+			s, err := c.dial(t, name).Status(within(t, timeout))
 			if err != nil {
 				return err
 			}
@@ -269,7 +269,7 @@ func (c *cluster) change(t testing.TB, what string, do func(context.Context) err
 	t.Helper()
 	lost := false
 	c.eventually(t, what, func() error {
-		err := do(within(t, patience))
+		err := do(within(t, timeout))
 		if lost && errors.Is(err, alreadyDone) {
 			return nil
 		}

@@ -29,8 +29,8 @@ import (
 )
 
 const (
-	patience = 2 * time.Minute // timeout for events that are expected
-	pause    = 100 * time.Millisecond
+	timeout = 2 * time.Minute // timeout for events that are expected
+	pause   = 100 * time.Millisecond
 )
 
 // authority is a CA.
@@ -120,7 +120,7 @@ func newTLSMember(t testing.TB, version string, host net.IP) tlsMember {
 	r.Start(t, etcdfake.Args{
 		Name: "a", PeerURL: peerURL, ClientURL: clientURL, InitialCluster: "a=" + peerURL, Token: "tls", Volume: "a", Version: version,
 	})
-	for range int(patience / pause) { // the metrics port speaks no TLS
+	for range int(timeout / pause) { // the metrics port speaks no TLS
 		if _, err := r.metrics.ConnectedPeers(t.Context(), etcd.Target{Endpoint: r.MetricsAddress("a")}); err == nil {
 			return tlsMember{r, ca, clientURL}
 		}
@@ -158,7 +158,7 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		s := newTLSMember(t, version, net.IPv4(127, 0, 0, 1))
 		mine, foreign := s.clientNamed(t, "anybody"), newAuthority(t)
-		if err := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine}).Read(within(t, patience)); err != nil {
+		if err := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine}).Read(within(t, timeout)); err != nil {
 			t.Errorf("with a certificate of its CA: %v", err)
 		}
 		for name, target := range map[string]etcd.Target{
@@ -168,13 +168,13 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 			"with a server certificate":        {TLS: s.ca.client(s.ca.issue(t, "root", nil, x509.ExtKeyUsageServerAuth))},
 			"trusting only another CA":         {TLS: foreign.client(mine.Certificates...)},
 		} {
-			_, err := s.dial(t, etcd.Adapter{}, target).Status(within(t, patience))
+			_, err := s.dial(t, etcd.Adapter{}, target).Status(within(t, timeout))
 			if !errors.Is(err, etcd.ErrUnreachable) {
 				t.Errorf("%s: got %v, want %v", name, err, etcd.ErrUnreachable)
 			}
 		}
 		elsewhere := newTLSMember(t, version, net.IPv4(127, 0, 0, 9))
-		_, err := elsewhere.dial(t, etcd.Adapter{}, etcd.Target{TLS: elsewhere.clientNamed(t, "anybody")}).Status(within(t, patience))
+		_, err := elsewhere.dial(t, etcd.Adapter{}, etcd.Target{TLS: elsewhere.clientNamed(t, "anybody")}).Status(within(t, timeout))
 		if !errors.Is(err, etcd.ErrUnreachable) {
 			t.Errorf("with a member whose certificate is for another host: got %v, want %v", err, etcd.ErrUnreachable)
 		}
@@ -185,7 +185,7 @@ func TestRealMembersAnswerOnlyTrustedClients(t *testing.T) {
 func TestRealMembersRenewTheirCertificateWithoutARestart(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		host := net.IPv4(127, 0, 0, 1)
-		s, ctx := newTLSMember(t, version, host), within(t, patience)
+		s, ctx := newTLSMember(t, version, host), within(t, timeout)
 		mine := s.clientNamed(t, "anybody")
 		before := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: mine})
 		must(t, before.Read(ctx))
@@ -211,7 +211,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 		s, password := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), etcd.NewSecret("root's own")
 		pool := etcd.NewPool(etcd.Adapter{}, clock.RealClock{}, time.Minute)
 		root := s.dial(t, pool, etcd.Target{TLS: s.clientNamed(t, "root")})
-		ctx := within(t, patience)
+		ctx := within(t, timeout)
 		must(t, root.AddUser(ctx, etcd.Root, password))
 		must(t, root.GrantRole(ctx, etcd.Root, etcd.Root)) // the role need not exist
 		must(t, root.AddUser(ctx, "app", password))
@@ -243,7 +243,7 @@ func TestRealMembersUseTheNameInACertificateAsUser(t *testing.T) {
 // Streaming a snapshot and defragmenting require root, also if the user is named by a client certificate.
 func TestRealMembersGiveSnapshotsOnlyToRoot(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
-		s, ctx := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), within(t, patience)
+		s, ctx := newTLSMember(t, version, net.IPv4(127, 0, 0, 1)), within(t, timeout)
 		root := s.dial(t, etcd.Adapter{}, etcd.Target{TLS: s.clientNamed(t, "root")})
 		must(t, root.AddUser(ctx, etcd.Root, etcd.NewSecret("root's own")))
 		must(t, root.GrantRole(ctx, etcd.Root, etcd.Root))

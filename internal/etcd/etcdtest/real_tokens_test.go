@@ -40,7 +40,7 @@ func newSigningCluster(t *testing.T, version string) *signingCluster {
 	c := &signingCluster{processes: newProcesses(t, version), t: t}
 	c.start("a", "first")
 	c.root = c.dial("a")
-	ctx := within(t, patience)
+	ctx := within(t, timeout)
 	c.await(nil, func() error { return c.root.Read(ctx) })
 	must(t, errors.Join(c.root.AddUser(ctx, etcd.Root, etcd.NewSecret("secret")), c.root.GrantRole(ctx, etcd.Root, etcd.Root),
 		c.root.EnableAuth(ctx), c.root.Read(ctx)))
@@ -86,7 +86,7 @@ func (c *signingCluster) dial(name string) etcd.Saver {
 // await repeats try until it returns want.
 func (c *signingCluster) await(want error, try func() error) {
 	c.t.Helper()
-	ctx := within(c.t, patience)
+	ctx := within(c.t, timeout)
 	for err := try(); !errors.Is(err, want); err = try() {
 		if c.Pass(pause); ctx.Err() != nil {
 			c.t.Fatalf("got %v, want %v", err, want)
@@ -97,10 +97,10 @@ func (c *signingCluster) await(want error, try func() error) {
 // logIn returns the context of a client that logs in once.
 func (c *signingCluster) logIn() context.Context {
 	c.t.Helper()
-	c.await(nil, func() error { return c.root.Read(within(c.t, patience)) })
-	answer, err := c.direct(c.t, "a").Authenticate(within(c.t, patience), etcd.Root, "secret")
+	c.await(nil, func() error { return c.root.Read(within(c.t, timeout)) })
+	answer, err := c.direct(c.t, "a").Authenticate(within(c.t, timeout), etcd.Root, "secret")
 	must(c.t, err)
-	return metadata.AppendToOutgoingContext(within(c.t, 5*patience), rpctypes.TokenFieldNameGRPC, answer.Token)
+	return metadata.AppendToOutgoingContext(within(c.t, 5*timeout), rpctypes.TokenFieldNameGRPC, answer.Token)
 }
 
 // expectRead waits until a member answers a read of such a client with want.
@@ -116,15 +116,15 @@ func (c *signingCluster) expectRead(login context.Context, name string, want err
 func (c *signingCluster) addLearner(key string) uint64 {
 	c.t.Helper()
 	peerURL, _ := c.Address("b")
-	added, err := c.root.AddLearner(within(c.t, patience), peerURL)
+	added, err := c.root.AddLearner(within(c.t, timeout), peerURL)
 	must(c.t, err)
 	c.start("b", key)
-	c.expectRead(within(c.t, patience), "b", rpctypes.ErrUserEmpty) // it knows that authentication is on
+	c.expectRead(within(c.t, timeout), "b", rpctypes.ErrUserEmpty) // it knows that authentication is on
 	return added.ID
 }
 
 func (c *signingCluster) save() error {
-	stream, err := c.root.Snapshot(within(c.t, patience))
+	stream, err := c.root.Snapshot(within(c.t, timeout))
 	if err == nil {
 		_, err = io.Copy(io.Discard, stream)
 	}
@@ -137,19 +137,19 @@ func TestRealSignedTokensOutlastRestartsButNoChangeOfUsers(t *testing.T) {
 		login := c.logIn()
 		c.restart("a", "first")
 		c.logIn()
-		must(t, c.root.Defragment(within(t, patience)))
+		must(t, c.root.Defragment(within(t, timeout)))
 		c.addLearner("first")
 		c.expectRead(login, "a", nil)
 		c.expectRead(login, "b", nil)
 		learner := c.dial("b")
-		must(t, learner.ReadLocal(within(t, patience)))
+		must(t, learner.ReadLocal(within(t, timeout)))
 
 		_, err := c.direct(t, "a").UserAddWithOptions(login, "certified", "", &clientv3.UserAddOptions{NoPassword: true})
 		must(t, err)
 		c.expectRead(login, "a", rpctypes.ErrAuthOldRevision)
 		c.expectRead(login, "b", rpctypes.ErrAuthOldRevision)
-		must(t, errors.Join(c.save(), c.root.Read(within(t, patience)), learner.ReadLocal(within(t, patience))))
-		if _, err = c.direct(t, "a").Authenticate(within(t, patience), "certified", ""); err == nil {
+		must(t, errors.Join(c.save(), c.root.Read(within(t, timeout)), learner.ReadLocal(within(t, timeout))))
+		if _, err = c.direct(t, "a").Authenticate(within(t, timeout), "certified", ""); err == nil {
 			t.Error("a user without a password got a token")
 		}
 	})
@@ -191,7 +191,7 @@ func TestRealLearnerWithOtherTokensShowsItsProgressOnlyInMetrics(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		for _, key := range []string{"second", ""} {
 			c := newSigningCluster(t, version)
-			id, learner, ctx := c.addLearner(key), c.dial("b"), within(t, 5*patience)
+			id, learner, ctx := c.addLearner(key), c.dial("b"), within(t, 5*timeout)
 			c.await(etcd.ErrAuthRequired, func() error { return learner.ReadLocal(ctx) })
 			c.await(nil, func() error {
 				leader, err := c.root.Status(ctx)
@@ -212,7 +212,7 @@ func TestRealLearnerWithOtherTokensShowsItsProgressOnlyInMetrics(t *testing.T) {
 func TestRealOperatorSeesRootsNewPasswordDespiteASignedToken(t *testing.T) {
 	onEachVersion(t, func(t *testing.T, version string) {
 		c := newSigningCluster(t, version)
-		login, ctx := c.logIn(), within(t, patience)
+		login, ctx := c.logIn(), within(t, timeout)
 		_, url := c.Address("a")
 		connection := etcdauth.Connection{
 			Dialer:    etcd.NewPool(etcd.Adapter{}, clock.RealClock{}, time.Hour),

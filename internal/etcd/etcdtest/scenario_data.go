@@ -36,14 +36,14 @@ func comparingHashes(t *testing.T, c *cluster) {
 		}
 	})
 	step(t, "a future revision has no hash", func(t *testing.T) {
-		_, err := c.dial(t, "b").HashKV(within(t, patience), 12)
+		_, err := c.dial(t, "b").HashKV(within(t, timeout), 12)
 		wantErr(t, "hash", err, etcd.ErrFutureRevision)
 	})
 	step(t, "a compacted revision has no hash, and each hash contains the revision of the last compaction", func(t *testing.T) {
 		c.h.Compact(t, "a", 6)
 		for _, name := range names {
 			c.eventually(t, "compact "+name, func() error {
-				_, err := c.dial(t, name).HashKV(within(t, patience), 5)
+				_, err := c.dial(t, name).HashKV(within(t, timeout), 5)
 				if !errors.Is(err, etcd.ErrCompacted) {
 					return fmt.Errorf("got %w, want %w", err, etcd.ErrCompacted)
 				}
@@ -58,7 +58,7 @@ func comparingHashes(t *testing.T, c *cluster) {
 	step(t, "a learner does not return hashes", func(t *testing.T) {
 		added := c.add(t, "a", "d")
 		c.join(t, "d", names...)
-		_, err := c.dial(t, "d").HashKV(within(t, patience), 0)
+		_, err := c.dial(t, "d").HashKV(within(t, timeout), 0)
 		wantErr(t, "hash", err, etcd.ErrLearnerRefuses)
 		c.remove(t, "a", added.ID)
 	})
@@ -92,7 +92,7 @@ func (c *cluster) corrupt(t testing.TB, name string) {
 
 func (c *cluster) hash(t testing.TB, name string, revision int64) etcd.HashKV {
 	t.Helper()
-	hash, err := c.dial(t, name).HashKV(within(t, patience), revision)
+	hash, err := c.dial(t, name).HashKV(within(t, timeout), revision)
 	wantOK(t, "hash the data of "+name, err)
 	return hash
 }
@@ -145,8 +145,8 @@ func replacingCorruptMember(t *testing.T, c *cluster) {
 	step(t, "while the alarm is raised, writes are refused and everything else works", func(t *testing.T) {
 		wantRefused(t, c.h.Put(t, via, 1), refusedCorrupt)
 		for _, name := range []string{via, good, bad} {
-			wantOK(t, "read", c.dial(t, name).Read(within(t, patience)))
-			wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, patience)))
+			wantOK(t, "read", c.dial(t, name).Read(within(t, timeout)))
+			wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, timeout)))
 			c.list(t, name)
 		}
 		if c.hash(t, bad, 0) == c.wantEqualHashes(t, 21, 0, via, good) {
@@ -156,7 +156,7 @@ func replacingCorruptMember(t *testing.T, c *cluster) {
 	all := []string{via, good, bad}
 	c.stepWithLeader(t, "while the alarm is raised, leadership can move", all, func(t testing.TB, leader string, followers []string) {
 		undamaged := slices.DeleteFunc(followers, func(name string) bool { return name == bad })
-		wantOK(t, "move leader", c.dial(t, leader).MoveLeader(within(t, patience), c.id(t, leader, undamaged[0])))
+		wantOK(t, "move leader", c.dial(t, leader).MoveLeader(within(t, timeout), c.id(t, leader, undamaged[0])))
 	})
 	step(t, "while the alarm is raised, a restarted member serves", func(t *testing.T) {
 		c.h.Kill(t, bad)
@@ -176,7 +176,7 @@ func replacingCorruptMember(t *testing.T, c *cluster) {
 		if raised := c.status(t, "d").Alarms; !slices.Equal(raised, []etcd.Alarm{alarm}) {
 			t.Errorf("%v is raised, want %v", raised, alarm)
 		}
-		wantOK(t, "disarm", c.dial(t, via).Disarm(within(t, patience), alarm))
+		wantOK(t, "disarm", c.dial(t, via).Disarm(within(t, timeout), alarm))
 		wantOK(t, "put", c.h.Put(t, via, 1))
 		if raised := c.status(t, via).Alarms; len(raised) > 0 {
 			t.Errorf("%v is still raised", raised)
@@ -198,7 +198,7 @@ func separateAlarms(t *testing.T, c *cluster) {
 	corrupt := etcd.Alarm{MemberID: c.id(t, "a", "b"), Type: etcd.AlarmCorrupt}
 	raised := func(t *testing.T, want ...etcd.Alarm) {
 		t.Helper()
-		listed, err := c.dial(t, "a").Alarms(within(t, patience))
+		listed, err := c.dial(t, "a").Alarms(within(t, timeout))
 		wantOK(t, "list alarms", err)
 		if !sameAlarms(listed, want) || !sameAlarms(c.status(t, "a").Alarms, want) {
 			t.Errorf("%v are listed and %v are in the status, want %v", listed, c.status(t, "a").Alarms, want)
@@ -212,20 +212,20 @@ func separateAlarms(t *testing.T, c *cluster) {
 		for _, notRaised := range []etcd.Alarm{
 			{MemberID: unknownID, Type: etcd.AlarmCorrupt}, {MemberID: corrupt.MemberID, Type: etcd.AlarmNoSpace}, {Type: etcd.AlarmCorrupt},
 		} {
-			wantOK(t, "disarm", c.dial(t, "a").Disarm(within(t, patience), notRaised))
+			wantOK(t, "disarm", c.dial(t, "a").Disarm(within(t, timeout), notRaised))
 		}
 		raised(t, noSpace, corrupt)
 	})
 	step(t, "disarming an unknown alarm fails and changes nothing", func(t *testing.T) {
 		for _, kind := range []etcd.AlarmType{"", "NONE", "FIRE"} {
-			if err := c.dial(t, "a").Disarm(within(t, patience), etcd.Alarm{Type: kind}); err == nil {
+			if err := c.dial(t, "a").Disarm(within(t, timeout), etcd.Alarm{Type: kind}); err == nil {
 				t.Errorf("%q was disarmed", kind)
 			}
 		}
 		raised(t, noSpace, corrupt)
 	})
 	step(t, "disarming one alarm leaves the other one raised", func(t *testing.T) {
-		wantOK(t, "disarm", c.dial(t, "c").Disarm(within(t, patience), corrupt))
+		wantOK(t, "disarm", c.dial(t, "c").Disarm(within(t, timeout), corrupt))
 		raised(t, noSpace)
 		if featuresOf(c.h.Version()).separateAlarms {
 			wantRefused(t, c.h.Put(t, "a", 1), refusedNoSpace)
@@ -234,7 +234,7 @@ func separateAlarms(t *testing.T, c *cluster) {
 		}
 	})
 	step(t, "writes succeed after the second alarm is disarmed too", func(t *testing.T) {
-		wantOK(t, "disarm", c.dial(t, "a").Disarm(within(t, patience), noSpace))
+		wantOK(t, "disarm", c.dial(t, "a").Disarm(within(t, timeout), noSpace))
 		raised(t)
 		wantOK(t, "put", c.h.Put(t, "a", 1))
 	})

@@ -23,9 +23,9 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 	c.h.Pass(noticeTime)
 
 	step(t, "calls to a dead member fail as unreachable", func(t *testing.T) {
-		_, err := c.dial(t, dead).Status(within(t, patience))
+		_, err := c.dial(t, dead).Status(within(t, timeout))
 		wantErr(t, "read status", err, etcd.ErrUnreachable)
-		wantErr(t, "promote", c.dial(t, dead).Promote(within(t, patience), c.id(t, via, left[1])), etcd.ErrUnreachable)
+		wantErr(t, "promote", c.dial(t, dead).Promote(within(t, timeout), c.id(t, via, left[1])), etcd.ErrUnreachable)
 	})
 	c.stepWithLeader(t, "without its data the member crashes, because the leader knows how much of the log it had", left,
 		func(t testing.TB, _ string, _ []string) {
@@ -41,10 +41,10 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 		func(t testing.TB, leader string, followers []string) {
 			peerURL, _ := c.h.Address("d")
 			for _, via := range []string{leader, followers[0]} {
-				_, err := c.dial(t, via).AddLearner(within(t, patience), peerURL)
+				_, err := c.dial(t, via).AddLearner(within(t, timeout), peerURL)
 				wantErr(t, "add", err, etcd.ErrUnhealthyCluster)
 				living := c.id(t, via, followers[0])
-				wantErr(t, "remove a living voter", c.dial(t, via).Remove(within(t, patience), living), etcd.ErrUnhealthyCluster)
+				wantErr(t, "remove a living voter", c.dial(t, via).Remove(within(t, timeout), living), etcd.ErrUnhealthyCluster)
 			}
 		})
 	c.stepWithLeader(t, "leadership cannot move to the dead member", left, func(t testing.TB, leader string, _ []string) {
@@ -53,8 +53,8 @@ func replacingDeadVoter(t *testing.T, c *cluster) {
 	})
 	step(t, "the dead member can be removed, but only once", func(t *testing.T) {
 		c.remove(t, via, deadID)
-		wantErr(t, "remove again", c.dial(t, via).Remove(within(t, patience), deadID), etcd.ErrMemberNotFound)
-		wantErr(t, "promote it", c.dial(t, via).Promote(within(t, patience), deadID), etcd.ErrMemberNotFound)
+		wantErr(t, "remove again", c.dial(t, via).Remove(within(t, timeout), deadID), etcd.ErrMemberNotFound)
+		wantErr(t, "promote it", c.dial(t, via).Promote(within(t, timeout), deadID), etcd.ErrMemberNotFound)
 		if n := len(c.list(t, left[1]).Members); n != 2 {
 			t.Errorf("%d members are listed, want 2", n)
 		}
@@ -88,7 +88,7 @@ func (c *cluster) checkHealthyRemoval(t testing.TB, members []string) {
 		c.h.Kill(t, other)
 		c.restart(t, other)
 		c.waitServing(t, other)
-		if err := c.dial(t, via).Remove(within(t, patience), c.id(t, via, leader)); err != nil {
+		if err := c.dial(t, via).Remove(within(t, timeout), c.id(t, via, leader)); err != nil {
 			wantErr(t, "remove early", err, etcd.ErrUnhealthyCluster)
 			return nil
 		}
@@ -121,7 +121,7 @@ func addingWithDeadVoters(t *testing.T, c *cluster) {
 	step(t, "with two of five voters dead, no learner can be added", func(t *testing.T) {
 		c.h.Kill(t, followers[1])
 		c.h.Pass(noticeTime)
-		_, err := c.dial(t, via).AddLearner(within(t, patience), peerURL)
+		_, err := c.dial(t, via).AddLearner(within(t, timeout), peerURL)
 		wantErr(t, "add", err, etcd.ErrUnhealthyCluster)
 	})
 	step(t, "a learner can still be removed", func(t *testing.T) { c.remove(t, via, c.id(t, via, "f")) })
@@ -137,7 +137,7 @@ func losingQuorum(t *testing.T, c *cluster) {
 		c.h.Kill(t, name)
 	}
 	c.eventually(t, "lose the leader", func() error {
-		s, err := c.dial(t, last).Status(within(t, patience))
+		s, err := c.dial(t, last).Status(within(t, timeout))
 		if err == nil && s.Leader != 0 {
 			err = etcd.ErrAmbiguous
 		}
@@ -145,7 +145,7 @@ func losingQuorum(t *testing.T, c *cluster) {
 	})
 
 	step(t, "the last member answers from its own state", func(t *testing.T) {
-		wantOK(t, "read locally", c.dial(t, last).ReadLocal(within(t, patience)))
+		wantOK(t, "read locally", c.dial(t, last).ReadLocal(within(t, timeout)))
 		if s := c.status(t, last); s.ClusterID != before.ClusterID || len(s.Errors) == 0 {
 			t.Errorf("it says %+v, want an error in it", s)
 		}
@@ -160,9 +160,9 @@ func losingQuorum(t *testing.T, c *cluster) {
 		wantErr(t, "list alarms", err, noQuorum...)
 		wantErr(t, "remove", client.Remove(within(t, deadline), deadID), etcd.ErrAmbiguous)
 		wantErr(t, "promote", client.Promote(within(t, deadline), deadID), etcd.ErrAmbiguous)
-		wantErr(t, "move leader", client.MoveLeader(within(t, patience), deadID), etcd.ErrNotLeader)
+		wantErr(t, "move leader", client.MoveLeader(within(t, timeout), deadID), etcd.ErrNotLeader)
 		peerURL, _ := c.h.Address("d")
-		_, err = client.AddLearner(within(t, patience), peerURL)
+		_, err = client.AddLearner(within(t, timeout), peerURL)
 		wantErr(t, "add", err, etcd.ErrUnhealthyCluster)
 	})
 	step(t, "a member that starts without a quorum answers nothing", func(t *testing.T) {
@@ -208,12 +208,12 @@ func lateInitialMember(t *testing.T, c *cluster) {
 		if m, _ := c.member(t, "a", "c"); m.Name != "c" || m.Learner || len(m.ClientURLs) > 0 {
 			t.Errorf("got %+v, want a voter named c without client URLs", m)
 		}
-		wantErr(t, "promote it", c.dial(t, "a").Promote(within(t, patience), c.id(t, "a", "c")), etcd.ErrLearnerNotReady)
+		wantErr(t, "promote it", c.dial(t, "a").Promote(within(t, timeout), c.id(t, "a", "c")), etcd.ErrLearnerNotReady)
 	})
 	step(t, "the third member can start later", func(t *testing.T) {
 		c.start(t, "c", initial, false)
 		c.waitServing(t, "c")
-		wantOK(t, "read", c.dial(t, "c").Read(within(t, patience)))
+		wantOK(t, "read", c.dial(t, "c").Read(within(t, timeout)))
 	})
 	step(t, "on an empty volume, the third member cannot start as an initial member again", func(t *testing.T) {
 		c.h.Kill(t, "c")
@@ -244,10 +244,10 @@ func singleMember(t *testing.T, c *cluster) {
 		if m, listed := c.member(t, "a", "b"); listed {
 			t.Errorf("%+v is still listed", m)
 		}
-		wantErr(t, "remove again", c.dial(t, "a").Remove(within(t, patience), id), etcd.ErrMemberNotFound)
+		wantErr(t, "remove again", c.dial(t, "a").Remove(within(t, timeout), id), etcd.ErrMemberNotFound)
 	})
 	step(t, "the last voter cannot be removed", func(t *testing.T) {
-		wantErr(t, "remove", c.dial(t, "a").Remove(within(t, patience), c.id(t, "a", "a")), etcd.ErrNotEnoughStarted)
+		wantErr(t, "remove", c.dial(t, "a").Remove(within(t, timeout), c.id(t, "a", "a")), etcd.ErrNotEnoughStarted)
 	})
 	step(t, "after a learner becomes the second voter, no other one can be added for 5 s", func(t *testing.T) {
 		added := c.add(t, "a", "c")

@@ -12,14 +12,14 @@ import (
 func (c *cluster) enableAuth(t testing.TB, via string) {
 	t.Helper()
 	client := c.dial(t, via)
-	wantOK(t, "add root", client.AddUser(within(t, patience), etcd.Root, rootPassword))
-	wantOK(t, "add role root", client.AddRole(within(t, patience), etcd.Root))
-	wantOK(t, "grant role root", client.GrantRole(within(t, patience), etcd.Root, etcd.Root))
-	wantOK(t, "add app", client.AddUser(within(t, patience), "app", appPassword))
-	wantOK(t, "add role app", client.AddRole(within(t, patience), "app"))
-	wantOK(t, "grant role app", client.GrantRole(within(t, patience), "app", "app"))
-	wantOK(t, "grant prefix app/", client.GrantPermission(within(t, patience), "app", etcd.Prefix("app/", etcd.ReadWrite)))
-	wantOK(t, "enable", client.EnableAuth(within(t, patience)))
+	wantOK(t, "add root", client.AddUser(within(t, timeout), etcd.Root, rootPassword))
+	wantOK(t, "add role root", client.AddRole(within(t, timeout), etcd.Root))
+	wantOK(t, "grant role root", client.GrantRole(within(t, timeout), etcd.Root, etcd.Root))
+	wantOK(t, "add app", client.AddUser(within(t, timeout), "app", appPassword))
+	wantOK(t, "add role app", client.AddRole(within(t, timeout), "app"))
+	wantOK(t, "grant role app", client.GrantRole(within(t, timeout), "app", "app"))
+	wantOK(t, "grant prefix app/", client.GrantPermission(within(t, timeout), "app", etcd.Prefix("app/", etcd.ReadWrite)))
+	wantOK(t, "enable", client.EnableAuth(within(t, timeout)))
 	c.user = etcd.Root
 	c.password = rootPassword
 	for name := range c.args { // wait until each member has applied it
@@ -29,7 +29,7 @@ func (c *cluster) enableAuth(t testing.TB, via string) {
 
 func (c *cluster) wantAuth(t testing.TB, via string, on bool) {
 	t.Helper()
-	status, err := c.dial(t, via).AuthStatus(within(t, patience))
+	status, err := c.dial(t, via).AuthStatus(within(t, timeout))
 	if err != nil || status.Enabled != on {
 		t.Errorf("%s says %+v, %v, want enabled %t", via, status, err, on)
 	}
@@ -118,7 +118,7 @@ func (c *cluster) checkRights(t testing.TB, client etcd.Client, has requiredRigh
 		if r.needs > has {
 			want = refusal
 		}
-		if err := r.make(within(t, patience), client); !errors.Is(err, want) {
+		if err := r.make(within(t, timeout), client); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", r.name, err, want)
 		}
 	}
@@ -130,8 +130,8 @@ func rightsOfUsers(t *testing.T, c *cluster) {
 	c.waitVersion(t, "a", clusterVersion(c.version())) // some requests are about a downgrade
 	early := c.dialAs(t, "a", etcd.Root, rootPassword)
 	anonymous := c.dialAs(t, "a", "", etcd.Secret{})
-	wantOK(t, "read while authentication is off", early.Read(within(t, patience)))
-	wantErr(t, "log in while authentication is off", early.LogIn(within(t, patience)), etcd.ErrAuthOff)
+	wantOK(t, "read while authentication is off", early.Read(within(t, timeout)))
+	wantErr(t, "log in while authentication is off", early.LogIn(within(t, timeout)), etcd.ErrAuthOff)
 	c.h.AddUserWithoutPassword(t, "a", "certified")
 	c.enableAuth(t, "a")
 	app := c.dialAs(t, "a", "app", appPassword)
@@ -146,45 +146,45 @@ func rightsOfUsers(t *testing.T, c *cluster) {
 		c.checkRights(t, c.dialAs(t, "a", "unknown", appPassword), noRight, etcd.ErrAuthFailed)
 	})
 	step(t, "logging in shows whether a password is right", func(t *testing.T) {
-		wantOK(t, "root", c.dial(t, "a").LogIn(within(t, patience)))
-		wantOK(t, "app", app.LogIn(within(t, patience)))
-		wantErr(t, "app as root", c.dialAs(t, "a", etcd.Root, appPassword).LogIn(within(t, patience)), etcd.ErrAuthFailed)
-		wantErr(t, "no username", anonymous.LogIn(within(t, patience)), etcd.ErrAuthFailed)
+		wantOK(t, "root", c.dial(t, "a").LogIn(within(t, timeout)))
+		wantOK(t, "app", app.LogIn(within(t, timeout)))
+		wantErr(t, "app as root", c.dialAs(t, "a", etcd.Root, appPassword).LogIn(within(t, timeout)), etcd.ErrAuthFailed)
+		wantErr(t, "no username", anonymous.LogIn(within(t, timeout)), etcd.ErrAuthFailed)
 	})
 	c.checkUserWithoutPassword(t)
 	step(t, "every user can read the state of members", func(t *testing.T) { c.checkRights(t, app, anyUser, etcd.ErrPermission) })
 	step(t, "a user can read the keys that its role permits", func(t *testing.T) {
 		probe := etcd.Permission{Key: etcd.ProbeKey, Access: etcd.Read}
-		wantOK(t, "permit", c.dial(t, "a").GrantPermission(within(t, patience), "app", probe))
+		wantOK(t, "permit", c.dial(t, "a").GrantPermission(within(t, timeout), "app", probe))
 		c.checkRights(t, app, readRight, etcd.ErrPermission)
 	})
 	step(t, "a new password ends logins with the old one", func(t *testing.T) {
-		wantOK(t, "change", early.ChangePassword(within(t, patience), etcd.Root, newPassword))
-		wantErr(t, "read with the old password", early.Read(within(t, patience)), etcd.ErrAuthFailed)
-		_, err := early.Status(within(t, patience))
+		wantOK(t, "change", early.ChangePassword(within(t, timeout), etcd.Root, newPassword))
+		wantErr(t, "read with the old password", early.Read(within(t, timeout)), etcd.ErrAuthFailed)
+		_, err := early.Status(within(t, timeout))
 		wantErr(t, "read status with the old password", err, etcd.ErrAuthFailed)
 		c.password = newPassword
 		c.checkRights(t, c.dial(t, "a"), root, nil)
-		wantOK(t, "read as another user", app.Read(within(t, patience)))
+		wantOK(t, "read as another user", app.Read(within(t, timeout)))
 	})
 	step(t, "a deleted user cannot log in", func(t *testing.T) {
-		wantOK(t, "delete", c.dial(t, "a").DeleteUser(within(t, patience), "app"))
-		wantErr(t, "read", app.Read(within(t, patience)), etcd.ErrAuthFailed)
+		wantOK(t, "delete", c.dial(t, "a").DeleteUser(within(t, timeout), "app"))
+		wantErr(t, "read", app.Read(within(t, timeout)), etcd.ErrAuthFailed)
 	})
 	step(t, "only root can disable authentication; users and roles remain", func(t *testing.T) {
-		wantErr(t, "disable", anonymous.DisableAuth(within(t, patience)), etcd.ErrAuthRequired)
-		wantOK(t, "disable", c.dial(t, "a").DisableAuth(within(t, patience)))
+		wantErr(t, "disable", anonymous.DisableAuth(within(t, timeout)), etcd.ErrAuthRequired)
+		wantOK(t, "disable", c.dial(t, "a").DisableAuth(within(t, timeout)))
 		c.wantAuth(t, "a", false)
-		wantOK(t, "read", anonymous.Read(within(t, patience)))
-		wantOK(t, "read with an old password", early.Read(within(t, patience)))
+		wantOK(t, "read", anonymous.Read(within(t, timeout)))
+		wantOK(t, "read with an old password", early.Read(within(t, timeout)))
 		wantUsers(t, anonymous, etcd.User{Name: etcd.Root, Roles: []string{etcd.Root}})
 	})
 	step(t, "when authentication is enabled again, root has the same password as before", func(t *testing.T) {
 		root := c.dial(t, "a")
-		wantOK(t, "read", root.Read(within(t, patience)))
-		wantOK(t, "enable", anonymous.EnableAuth(within(t, patience)))
-		wantOK(t, "read", root.Read(within(t, patience)))
-		wantErr(t, "read with an old password", early.Read(within(t, patience)), etcd.ErrAuthFailed)
+		wantOK(t, "read", root.Read(within(t, timeout)))
+		wantOK(t, "enable", anonymous.EnableAuth(within(t, timeout)))
+		wantOK(t, "read", root.Read(within(t, timeout)))
+		wantErr(t, "read with an old password", early.Read(within(t, timeout)), etcd.ErrAuthFailed)
 	})
 }
 
@@ -197,7 +197,7 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 	clients := map[string]etcd.Client{}
 	for _, name := range voters {
 		clients[name] = c.dial(t, name)
-		wantOK(t, "read", clients[name].Read(within(t, patience)))
+		wantOK(t, "read", clients[name].Read(within(t, timeout)))
 	}
 	c.h.Pass(healthInterval)
 
@@ -205,8 +205,8 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 		c.h.Kill(t, others[0])
 		c.restart(t, others[0])
 		c.waitServing(t, others[0])
-		wantOK(t, "read", clients[others[0]].Read(within(t, patience)))
-		wantErr(t, "read without a username", c.dialAs(t, others[0], "", etcd.Secret{}).ReadLocal(within(t, patience)), etcd.ErrAuthRequired)
+		wantOK(t, "read", clients[others[0]].Read(within(t, timeout)))
+		wantErr(t, "read without a username", c.dialAs(t, others[0], "", etcd.Secret{}).ReadLocal(within(t, timeout)), etcd.ErrAuthRequired)
 	})
 	step(t, "a learner accepts no logins, but accepts the tokens of voters", func(t *testing.T) {
 		added := c.add(t, via, "d")
@@ -215,29 +215,29 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 		alone, err := c.h.Dialer().Dial(etcd.Target{Endpoint: clientURL, Username: etcd.Root, Password: rootPassword})
 		wantOK(t, "dial", err)
 		defer alone.Close()
-		_, err = alone.Status(within(t, patience))
+		_, err = alone.Status(within(t, timeout))
 		wantErr(t, "read status", err, etcd.ErrAuthRequired)
-		wantErr(t, "log in", alone.LogIn(within(t, patience)), etcd.ErrLearnerRefuses)
+		wantErr(t, "log in", alone.LogIn(within(t, timeout)), etcd.ErrLearnerRefuses)
 		learner := c.dial(t, "d")
-		wantOK(t, "log in at a voter", learner.LogIn(within(t, patience)))
+		wantOK(t, "log in at a voter", learner.LogIn(within(t, timeout)))
 		// A token names the raft entry before its login. The learner waits only for that one, so it may not know a new token yet.
-		c.eventually(t, "read locally", func() error { return learner.ReadLocal(within(t, patience)) })
-		if s, err := learner.Status(within(t, patience)); err != nil || !s.Learner {
+		c.eventually(t, "read locally", func() error { return learner.ReadLocal(within(t, timeout)) })
+		if s, err := learner.Status(within(t, timeout)); err != nil || !s.Learner {
 			t.Errorf("it says %+v, %v", s, err)
 		}
 		c.promote(t, via, added.ID)
 		c.waitServing(t, "d")
-		wantOK(t, "read", c.dial(t, "d").Read(within(t, patience)))
+		wantOK(t, "read", c.dial(t, "d").Read(within(t, timeout)))
 	})
 	step(t, "without a quorum new logins fail, and existing ones remain valid", func(t *testing.T) {
 		last := others[1]
-		wantOK(t, "read", clients[last].Read(within(t, patience)))
+		wantOK(t, "read", clients[last].Read(within(t, timeout)))
 		for _, name := range []string{via, others[0], "d"} {
 			c.h.Kill(t, name)
 		}
 		c.h.Pass(noticeTime)
-		wantOK(t, "read locally", clients[last].ReadLocal(within(t, patience)))
-		_, err := clients[last].Status(within(t, patience))
+		wantOK(t, "read locally", clients[last].ReadLocal(within(t, timeout)))
+		_, err := clients[last].Status(within(t, timeout))
 		wantOK(t, "read status", err)
 		_, err = c.dial(t, last).Status(within(t, deadline))
 		wantErr(t, "read status over a new connection", err, etcd.ErrLoginUnanswered)
@@ -248,9 +248,9 @@ func loginsOfACluster(t *testing.T, c *cluster) {
 func (c *cluster) checkUserWithoutPassword(t *testing.T) {
 	step(t, "a user that was created without a password never gets one", func(t *testing.T) {
 		certified := c.dialAs(t, "a", "certified", appPassword)
-		wantErr(t, "log in", certified.LogIn(within(t, patience)), etcd.ErrNoPassword)
-		wantOK(t, "change", c.dial(t, "a").ChangePassword(within(t, patience), "certified", appPassword))
-		wantErr(t, "log in after the change", certified.LogIn(within(t, patience)), etcd.ErrNoPassword)
-		wantOK(t, "delete", c.dial(t, "a").DeleteUser(within(t, patience), "certified"))
+		wantErr(t, "log in", certified.LogIn(within(t, timeout)), etcd.ErrNoPassword)
+		wantOK(t, "change", c.dial(t, "a").ChangePassword(within(t, timeout), "certified", appPassword))
+		wantErr(t, "log in after the change", certified.LogIn(within(t, timeout)), etcd.ErrNoPassword)
+		wantOK(t, "delete", c.dial(t, "a").DeleteUser(within(t, timeout), "certified"))
 	})
 }

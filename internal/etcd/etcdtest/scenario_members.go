@@ -42,15 +42,15 @@ func newCluster(t *testing.T, c *cluster) {
 	})
 	step(t, "each member reads, linearizably and locally", func(t *testing.T) {
 		for _, name := range names {
-			wantOK(t, "read", c.dial(t, name).Read(within(t, patience)))
-			wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, patience)))
+			wantOK(t, "read", c.dial(t, name).Read(within(t, timeout)))
+			wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, timeout)))
 		}
 	})
 	c.stepWithLeader(t, "only the leader can move leadership", names, func(t testing.TB, leader string, followers []string) {
-		err := c.dial(t, followers[0]).MoveLeader(within(t, patience), want[followers[1]])
+		err := c.dial(t, followers[0]).MoveLeader(within(t, timeout), want[followers[1]])
 		wantErr(t, "move leader through a follower", err, etcd.ErrNotLeader)
-		wantErr(t, "move leader to an unknown member", c.dial(t, leader).MoveLeader(within(t, patience), unknownID), etcd.ErrBadTransferee)
-		wantOK(t, "move leader through the leader", c.dial(t, leader).MoveLeader(within(t, patience), want[followers[0]]))
+		wantErr(t, "move leader to an unknown member", c.dial(t, leader).MoveLeader(within(t, timeout), unknownID), etcd.ErrBadTransferee)
+		wantOK(t, "move leader through the leader", c.dial(t, leader).MoveLeader(within(t, timeout), want[followers[0]]))
 		if now, _ := c.roles(t, names...); now != followers[0] {
 			t.Errorf("%s leads, want %s", now, followers[0])
 		}
@@ -63,7 +63,7 @@ func newCluster(t *testing.T, c *cluster) {
 		c.h.RaiseAlarm(t, "a", etcd.AlarmNoSpace)
 		raised := []etcd.Alarm{{MemberID: want["a"], Type: etcd.AlarmNoSpace}}
 		for _, name := range names {
-			listed, err := c.dial(t, name).Alarms(within(t, patience))
+			listed, err := c.dial(t, name).Alarms(within(t, timeout))
 			wantOK(t, "list alarms", err)
 			if known := c.status(t, name).Alarms; !slices.Equal(listed, raised) || !slices.Equal(known, raised) {
 				t.Errorf("%s lists %v and knows %v, want %v", name, listed, known, raised)
@@ -82,7 +82,7 @@ func (c *cluster) checkAddIsRefusedAfterRestart(t testing.TB, voters ...string) 
 		c.h.Kill(t, others[0])
 		c.restart(t, others[0])
 		c.waitServing(t, others[0])
-		added, err := c.dial(t, via).AddLearner(within(t, patience), peerURL)
+		added, err := c.dial(t, via).AddLearner(within(t, timeout), peerURL)
 		if err == nil {
 			c.remove(t, via, added.ID)
 			return errors.New("it was added")
@@ -112,11 +112,11 @@ func (c *cluster) checkPeerURLUpdate(t testing.TB, through, name string, id uint
 	own, _ := c.h.Address(name)
 	used, _ := c.h.Address(through)
 	to := c.dial(t, through)
-	err := to.UpdatePeerURL(within(t, patience), unknownID, "http://127.0.0.1:1")
+	err := to.UpdatePeerURL(within(t, timeout), unknownID, "http://127.0.0.1:1")
 	wantErr(t, "update the URL of an unknown member", err, etcd.ErrMemberNotFound)
-	wantErr(t, "use the URL of another member", to.UpdatePeerURL(within(t, patience), id, used), etcd.ErrPeerURLExists)
+	wantErr(t, "use the URL of another member", to.UpdatePeerURL(within(t, timeout), id, used), etcd.ErrPeerURLExists)
 	for _, url := range []string{"https://127.0.0.1:1", own} {
-		wantOK(t, "update the URL", to.UpdatePeerURL(within(t, patience), id, url))
+		wantOK(t, "update the URL", to.UpdatePeerURL(within(t, timeout), id, url))
 		listed := func(m etcd.Member) bool { return m.ID == id && slices.Equal(m.PeerURLs, []string{url}) }
 		if list := c.list(t, through); !slices.ContainsFunc(list.Members, listed) {
 			t.Errorf("%+v is listed, want %x at %s", list.Members, id, url)
@@ -164,19 +164,19 @@ func addingLearner(t *testing.T, c *cluster) {
 	})
 	c.stepWithLeader(t, "invalid changes are refused, by leader and follower", voters, func(t testing.TB, leader string, followers []string) {
 		for _, via := range []string{leader, followers[0]} {
-			_, err := c.dial(t, via).AddLearner(within(t, patience), learnerURL)
+			_, err := c.dial(t, via).AddLearner(within(t, timeout), learnerURL)
 			wantErr(t, "add a learner with a peer URL that is already listed", err, etcd.ErrPeerURLExists)
-			_, err = c.dial(t, via).AddLearner(within(t, patience), otherURL)
+			_, err = c.dial(t, via).AddLearner(within(t, timeout), otherURL)
 			wantErr(t, "add a second learner", err, etcd.ErrTooManyLearners)
-			wantErr(t, "promote a learner that never started", c.dial(t, via).Promote(within(t, patience), learner.ID), etcd.ErrLearnerNotReady)
-			wantErr(t, "promote a voter", c.dial(t, via).Promote(within(t, patience), c.id(t, via, "a")), etcd.ErrNotLearner)
-			wantErr(t, "promote an unknown member", c.dial(t, via).Promote(within(t, patience), unknownID), etcd.ErrMemberNotFound)
-			wantErr(t, "remove an unknown member", c.dial(t, via).Remove(within(t, patience), unknownID), etcd.ErrMemberNotFound)
+			wantErr(t, "promote a learner that never started", c.dial(t, via).Promote(within(t, timeout), learner.ID), etcd.ErrLearnerNotReady)
+			wantErr(t, "promote a voter", c.dial(t, via).Promote(within(t, timeout), c.id(t, via, "a")), etcd.ErrNotLearner)
+			wantErr(t, "promote an unknown member", c.dial(t, via).Promote(within(t, timeout), unknownID), etcd.ErrMemberNotFound)
+			wantErr(t, "remove an unknown member", c.dial(t, via).Remove(within(t, timeout), unknownID), etcd.ErrMemberNotFound)
 			c.h.Pass(time.Second) // so that the next AddLearner gets another ID, which is a hash of the URL and the time in seconds
 		}
 	})
 	c.stepWithLeader(t, "the learner cannot become the leader", voters, func(t testing.TB, leader string, _ []string) {
-		wantErr(t, "move leader", c.dial(t, leader).MoveLeader(within(t, patience), learner.ID), etcd.ErrBadTransferee)
+		wantErr(t, "move leader", c.dial(t, leader).MoveLeader(within(t, timeout), learner.ID), etcd.ErrBadTransferee)
 	})
 	step(t, "the learner starts only if its initial cluster matches the member list", func(t *testing.T) {
 		c.start(t, "d", c.initialCluster("a", "b", "c", "d", "e"), true)
@@ -192,7 +192,7 @@ func addingLearner(t *testing.T, c *cluster) {
 		c.h.Kill(t, "d")
 		wantOK(t, "put", c.h.Put(t, leader, 100))
 		for _, via := range []string{leader, followers[0]} {
-			wantErr(t, "promote", c.dial(t, via).Promote(within(t, patience), learner.ID), etcd.ErrLearnerNotReady)
+			wantErr(t, "promote", c.dial(t, via).Promote(within(t, timeout), learner.ID), etcd.ErrLearnerNotReady)
 		}
 	})
 	c.stepWithLeader(t, "a follower promotes the learner that has caught up", voters, func(t testing.TB, leader string, followers []string) {
@@ -204,9 +204,9 @@ func addingLearner(t *testing.T, c *cluster) {
 		if m, _ := c.member(t, followers[0], "d"); m.Learner || m.Name != "d" {
 			t.Errorf("got %+v, want a voter named d", m)
 		}
-		wantErr(t, "promote again", c.dial(t, leader).Promote(within(t, patience), learner.ID), etcd.ErrNotLearner)
+		wantErr(t, "promote again", c.dial(t, leader).Promote(within(t, timeout), learner.ID), etcd.ErrNotLearner)
 		c.waitServing(t, "d")
-		wantOK(t, "read", c.dial(t, "d").Read(within(t, patience)))
+		wantOK(t, "read", c.dial(t, "d").Read(within(t, timeout)))
 	})
 }
 
@@ -215,17 +215,17 @@ func (c *cluster) checkLearner(t testing.TB, name string, id uint64, otherURL st
 	if s := c.status(t, name); !s.Learner || s.MemberID != id || s.ClusterID != c.status(t, "a").ClusterID {
 		t.Errorf("it says %+v", s)
 	}
-	wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, patience)))
-	wantErr(t, "read", c.dial(t, name).Read(within(t, patience)), etcd.ErrLearnerRefuses)
-	_, err := c.dial(t, name).Members(within(t, patience))
+	wantOK(t, "read locally", c.dial(t, name).ReadLocal(within(t, timeout)))
+	wantErr(t, "read", c.dial(t, name).Read(within(t, timeout)), etcd.ErrLearnerRefuses)
+	_, err := c.dial(t, name).Members(within(t, timeout))
 	wantErr(t, "list members", err, etcd.ErrLearnerRefuses)
-	_, err = c.dial(t, name).Alarms(within(t, patience))
+	_, err = c.dial(t, name).Alarms(within(t, timeout))
 	wantErr(t, "list alarms", err, etcd.ErrLearnerRefuses)
-	_, err = c.dial(t, name).AddLearner(within(t, patience), otherURL)
+	_, err = c.dial(t, name).AddLearner(within(t, timeout), otherURL)
 	wantErr(t, "add", err, etcd.ErrLearnerRefuses)
-	wantErr(t, "remove", c.dial(t, name).Remove(within(t, patience), id), etcd.ErrLearnerRefuses)
-	wantErr(t, "promote", c.dial(t, name).Promote(within(t, patience), id), etcd.ErrLearnerRefuses)
-	wantErr(t, "move leader", c.dial(t, name).MoveLeader(within(t, patience), id), etcd.ErrLearnerRefuses)
+	wantErr(t, "remove", c.dial(t, name).Remove(within(t, timeout), id), etcd.ErrLearnerRefuses)
+	wantErr(t, "promote", c.dial(t, name).Promote(within(t, timeout), id), etcd.ErrLearnerRefuses)
+	wantErr(t, "move leader", c.dial(t, name).MoveLeader(within(t, timeout), id), etcd.ErrLearnerRefuses)
 }
 
 func wantExit(t testing.TB, got etcdfake.Exit, code int, message string) {

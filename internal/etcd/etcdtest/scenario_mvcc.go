@@ -115,7 +115,7 @@ func (c *cluster) fullHashes(t testing.TB, name string) int64 {
 func (c *cluster) waitMVCC(t testing.TB, name string, is func(etcd.MVCC) bool) (s etcd.MVCC) {
 	t.Helper()
 	c.eventually(t, "get the expected metrics of "+name, func() (err error) {
-		s, err = c.h.Peers().MVCC(within(t, patience), etcd.Target{Endpoint: c.h.MetricsAddress(name)})
+		s, err = c.h.Peers().MVCC(within(t, timeout), etcd.Target{Endpoint: c.h.MetricsAddress(name)})
 		if err == nil && !is(s) {
 			err = fmt.Errorf("got %+v", s)
 		}

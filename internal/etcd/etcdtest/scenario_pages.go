@@ -29,12 +29,12 @@ func comparingPages(t *testing.T, c *cluster) {
 		}
 	})
 	step(t, "a future revision has no page", func(t *testing.T) {
-		_, err := c.dial(t, "a").HashPage(within(t, patience), etcd.Page{Limit: 1, Revision: 12})
+		_, err := c.dial(t, "a").HashPage(within(t, timeout), etcd.Page{Limit: 1, Revision: 12})
 		wantErr(t, "hash a page", err, etcd.ErrFutureRevision)
 	})
 	step(t, "a compaction ends earlier revisions, and changes no hash", func(t *testing.T) {
 		c.h.Compact(t, "a", 11)
-		_, err := c.dial(t, "a").HashPage(within(t, patience), etcd.Page{Limit: 1, Revision: 10})
+		_, err := c.dial(t, "a").HashPage(within(t, timeout), etcd.Page{Limit: 1, Revision: 10})
 		wantErr(t, "hash a page", err, etcd.ErrCompacted)
 		if got := c.hashPage(t, "a", all); got != intact {
 			t.Errorf("got %+v, want %+v", got, intact)
@@ -54,7 +54,7 @@ func (c *cluster) hashPage(t testing.TB, name string, page etcd.Page) (hash etcd
 	t.Helper()
 	var err error
 	c.eventually(t, name+" reach the revision", func() error {
-		hash, err = c.dial(t, name).HashPage(within(t, patience), page)
+		hash, err = c.dial(t, name).HashPage(within(t, timeout), page)
 		if errors.Is(err, etcd.ErrFutureRevision) {
 			return err
 		}

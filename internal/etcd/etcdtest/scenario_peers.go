@@ -25,7 +25,7 @@ func connectedPeers(t *testing.T, c *cluster) {
 	step(t, "a killed member is missing until it serves again", func(t *testing.T) {
 		c.h.Kill(t, victim)
 		c.waitHeard(t, ids, rest...)
-		_, err := c.h.Peers().ConnectedPeers(within(t, patience), etcd.Target{Endpoint: c.h.MetricsAddress(victim)})
+		_, err := c.h.Peers().ConnectedPeers(within(t, timeout), etcd.Target{Endpoint: c.h.MetricsAddress(victim)})
 		wantErr(t, "read from the dead member", err, etcd.ErrUnreachable)
 		c.restart(t, victim)
 		c.waitServing(t, victim)
@@ -49,7 +49,7 @@ func (c *cluster) waitHeard(t testing.TB, ids map[string]uint64, names ...string
 			want = append(want, ids[name])
 		}
 		slices.Sort(want)
-		heard, err := c.h.Peers().ConnectedPeers(within(t, patience), etcd.Target{Endpoint: c.h.MetricsAddress(leader)})
+		heard, err := c.h.Peers().ConnectedPeers(within(t, timeout), etcd.Target{Endpoint: c.h.MetricsAddress(leader)})
 		if err == nil && !slices.Equal(heard, want) {
 			err = fmt.Errorf("%s is connected to %x, want %x", leader, heard, want)
 		}

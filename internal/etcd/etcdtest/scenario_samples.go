@@ -97,7 +97,7 @@ func (c *cluster) sample(t testing.TB, name string) etcd.Sample {
 func (c *cluster) waitSample(t testing.TB, name string, is func(etcd.Sample) bool) (s etcd.Sample) {
 	t.Helper()
 	c.eventually(t, "get the expected sample of "+name, func() (err error) {
-		s, err = c.h.Peers().Sample(within(t, patience), etcd.Target{Endpoint: c.h.MetricsAddress(name)})
+		s, err = c.h.Peers().Sample(within(t, timeout), etcd.Target{Endpoint: c.h.MetricsAddress(name)})
 		if err == nil && !is(s) {
 			err = fmt.Errorf("got %+v", s)
 		}

@@ -30,7 +30,7 @@ func (c *cluster) saver(t testing.TB, name, user string, password etcd.Secret) e
 // wantSnapshot reads a whole snapshot. It must have the announced size and end with its sha256.
 func wantSnapshot(t testing.TB, from etcd.Saver) {
 	t.Helper()
-	s, err := from.Snapshot(within(t, patience))
+	s, err := from.Snapshot(within(t, timeout))
 	wantOK(t, "begin a snapshot", err)
 	if err != nil {
 		return
@@ -61,25 +61,25 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 	})
 	step(t, "keys can be counted at any revision that is not compacted", func(t *testing.T) {
 		for revision, want := range map[int64]int64{21: 20, 11: 10, 1: 0} {
-			got, err := anonymous(via).CountKeys(within(t, patience), revision)
+			got, err := anonymous(via).CountKeys(within(t, timeout), revision)
 			wantOK(t, "count keys", err)
 			if got != want {
 				t.Errorf("at revision %d there are %d keys, want %d", revision, got, want)
 			}
 		}
-		_, err := anonymous(via).CountKeys(within(t, patience), 1000)
+		_, err := anonymous(via).CountKeys(within(t, timeout), 1000)
 		wantErr(t, "count keys at a future revision", err, etcd.ErrFutureRevision)
 		c.h.Compact(t, via, 15)
-		_, err = anonymous(via).CountKeys(within(t, patience), 11)
+		_, err = anonymous(via).CountKeys(within(t, timeout), 11)
 		wantErr(t, "count compacted keys", err, etcd.ErrCompacted)
 	})
 	step(t, "with authentication on, only root can download a snapshot", func(t *testing.T) {
 		c.enableAuth(t, via)
-		_, err := anonymous(others[0]).Snapshot(within(t, patience))
+		_, err := anonymous(others[0]).Snapshot(within(t, timeout))
 		wantErr(t, "begin a snapshot without a username", err, etcd.ErrAuthRequired)
-		_, err = c.saver(t, others[0], etcd.Root, etcd.NewSecret("wrong")).Snapshot(within(t, patience))
+		_, err = c.saver(t, others[0], etcd.Root, etcd.NewSecret("wrong")).Snapshot(within(t, timeout))
 		wantErr(t, "begin a snapshot with a wrong password", err, etcd.ErrAuthFailed)
-		_, err = c.saver(t, others[0], "app", appPassword).Snapshot(within(t, patience))
+		_, err = c.saver(t, others[0], "app", appPassword).Snapshot(within(t, timeout))
 		wantErr(t, "begin a snapshot as a user who is not root", err, etcd.ErrPermission)
 		wantSnapshot(t, c.saver(t, others[0], etcd.Root, rootPassword))
 	})
@@ -95,7 +95,7 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 	})
 	step(t, "if the member dies, an incomplete download does not look complete", func(t *testing.T) {
 		saver := c.saver(t, others[1], etcd.Root, rootPassword)
-		s, err := saver.Snapshot(within(t, patience))
+		s, err := saver.Snapshot(within(t, timeout))
 		if err != nil {
 			t.Fatalf("begin a snapshot: %v", err)
 		}
@@ -103,7 +103,7 @@ func streamingSnapshots(t *testing.T, c *cluster) {
 		if data, err := io.ReadAll(s); (err == nil && int64(len(data)) != s.Bytes) || errors.Is(err, io.EOF) {
 			t.Errorf("%d of %d bytes end with %v", len(data), s.Bytes, err)
 		}
-		_, err = saver.Snapshot(within(t, patience))
+		_, err = saver.Snapshot(within(t, timeout))
 		wantErr(t, "begin a snapshot", err, etcd.ErrUnreachable)
 	})
 }

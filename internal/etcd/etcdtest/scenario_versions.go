@@ -43,11 +43,11 @@ func upgradeAndDowngrade(t *testing.T, c *cluster) {
 		c.restartVersion(t, "a", newer)
 	})
 	step(t, "a cluster can be downgraded only to the previous minor", func(t *testing.T) {
-		wantErr(t, "validate the same minor", c.dial(t, "b").ValidateDowngrade(within(t, patience), newer), etcd.ErrDowngradeTarget)
-		wantErr(t, "enable another", c.dial(t, "b").EnableDowngrade(within(t, patience), "3.2.0"), etcd.ErrDowngradeTarget)
-		wantOK(t, "cancel none", c.dial(t, "b").CancelDowngrade(within(t, patience)))
-		wantOK(t, "validate", c.dial(t, "b").ValidateDowngrade(within(t, patience), older))
-		wantOK(t, "enable", c.dial(t, "b").EnableDowngrade(within(t, patience), older))
+		wantErr(t, "validate the same minor", c.dial(t, "b").ValidateDowngrade(within(t, timeout), newer), etcd.ErrDowngradeTarget)
+		wantErr(t, "enable another", c.dial(t, "b").EnableDowngrade(within(t, timeout), "3.2.0"), etcd.ErrDowngradeTarget)
+		wantOK(t, "cancel none", c.dial(t, "b").CancelDowngrade(within(t, timeout)))
+		wantOK(t, "validate", c.dial(t, "b").ValidateDowngrade(within(t, timeout), older))
+		wantOK(t, "enable", c.dial(t, "b").EnableDowngrade(within(t, timeout), older))
 		c.waitVersion(t, "a", down)
 		c.waitStorage(t, down, names...)
 		if s := c.status(t, "c"); s.Downgrade != down {
@@ -62,7 +62,7 @@ func upgradeAndDowngrade(t *testing.T, c *cluster) {
 func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names ...string) {
 	up, down := clusterVersion(newer), clusterVersion(older)
 	step(t, "if the downgrade is cancelled before a member was downgraded, the cluster version goes up again", func(t *testing.T) {
-		wantOK(t, "cancel", c.dial(t, "b").CancelDowngrade(within(t, patience)))
+		wantOK(t, "cancel", c.dial(t, "b").CancelDowngrade(within(t, timeout)))
 		c.waitVersion(t, "a", up)
 		c.waitStorage(t, up, names...)
 		if s := c.status(t, "c"); s.Downgrade != "" {
@@ -73,7 +73,7 @@ func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names .
 		c.enableDowngrade(t, older, names...)
 		c.restartVersion(t, "a", older)
 		c.restartVersion(t, "b", newer) // a member of the newer version can restart
-		wantOK(t, "cancel", c.dial(t, "b").CancelDowngrade(within(t, patience)))
+		wantOK(t, "cancel", c.dial(t, "b").CancelDowngrade(within(t, timeout)))
 		c.waitDowngrade(t, "b", "")
 		c.joinVersion(t, "d", newer)
 		c.waitVersion(t, "a", down)
@@ -87,7 +87,7 @@ func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names .
 			c.restartVersion(t, name, older)
 		}
 		c.eventually(t, "end the downgrade", func() error {
-			err := c.dial(t, "a").ValidateDowngrade(within(t, patience), minorBefore(older))
+			err := c.dial(t, "a").ValidateDowngrade(within(t, timeout), minorBefore(older))
 			if errors.Is(err, etcd.ErrDowngrading) {
 				return err
 			}
@@ -95,7 +95,7 @@ func cancellingDowngrades(t *testing.T, c *cluster, newer, older string, names .
 			return nil
 		})
 		c.waitVersion(t, "a", down)
-		wantOK(t, "cancel none", c.dial(t, "a").CancelDowngrade(within(t, patience)))
+		wantOK(t, "cancel none", c.dial(t, "a").CancelDowngrade(within(t, timeout)))
 	})
 }
 
@@ -107,8 +107,8 @@ func oldestMinor(t *testing.T, c *cluster, up string, names []string) {
 			t.Errorf("%s reports a downgrade to %q, and storage version %q", name, s.Downgrade, s.StorageVersion)
 		}
 	}
-	wantErr(t, "validate the same minor", c.dial(t, "a").ValidateDowngrade(within(t, patience), up), etcd.ErrDowngradeTarget)
-	wantOK(t, "cancel none", c.dial(t, "a").CancelDowngrade(within(t, patience)))
+	wantErr(t, "validate the same minor", c.dial(t, "a").ValidateDowngrade(within(t, timeout), up), etcd.ErrDowngradeTarget)
+	wantOK(t, "cancel none", c.dial(t, "a").CancelDowngrade(within(t, timeout)))
 }
 
 // learnersCannotStart checks that learners of these versions can be added, but do not start.
@@ -121,7 +121,7 @@ func learnersCannotStart(t testing.TB, c *cluster, versions ...string) {
 		if exit := c.waitExit(t, name); !strings.Contains(exit.Message, "incompatible with current running cluster") {
 			t.Errorf("a learner of %s ended with %d: %s", version, exit.Code, exit.Message)
 		}
-		wantOK(t, "remove it", c.dial(t, "b").Remove(within(t, patience), learner.ID))
+		wantOK(t, "remove it", c.dial(t, "b").Remove(within(t, timeout), learner.ID))
 	}
 	c.nextVersion = ""
 }
@@ -161,7 +161,7 @@ func (c *cluster) restartUpdated(t testing.TB, name string) {
 
 func (c *cluster) enableDowngrade(t testing.TB, version string, names ...string) {
 	t.Helper()
-	wantOK(t, "enable", c.dial(t, "b").EnableDowngrade(within(t, patience), version))
+	wantOK(t, "enable", c.dial(t, "b").EnableDowngrade(within(t, timeout), version))
 	c.waitVersion(t, "b", clusterVersion(version))
 	c.waitStorage(t, clusterVersion(version), names...)
 }
@@ -169,7 +169,7 @@ func (c *cluster) enableDowngrade(t testing.TB, version string, names ...string)
 // joinVersion adds a voter that runs the given version to the members a, b and c.
 func (c *cluster) joinVersion(t testing.TB, name, version string) {
 	t.Helper()
-	c.eventually(t, "reach c after the restarts", func() error { return c.dial(t, "c").Read(within(t, patience)) })
+	c.eventually(t, "reach c after the restarts", func() error { return c.dial(t, "c").Read(within(t, timeout)) })
 	learner := c.add(t, "c", name)
 	c.nextVersion = version
 	c.join(t, name, "a", "b", "c")
@@ -180,7 +180,7 @@ func (c *cluster) joinVersion(t testing.TB, name, version string) {
 func (c *cluster) waitVersion(t testing.TB, name, version string) {
 	t.Helper()
 	c.eventually(t, "see that the cluster's version is "+version, func() error {
-		current, err := c.dial(t, name).ClusterVersion(within(t, patience))
+		current, err := c.dial(t, name).ClusterVersion(within(t, timeout))
 		if err == nil && current != version {
 			err = fmt.Errorf("%s says %q", name, current)
 		}

@@ -33,8 +33,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// respell normalizes a lower-case cron expression for the parser, which knows neither full day and month names nor Sunday as day 7.
-func respell(spec string) string {
+// normalize rewrites a lower-case cron expression for the parser, which knows neither full day and month names nor Sunday as day 7.
+func normalize(spec string) string {
 	fields := strings.Fields(spec)
 	if len(fields) != 5 {
 		return spec
@@ -44,7 +44,7 @@ func respell(spec string) string {
 	}
 	days := strings.Split(fields[4], ",")
 	for i := range days {
-		days[i] = respellDays(days[i])
+		days[i] = normalizeDays(days[i])
 	}
 	fields[4] = strings.Join(days, ",")
 	return strings.Join(fields, " ")
@@ -60,8 +60,8 @@ func nameToNumber(text, name string, number int) string {
 	})
 }
 
-// respellDays rewrites one weekday, or one range of them.
-func respellDays(days string) string {
+// normalizeDays rewrites one weekday, or one range of them.
+func normalizeDays(days string) string {
 	if !strings.HasPrefix(days, "sun") && !strings.HasPrefix(days, "0") {
 		days = nameToNumber(days, "Sunday", 7) // as in sat-sun
 	}

@@ -21,25 +21,25 @@ import (
 
 // Lifetimes of certificates if a request has none.
 const (
-	DefaultAuthorityLife = 10 * 365 * 24 * time.Hour
-	DefaultLeafLife      = 365 * 24 * time.Hour
+	DefaultCALife   = 10 * 365 * 24 * time.Hour
+	DefaultLeafLife = 365 * 24 * time.Hour
 )
 
 // Errors of reading a CA and issuing certificates.
 var (
-	ErrNotAuthority = errors.New("not a CA")
-	ErrTooLate      = errors.New("the CA has expired or is not valid yet")
-	ErrRequest      = errors.New("invalid request")
+	ErrNotCA      = errors.New("not a CA")
+	ErrCANotValid = errors.New("the CA has expired or is not valid yet")
+	ErrRequest    = errors.New("invalid request")
 )
 
-// Authority is a CA that the operator has created, with its private key.
-type Authority struct{ material Material }
+// CA is a certificate authority that the operator has created, with its private key.
+type CA struct{ material Material }
 
-// AuthorityRequest describes a new CA.
-type AuthorityRequest struct {
+// CARequest describes a new CA.
+type CARequest struct {
 	Cluster    string
 	Generation int           // part of the CA's name, so that users can distinguish the CAs of a cluster
-	Life       time.Duration // DefaultAuthorityLife if zero
+	Life       time.Duration // DefaultCALife if zero
 	Now        time.Time
 	Random     io.Reader
 }
@@ -48,45 +48,45 @@ type AuthorityRequest struct {
 // of theirs by a time zone, and the certificate stays valid after that clock is corrected.
 const clockTolerance = 24 * time.Hour
 
-// NewAuthority creates a CA that can issue certificates but no other CAs. Every CA has a new key.
-func NewAuthority(r AuthorityRequest) (Authority, error) {
+// NewCA creates a CA that can issue certificates but no other CAs. Every CA has a new key.
+func NewCA(r CARequest) (CA, error) {
 	if r.Cluster == "" {
-		return Authority{}, fmt.Errorf("create CA: %w: the name of the cluster is missing", ErrRequest)
+		return CA{}, fmt.Errorf("create CA: %w: the name of the cluster is missing", ErrRequest)
 	}
-	template, key, err := newTemplate(r.Random, r.Now, defaultDuration(r.Life, DefaultAuthorityLife))
+	template, key, err := newTemplate(r.Random, r.Now, defaultDuration(r.Life, DefaultCALife))
 	if err != nil {
-		return Authority{}, fmt.Errorf("create CA: %w", err)
+		return CA{}, fmt.Errorf("create CA: %w", err)
 	}
-	template.Subject = pkix.Name{CommonName: authorityName(r.Cluster, r.Generation)}
+	template.Subject = pkix.Name{CommonName: caName(r.Cluster, r.Generation)}
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	template.IsCA = true
 	template.MaxPathLenZero = true
 	certificate, err := sign(r.Random, template, template, key.Public(), key)
 	if err != nil {
-		return Authority{}, fmt.Errorf("create CA: %w", err)
+		return CA{}, fmt.Errorf("create CA: %w", err)
 	}
-	return Authority{Material{Chain: []*x509.Certificate{certificate}, Bundle: NewBundle(certificate), key: key}}, nil
+	return CA{Material{Chain: []*x509.Certificate{certificate}, Bundle: NewBundle(certificate), key: key}}, nil
 }
 
-// ParseAuthority reads a CA from the data of its Secret.
-func ParseAuthority(data map[string][]byte) (Authority, error) {
+// ParseCA reads a CA from the data of its Secret.
+func ParseCA(data map[string][]byte) (CA, error) {
 	m, err := ParsePair("CA", data)
 	if err != nil {
-		return Authority{}, fmt.Errorf("read %w", err)
+		return CA{}, fmt.Errorf("read %w", err)
 	}
 	c := m.Leaf()
 	maySign := c.KeyUsage == 0 || c.KeyUsage&x509.KeyUsageCertSign != 0
 	if !c.IsCA || !maySign {
-		return Authority{}, fmt.Errorf("read CA: %w: %q cannot sign certificates", ErrNotAuthority, c.Subject)
+		return CA{}, fmt.Errorf("read CA: %w: %q cannot sign certificates", ErrNotCA, c.Subject)
 	}
-	return Authority{m}, nil
+	return CA{m}, nil
 }
 
 // Certificate returns the certificate that clients and members trust.
-func (a Authority) Certificate() *x509.Certificate { return a.material.Leaf() }
+func (a CA) Certificate() *x509.Certificate { return a.material.Leaf() }
 
 // Data returns the data for the Secret of the CA. Its ca.crt contains the CAs in trust, which are several while a CA is replaced.
-func (a Authority) Data(trust Bundle) (map[string][]byte, error) {
+func (a CA) Data(trust Bundle) (map[string][]byte, error) {
 	data, err := a.material.Data(trust)
 	if err != nil {
 		return nil, err
@@ -111,10 +111,10 @@ func TraditionalKey(text []byte) []byte {
 }
 
 // String describes the certificate, without its key.
-func (a Authority) String() string { return a.material.String() }
+func (a CA) String() string { return a.material.String() }
 
 // GoString is like String, so that %#v does not print the key either.
-func (a Authority) GoString() string { return a.material.String() }
+func (a CA) GoString() string { return a.material.String() }
 
 // LeafRequest describes a certificate for a member or a client. etcd takes the CommonName of a client for the name of a user. A member's
 // certificate is also valid for a client, so its CommonName must not be the name of a user.
@@ -138,7 +138,7 @@ func (r LeafRequest) subject() pkix.Name {
 }
 
 // Issue creates a key and a certificate for it. The certificate never expires after the CA.
-func (a Authority) Issue(r LeafRequest) (Material, error) {
+func (a CA) Issue(r LeafRequest) (Material, error) {
 	unnamed := r.CommonName+r.Unit == "" && len(r.DNSNames) == 0 && len(r.IPs) == 0
 	if len(r.Usages) == 0 || unnamed {
 		return Material{}, fmt.Errorf("issue certificate for %q: %w: a name or a usage is missing", r.CommonName, ErrRequest)
@@ -159,7 +159,7 @@ func (a Authority) Issue(r LeafRequest) (Material, error) {
 		template.NotBefore = ca.NotBefore
 	}
 	if !r.Now.Before(template.NotAfter) || r.Now.Before(ca.NotBefore) {
-		return Material{}, fmt.Errorf("issue certificate for %q: %w: %q is valid from %s to %s", r.CommonName, ErrTooLate, ca.Subject,
+		return Material{}, fmt.Errorf("issue certificate for %q: %w: %q is valid from %s to %s", r.CommonName, ErrCANotValid, ca.Subject,
 			ca.NotBefore.Format(time.RFC3339), ca.NotAfter.Format(time.RFC3339))
 	}
 	template.Subject = r.subject()
@@ -230,17 +230,17 @@ func sign(random io.Reader, template, parent *x509.Certificate, public crypto.Pu
 // maxCommonNameLength is the limit of X.509.
 const maxCommonNameLength = 64
 
-func authorityName(cluster string, generation int) string {
+func caName(cluster string, generation int) string {
 	suffix := " CA " + strconv.Itoa(generation)
 	return cluster[:min(len(cluster), maxCommonNameLength-len(suffix))] + suffix
 }
 
-// IsAuthorityOf reports whether c has the name of a CA that the operator creates for this cluster. The operator issues the certificates
+// IsCAOf reports whether c has the name of a CA that the operator creates for this cluster. The operator issues the certificates
 // of such a CA itself, so it knows all clients that have one.
-func IsAuthorityOf(cluster string, c *x509.Certificate) bool {
+func IsCAOf(cluster string, c *x509.Certificate) bool {
 	name := c.Subject.CommonName
 	number, err := strconv.Atoi(name[strings.LastIndex(name, " ")+1:])
-	return err == nil && name == authorityName(cluster, number)
+	return err == nil && name == caName(cluster, number)
 }
 
 func defaultDuration(d, otherwise time.Duration) time.Duration {

@@ -15,14 +15,14 @@ import (
 	"time"
 )
 
-func newAuthority(t *testing.T, generation int, life time.Duration) Authority {
+func newAuthority(t *testing.T, generation int, life time.Duration) CA {
 	t.Helper()
-	a, err := NewAuthority(AuthorityRequest{Cluster: "c", Generation: generation, Life: life, Now: noon, Random: rand.Reader})
+	a, err := NewCA(CARequest{Cluster: "c", Generation: generation, Life: life, Now: noon, Random: rand.Reader})
 	must(t, err)
 	return a
 }
 
-func issue(t *testing.T, a Authority, r LeafRequest) Material {
+func issue(t *testing.T, a CA, r LeafRequest) Material {
 	t.Helper()
 	if r.Now.IsZero() {
 		r.Now = noon
@@ -36,19 +36,19 @@ func issue(t *testing.T, a Authority, r LeafRequest) Material {
 func TestAuthorityHasTheRequestedNameAndLifetime(t *testing.T) {
 	long := strings.Repeat("c", 56) // the longest name that a cluster can have
 	for name, c := range map[string]struct {
-		r    AuthorityRequest
+		r    CARequest
 		cn   string // the common name, which has at most 64 characters
 		life time.Duration
 	}{
-		"the default lifetime is ten years": {AuthorityRequest{Cluster: "c", Generation: 1}, "c CA 1", DefaultAuthorityLife},
-		"requested lifetime":                {AuthorityRequest{Cluster: "c", Generation: 7, Life: 6 * time.Minute}, "c CA 7", 6 * time.Minute},
-		"64 characters still fit":           {AuthorityRequest{Cluster: long + "cc", Generation: 12}, long + "cc CA 12", DefaultAuthorityLife},
-		"the longest cluster name fits":     {AuthorityRequest{Cluster: long, Generation: 999}, long + " CA 999", DefaultAuthorityLife},
-		"a longer name is shortened":        {AuthorityRequest{Cluster: long + "cc", Generation: 9999}, long + " CA 9999", DefaultAuthorityLife},
+		"the default lifetime is ten years": {CARequest{Cluster: "c", Generation: 1}, "c CA 1", DefaultCALife},
+		"requested lifetime":                {CARequest{Cluster: "c", Generation: 7, Life: 6 * time.Minute}, "c CA 7", 6 * time.Minute},
+		"64 characters still fit":           {CARequest{Cluster: long + "cc", Generation: 12}, long + "cc CA 12", DefaultCALife},
+		"the longest cluster name fits":     {CARequest{Cluster: long, Generation: 999}, long + " CA 999", DefaultCALife},
+		"a longer name is shortened":        {CARequest{Cluster: long + "cc", Generation: 9999}, long + " CA 9999", DefaultCALife},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.r.Now, c.r.Random = noon, rand.Reader
-			a, err := NewAuthority(c.r)
+			a, err := NewCA(c.r)
 			must(t, err)
 			got := a.Certificate()
 			if got.Subject.CommonName != c.cn || got.NotAfter.Sub(noon) != c.life || !got.IsCA || got.MaxPathLen != 0 ||
@@ -63,7 +63,7 @@ func TestAuthorityCanBeReadFromItsSecret(t *testing.T) {
 	a, old := newAuthority(t, 2, 0), newAuthority(t, 1, 0)
 	data, err := a.Data(NewBundle(a.Certificate(), old.Certificate()))
 	must(t, err)
-	again, err := ParseAuthority(data)
+	again, err := ParseCA(data)
 	must(t, err)
 	leaf := issue(t, again, LeafRequest{CommonName: "root", Usages: ClientUsages()})
 	got := TrustedBy(leaf.Chain, NewBundle(a.Certificate(), old.Certificate()), ClientUsages(), noon)
@@ -89,13 +89,13 @@ func TestInvalidAuthorityIsRejected(t *testing.T) {
 		data map[string][]byte
 		want error
 	}{
-		"certificate of a member":  {leafData, ErrNotAuthority},
+		"certificate of a member":  {leafData, ErrNotCA},
 		"key of another authority": {mixed, ErrKeyMismatch},
 		"empty Secret":             {nil, ErrMissing},
 		"certificate without PEM":  {map[string][]byte{ChainEntry: []byte("x"), PrivateKeyEntry: other[PrivateKeyEntry]}, ErrUnparsable},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := ParseAuthority(c.data); !errors.Is(err, c.want) {
+			if _, err := ParseCA(c.data); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}
 		})
@@ -106,7 +106,7 @@ func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing
 	a, brief := newAuthority(t, 1, 0), newAuthority(t, 1, time.Hour)
 	fine := LeafRequest{CommonName: "root", Usages: ClientUsages(), Now: noon, Random: rand.Reader}
 	for name, c := range map[string]struct {
-		by     Authority
+		by     CA
 		change func(*LeafRequest)
 		want   error
 	}{
@@ -115,8 +115,8 @@ func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing
 		"name that is too long":       {a, func(r *LeafRequest) { r.CommonName = strings.Repeat("r", 65) }, ErrRequest},
 		"negative lifetime":           {a, func(r *LeafRequest) { r.Life = -time.Hour }, ErrRequest},
 		"no randomness":               {a, func(r *LeafRequest) { r.Random = bytes.NewReader(nil) }, io.EOF},
-		"after the CA has expired":    {brief, func(r *LeafRequest) { r.Now = noon.Add(time.Hour) }, ErrTooLate},
-		"before the CA becomes valid": {brief, func(r *LeafRequest) { r.Now = noon.Add(-time.Hour) }, ErrTooLate},
+		"after the CA has expired":    {brief, func(r *LeafRequest) { r.Now = noon.Add(time.Hour) }, ErrCANotValid},
+		"before the CA becomes valid": {brief, func(r *LeafRequest) { r.Now = noon.Add(-time.Hour) }, ErrCANotValid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fine
@@ -126,7 +126,7 @@ func TestRequestsThatAreInvalidOrOutsideTheLifetimeOfTheCAAreRejected(t *testing
 			}
 		})
 	}
-	if _, err := NewAuthority(AuthorityRequest{Now: noon, Random: rand.Reader}); !errors.Is(err, ErrRequest) {
+	if _, err := NewCA(CARequest{Now: noon, Random: rand.Reader}); !errors.Is(err, ErrRequest) {
 		t.Errorf("a CA without the name of a cluster: %v", err)
 	}
 }
@@ -165,7 +165,7 @@ func TestCertificatesAreValidWhereClocksAreBehind(t *testing.T) {
 
 // Each member renews up to a twentieth of the lifetime earlier, depending on its name, so that members do not renew at the same time.
 func TestRenewalIsDueAtTwoThirdsOfTheLifetime(t *testing.T) {
-	for _, life := range []time.Duration{2 * time.Minute, DefaultLeafLife, DefaultAuthorityLife} {
+	for _, life := range []time.Duration{2 * time.Minute, DefaultLeafLife, DefaultCALife} {
 		c := &x509.Certificate{NotBefore: noon, NotAfter: noon.Add(life)}
 		least, most, distinct := life, time.Duration(0), map[time.Time]bool{}
 		for i := range 100 {
@@ -198,7 +198,7 @@ func TestHandshake(t *testing.T) {
 	old, next := newAuthority(t, 1, 0), newAuthority(t, 2, 0)
 	oldOnly, nextOnly := NewBundle(old.Certificate()), NewBundle(next.Certificate())
 	host := "c-aaaaa.c.ns.svc"
-	peer := func(a Authority) Material {
+	peer := func(a CA) Material {
 		return issue(t, a, LeafRequest{
 			CommonName: "c-aaaaa", DNSNames: []string{"*.c.ns.svc"}, IPs: []net.IP{{127, 0, 0, 1}}, Usages: PeerUsages(),
 		})
