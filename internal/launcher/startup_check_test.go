@@ -72,7 +72,7 @@ func TestARunWithStopWithinFailsUnlessEtcdStopsCleanly(t *testing.T) {
 	for script, want := range map[string]string{
 		`: >"$0"; exec sleep 60`:                                    "",
 		`trap "exit 0" TERM; : >"$0"; while :; do sleep 0.02; done`: "",
-		`trap "exit 1" TERM; : >"$0"; while :; do sleep 0.02; done`: "may not have written all data before it ended (exit status 1)",
+		`trap "exit 1" TERM; : >"$0"; while :; do sleep 0.02; done`: "may not have written all data before it exited (exit status 1)",
 	} {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()
@@ -97,7 +97,7 @@ func TestAStartupCheckTimesOut(t *testing.T) {
 		Timeout: 300 * time.Millisecond,
 	}
 	refusal := (*Refusal)(nil)
-	if err := r.Run(t.Context()); !errors.As(err, &refusal) || refusal.Message != "etcd has not served within 300ms: I am slow" ||
+	if err := r.Run(t.Context()); !errors.As(err, &refusal) || refusal.Message != "etcd did not become ready within 300ms: I am slow" ||
 		refusal.Reason != StartupCheckTimedOut {
 		t.Errorf("got %v", err)
 	}

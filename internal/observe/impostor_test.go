@@ -99,7 +99,7 @@ func TestJoinRecordsAnOrdinaryMemberList(t *testing.T) {
 func TestJoinNamesAnInvalidAnswer(t *testing.T) {
 	for _, name := range []string{"empty", "huge", "crowded"} {
 		_, seen := newImpostorJoin(t, impostor.Misbehaviors(impostorAddress)[name]).look(t.Context(), t)
-		if got := seen.Join.Contact; !got.Holds || !strings.Contains(got.Message, "http://old:2379: invalid answer") {
+		if got := seen.Join.Contact; !got.Holds || !strings.Contains(got.Message, "http://old:2379: invalid response") {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

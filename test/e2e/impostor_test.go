@@ -47,7 +47,7 @@ func TestTenantWithAnImpostorHarmsNoNeighbor(t *testing.T) {
 	}
 	for _, c := range joins[:3] {
 		c.await("the status names the bad answer", func() {
-			c.Expect(c.get().Status.Join).To(gomega.HaveField("Obstacle", gomega.ContainSubstring("invalid answer")))
+			c.Expect(c.get().Status.Join).To(gomega.HaveField("Obstacle", gomega.ContainSubstring("invalid response")))
 		})
 	}
 

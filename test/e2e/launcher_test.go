@@ -52,7 +52,7 @@ func TestMemberDoesNotStartOnADamagedVolume(t *testing.T) {
 	expectAllRefused(t, []volumeDamage{
 		{
 			"without its write-ahead log", `mkdir "$2" && mv "$1/data/member/wal" "$2"`, `mv "$2/wal" "$1/data/member" && rmdir "$2"`,
-			42, v1alpha2.FailureDataLost, "write-ahead log is gone",
+			42, v1alpha2.FailureDataLost, "WAL is missing",
 		},
 		{
 			"an older copy of another member's volume", moveDataAway + ` && cp -a "$4"/* "$1"`, moveDataBack,
