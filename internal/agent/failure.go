@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archiver"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -46,7 +47,7 @@ var errorReasons = []struct {
 	{store.ErrBadLocation, task.BadTask},
 	{encryption.ErrNoKey, task.KeyMissing},
 	{archiver.ErrSpoolFull, task.ScratchFull},
-	{errTrailer, task.StreamBroken},
+	{checksum.ErrMismatch, task.StreamBroken},
 	{database.ErrDamaged, task.SnapshotDamaged},
 	{etcd.ErrLoginUnanswered, task.NoHealthyMember},
 	{etcd.ErrAuthFailed, task.EtcdAccessDenied},

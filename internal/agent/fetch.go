@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/launcher"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -113,7 +114,7 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 	a.Log.Info("fetching", "uri", place.URI(), "bytes", t.Expect.StoredBytes)
 	a.Progress.begin(stepStreaming, "", t.Expect.StoredBytes)
 	got, err := a.download(ctx, t, place, file)
-	if errors.Is(err, errTrailer) && t.Expect.Checksum == "" && isDatabase(file) {
+	if errors.Is(err, checksum.ErrMismatch) && t.Expect.Checksum == "" && isDatabase(file) {
 		return verified{}, withReason(task.ChecksumMissing, fmt.Errorf("%s %w", place.URI(), errNoChecksum))
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -88,4 +89,10 @@ func TestAPlainCopyOfADatabaseNeedsItsChecksum(t *testing.T) {
 	w.succeeds(t, task.Fetch, restore)
 	write(data[:len(data)/2])
 	w.fails(t, task.Fetch, restore, task.SnapshotDamaged)
+}
+
+// withTrailer returns data followed by its sha256, as etcd sends a snapshot.
+func withTrailer(body []byte) []byte {
+	sum := sha256.Sum256(body)
+	return slices.Concat(body, sum[:])
 }

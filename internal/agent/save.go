@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -136,26 +137,26 @@ func (a *Agent) storeStream(
 		end()
 		_ = stream.Close()
 	}()
-	body := newChecksumReader(a.Progress.countReads(stream))
-	body.most = snapshot.Bytes
-	sent, stored := store.Data(body), &body.size
+	body := checksum.NewReader(a.Progress.countReads(stream))
+	sent := sizedData{body, snapshot.Bytes}
+	storedBytes := body.BytesRead
 	if t.Compression == v1alpha2.CompressionZstd || key != "" {
 		packed := pack(body, t.Compression, key)
 		defer packed.Close()
 		data := newHashReader(packed)
-		data.most = snapshot.Bytes + snapshot.Bytes/100 // data that cannot be compressed becomes slightly larger
-		sent = data
-		stored = &data.size
+		sent = sizedData{data, snapshot.Bytes + snapshot.Bytes/100} // incompressible data grows slightly
+		storedBytes = func() int64 { return data.size }
 	}
 	if err := place.Write(ctx, mark, over, sent); err != nil {
 		return transfer{}, err
 	}
-	if body.size != snapshot.Bytes {
+	size := body.BytesRead()
+	if size != snapshot.Bytes {
 		return transfer{}, withReason(task.StreamBroken,
-			fmt.Errorf("the member announced a snapshot of %d bytes, but sent %d", snapshot.Bytes, body.size))
+			fmt.Errorf("the member announced a snapshot of %d bytes, but sent %d", snapshot.Bytes, size))
 	}
-	a.Log.Info("stored", "uri", place.URI(), "bytes", body.size)
-	return transfer{size: body.size, stored: *stored, checksum: sent.Sum()}, nil
+	a.Log.Info("stored", "uri", place.URI(), "bytes", size)
+	return transfer{size: size, stored: storedBytes(), checksum: sent.Sum()}, nil
 }
 
 // streamReader gives errors of a stream from another Pod the reason StreamBroken.

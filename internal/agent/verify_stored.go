@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -188,9 +189,9 @@ func sizeLimit(t task.Task, uri string) (most int64, refusal error) {
 
 func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, most int64) (got transfer, err error) {
 	copyChecked := func(snapshot io.Reader) error {
-		body := newChecksumReader(snapshot)
+		body := checksum.NewReader(snapshot)
 		_, err := store.Copy(to, body)
-		got = transfer{size: body.size, stored: body.size, checksum: body.Sum()}
+		got = transfer{size: body.BytesRead(), stored: body.BytesRead(), checksum: body.Sum()}
 		return err
 	}
 	if !unpack.IsPacked(stored) {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 	"github.com/cozystack/etcd-operator/internal/snapshot/unpack"
 )
@@ -69,21 +70,19 @@ func unpackedSize(packed io.Reader) (size int64, err error) {
 
 // inspect reads the facts of a snapshot without compression, and compares its data with the checksum at its end.
 func (f *File) inspect(content io.Reader) error {
-	if f.SizeBytes <= sha256.Size {
+	if f.SizeBytes <= checksum.Size {
 		return fmt.Errorf("the file has only %d bytes, so it is not a snapshot of etcd", f.SizeBytes)
 	}
-	data, announced := sha256.New(), make([]byte, sha256.Size)
-	if _, err := io.CopyN(data, content, f.SizeBytes-sha256.Size); err != nil {
-		return err
-	}
-	if _, err := io.ReadFull(content, announced); err != nil {
+	_, err := io.Copy(io.Discard, checksum.NewReader(content))
+	isMismatch := errors.Is(err, checksum.ErrMismatch) // reported last, because "not a database" is the more helpful error
+	if err != nil && !isMismatch {
 		return err
 	}
 	facts, err := database.InspectHeader(f.Path)
 	if err != nil {
 		return err
 	}
-	if string(data.Sum(nil)) != string(announced) {
+	if isMismatch {
 		return errChecksum
 	}
 	f.ClusterVersion = facts.ClusterVersion

@@ -1,11 +1,11 @@
 package upload
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"errors"
 	"io"
 	"os"
+
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 )
 
 // WriteFile writes a snapshot stream of etcd to a file. size includes the checksum at the end of the stream. The file
@@ -16,17 +16,7 @@ func WriteFile(file string, from io.Reader, size int64) error {
 		return err
 	}
 	defer func() { _ = os.Remove(part.Name()) }()
-	sum, announced := sha256.New(), make([]byte, sha256.Size)
-	_, err = io.CopyN(io.MultiWriter(part, sum), from, size-sha256.Size)
-	if err == nil {
-		_, err = io.ReadFull(from, announced)
-	}
-	if err == nil && !bytes.Equal(sum.Sum(nil), announced) {
-		err = errors.New("the received snapshot does not match the checksum at its end")
-	}
-	if err == nil {
-		_, err = part.Write(announced)
-	}
+	_, err = checksum.Copy(part, from, size)
 	if err = errors.Join(err, part.Sync(), part.Close()); err != nil {
 		return err
 	}

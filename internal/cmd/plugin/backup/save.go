@@ -2,11 +2,8 @@ package backup
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
 	"path/filepath"
@@ -20,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/snapshot/checksum"
 )
 
 func saveCommand(s *cli.Session) *cobra.Command {
@@ -150,7 +148,7 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 		_ = os.Remove(partial.Name()) // does nothing after the file was renamed
 	}()
 	line, begun := ui.NewProgress(s.ErrOut), s.Clock.Now()
-	writer := &checksumWriter{to: partial, size: size, body: sha256.New(), whole: sha256.New()}
+	writer := &progressWriter{to: partial}
 	drawn := time.Time{}
 	writer.report = func(done int64) {
 		if now := s.Clock.Now(); now.Sub(drawn) >= redrawInterval {
@@ -158,15 +156,14 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 			line.Update("streaming from "+member, ui.Bar(done, size, now.Sub(begun)))
 		}
 	}
-	_, err = io.Copy(writer, data)
+	sum, err := checksum.Copy(writer, data, size)
 	line.End()
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
+	case errors.Is(err, checksum.ErrMismatch):
+		return fmt.Errorf("stream from %s: the data does not match its checksum, so no file was written", member)
 	case err != nil:
-		return fmt.Errorf("stream from %s: after %s of %s: %w", member, bytesize.Format(writer.done), bytesize.Format(size), err)
-	}
-	if err := writer.verifyChecksum(); err != nil {
 		return fmt.Errorf("stream from %s: %w", member, err)
 	}
 	if err := errors.Join(partial.Sync(), partial.Close()); err != nil {
@@ -180,40 +177,21 @@ func writeFile(ctx context.Context, s *cli.Session, member string, data io.Reade
 	}
 	took := s.Clock.Since(begun)
 	_, err = fmt.Fprintf(s.Out, "%s: %s from %s in %s (%s), checksum verified\nsha256:%s\n", file, bytesize.Format(size), member,
-		ui.Duration(took), ui.Rate(size, took), hex.EncodeToString(writer.whole.Sum(nil)))
+		ui.Duration(took), ui.Rate(size, took), sum)
 	return err
 }
 
-// checksumWriter writes a snapshot, and verifies the SHA-256 checksum at its end.
-type checksumWriter struct {
-	to          io.Writer
-	size, done  int64
-	body, whole hash.Hash // of the data before the checksum, and of the whole file
-	tail        []byte    // the checksum that the member has sent
-	report      func(done int64)
+// progressWriter reports the number of bytes written so far.
+type progressWriter struct {
+	to     io.Writer
+	done   int64
+	report func(done int64)
 }
 
 // Write implements io.Writer.
-func (s *checksumWriter) Write(p []byte) (int, error) {
-	n, err := s.to.Write(p)
-	_, _ = s.whole.Write(p[:n])
-	inBody := min(max(s.size-sha256.Size-s.done, 0), int64(n))
-	_, _ = s.body.Write(p[:inBody])
-	s.tail = append(s.tail, p[inBody:n]...)
-	s.done += int64(n)
-	if s.done > s.size {
-		return n, errors.New("received more data than the member had announced")
-	}
-	s.report(s.done)
+func (w *progressWriter) Write(p []byte) (int, error) {
+	n, err := w.to.Write(p)
+	w.done += int64(n)
+	w.report(w.done)
 	return n, err
-}
-
-func (s *checksumWriter) verifyChecksum() error {
-	switch {
-	case s.done < s.size:
-		return fmt.Errorf("the stream ended after %d of %d bytes", s.done, s.size)
-	case len(s.tail) != sha256.Size || string(s.body.Sum(nil)) != string(s.tail):
-		return errors.New("the data does not match its checksum, so no file was written")
-	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package agent
+package checksum
 
 import (
 	"bytes"
@@ -23,7 +23,7 @@ func TestOnlyACompleteSnapshotIsAccepted(t *testing.T) {
 	flipped := bytes.Clone(whole)
 	flipped[len(body)/2] ^= 1
 	for _, tc := range []struct {
-		pvc   string
+		claim string
 		data  []byte
 		whole bool
 	}{
@@ -42,20 +42,30 @@ func TestOnlyACompleteSnapshotIsAccepted(t *testing.T) {
 			"at once": func(r io.Reader) io.Reader { return r }, "byte by byte": iotest.OneByteReader, "in halves": iotest.HalfReader,
 			"with EOF in the same read as the last data": iotest.DataErrReader,
 		} {
-			t.Run(tc.pvc+" "+pieces, func(t *testing.T) {
-				s := newChecksumReader(reader(bytes.NewReader(tc.data)))
+			t.Run(tc.claim+" "+pieces, func(t *testing.T) {
+				s := NewReader(reader(bytes.NewReader(tc.data)))
 				got, err := io.ReadAll(s)
-				if tc.whole != (err == nil) || err != nil && !errors.Is(err, errTrailer) {
+				if tc.whole != (err == nil) || err != nil && !errors.Is(err, ErrMismatch) {
 					t.Fatalf("got %v", err)
 				}
 				if !bytes.Equal(got, tc.data) {
 					t.Error("the data was changed")
 				}
 				sum := sha256.Sum256(tc.data)
-				if s.Sum() != hex.EncodeToString(sum[:]) || s.size != int64(len(tc.data)) {
-					t.Errorf("got %d bytes with sum %s", s.size, s.Sum())
+				if s.Sum() != hex.EncodeToString(sum[:]) || s.BytesRead() != int64(len(tc.data)) {
+					t.Errorf("got %d bytes with sum %s", s.BytesRead(), s.Sum())
 				}
 			})
+		}
+	}
+}
+
+func TestCopyAcceptsOnlyTheAnnouncedSize(t *testing.T) {
+	snapshot := withTrailer([]byte("data"))
+	for _, offset := range []int{-2, -1, 0, 1} {
+		_, err := Copy(io.Discard, bytes.NewReader(snapshot), int64(len(snapshot)+offset))
+		if (err == nil) != (offset == 0) {
+			t.Errorf("the announced size is off by %d: got %v", offset, err)
 		}
 	}
 }
