@@ -1,20 +1,19 @@
 package agent
 
 import (
+	"cmp"
+
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/permission"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// hints tell users what they can do about a failure. The operator retries after all of them except ForeignObject.
+// hints tell users how to fix a failure. task.Stores has the store-specific ones. The operator retries all failures except ForeignObject.
 var hints = map[task.Reason]string{
 	task.NoHealthyMember:    "check the status of the EtcdCluster and its members",
 	task.StreamBroken:       "check whether the member restarted or its database is damaged",
 	task.EtcdAccessDenied:   "see the condition AuthReady of the EtcdCluster, and the Secret of its spec.auth.rootCredentialsSecretRef",
-	task.StoreUnreachable:   "check the store, s3.caSecretRef, s3.forcePathStyle, and the network policies for Pods of this namespace",
-	task.StoreMissing:       "create the bucket",
 	task.StoreFull:          "free space in the store, or keep fewer snapshots",
-	task.StoreFailed:        "check s3.region, the clock of the node, and the log of the store",
 	task.ForeignObject:      nameTakenHint,
 	task.ReadBackDiffers:    "check the store and the connection to it: one of them corrupts data",
 	task.SnapshotMissing:    "find out what deletes objects from the store",
@@ -22,35 +21,25 @@ var hints = map[task.Reason]string{
 	task.KeyMissing:         "put the private key into keys.txt of the Secret in encryptionSecretRef",
 	task.SnapshotTooNew:     "use etcd of the same minor version or a newer one",
 	task.EtcdTooOld:         "set spec.version of the EtcdCluster to a newer patch",
-	task.HistoryDiffers:     "find out what has reset the members' data, and give the schedule a new prefix",
+	task.HistoryDiffers:     "find out what reset the members' data, and give the schedule a new prefix",
 	task.EndNotReached:      "resume the cluster, stop its clients, and pause it again",
-	task.ScratchFull:        "free space on the node, which needs room for a copy of the database, or repair its disk",
+	task.ScratchFull:        "free space on the node for a copy of the database, or repair its disk",
 	task.VerificationFailed: "do not rely on this snapshot: take another one",
 }
 
-// cloudHints replace the hints that name fields of S3.
-var cloudHints = map[task.Reason]string{
-	task.StoreUnreachable:  "check the store, and the network policies for Pods of this namespace",
-	task.StoreMissing:      "create the bucket or container",
-	task.StoreFailed:       "check the clock of the node, and the log of the store",
-	task.StoreAccessDenied: "correct credentialsSecretRef or workloadIdentity, or grant the role that docs/operations/stores.md names",
-}
-
-// nameTakenHint does not depend on what is stored: a copy of a bucket, or version 0.5, leaves no sign of the earlier EtcdSnapshot.
+// nameTakenHint is unconditional, because objects in a copied bucket or from operator 0.5 may not name the EtcdSnapshot that stored them.
 const nameTakenHint = "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name, " +
 	`or replace metadata.name by metadata.generateName and use "kubectl create"`
 
-// hintFor returns the hint for a failed task. The place of an EtcdSnapshot is immutable, and only that of a schedule can be corrected.
+// hintFor returns the hint for a failed task. An EtcdSnapshot's destination is immutable, so only a schedule's can be corrected.
 func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) string {
 	hint := storeHint(at, reason)
-	concernsPlace := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
+	mayBeWrongLocation := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
 	switch {
 	case kind == task.Save && reason == task.SnapshotMissing:
 		return "if this EtcdSnapshot came back from a backup, retention may have deleted its data since: use a newer one; otherwise " + hint
-	case !concernsPlace:
+	case !mayBeWrongLocation, !task.InBucket(at):
 		return hint
-	case at.PVC != nil:
-		return "check the volume, and the node or server that has it"
 	case kind == task.Save:
 		return hint + "; if the endpoint or bucket is wrong, correct the schedule, or create another EtcdSnapshot"
 	case kind != task.Delete && kind != task.Verify:
@@ -61,24 +50,19 @@ func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) s
 	return hint
 }
 
-// storeHint returns the hint for a reason. If access was denied, the hint depends on the kind of store and credentials.
+// storeHint returns the store's own hint for a reason, or else the general one.
 func storeHint(at v1alpha2.SnapshotLocation, reason task.Reason) string {
-	const permissions = "; s3:ListBucket is needed too (docs/operations/stores.md lists all permissions)"
-	switch {
-	case (at.Azure != nil || at.GCS != nil) && cloudHints[reason] != "":
-		return cloudHints[reason]
-	case reason != task.StoreAccessDenied:
-		return hints[reason]
-	case at.S3 == nil:
-		return "correct that on the node or the server that has the volume"
-	case at.S3.CredentialsSecretRef == nil:
-		return "set s3.credentialsSecretRef, or give the cloud identity of s3.serviceAccountName access to the bucket" + permissions
+	own := task.HintsOf(at)
+	byReason := map[task.Reason]string{
+		task.StoreUnreachable:  own.Unreachable,
+		task.StoreMissing:      own.Missing,
+		task.StoreFailed:       own.Failed,
+		task.StoreAccessDenied: own.Denied,
 	}
-	return "correct the Secret " + at.S3.CredentialsSecretRef.Name + " of credentialsSecretRef, or give the S3 user in it access to the " +
-		"bucket" + permissions
+	return cmp.Or(byReason[reason], hints[reason])
 }
 
-// maxMessage limits the length of a message with its hint. A report has room for 1024 bytes.
+// maxMessage limits the length of a message with its hint. A report truncates messages at 1024 bytes.
 const maxMessage = 1000
 
 // errorMessage returns the message for users: the error and a hint. Fetch gets no hint, because the controller of the member adds its own.

@@ -20,11 +20,12 @@ import (
 // TestHintsFitIntoTheTerminationMessage checks that a hint always fits into the termination message, however long the error is.
 // A hint is the advice that follows the error in the report of a failed task. Failed fetches get none.
 func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
+	storeReasons := []task.Reason{task.StoreAccessDenied, task.StoreUnreachable, task.StoreMissing, task.StoreFailed}
 	given := &v1alpha2.S3Location{CredentialsSecretRef: &corev1.LocalObjectReference{Name: strings.Repeat("s3", 126)}}
 	for place, at := range map[string]v1alpha2.SnapshotLocation{
 		"with a Secret": {S3: given}, "without a Secret": {S3: &v1alpha2.S3Location{}}, "on a claim": {PVC: &v1alpha2.PVCLocation{}},
 	} {
-		for _, reason := range append(slices.Collect(maps.Keys(hints)), task.StoreAccessDenied) {
+		for _, reason := range slices.AppendSeq(storeReasons, maps.Keys(hints)) {
 			report := task.Report{Reason: reason, Message: errorMessage(task.Save, at, reason, errors.New(strings.Repeat("long ", 1000)))}
 			text, err := report.Encode()
 			if err != nil {

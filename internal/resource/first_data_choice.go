@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
 // HasBegun reports whether the first data of a cluster is settled.
@@ -53,8 +54,8 @@ func checkFirstData(chosen v1alpha2.FirstData) error {
 	if from.Volumes != nil && len(*from.Volumes) == 0 {
 		return errors.New("restore.volumes is empty")
 	}
-	if at := from.Source; at != nil && !isExactlyOne(at.S3 != nil, at.Azure != nil, at.GCS != nil, at.PVC != nil) {
-		return errors.New("restore.source needs exactly one of s3, azure, gcs and pvc")
+	if at := from.Source; at != nil && task.CountStores(*at) != 1 {
+		return errors.New("restore.source needs exactly one of " + task.StoreNames())
 	}
 	if parsed, _ := etcdversion.Parse(chosen.Version); chosen.Version != "" && parsed.String() != chosen.Version {
 		return fmt.Errorf("version is not a version of etcd, such as %s", etcdversion.Newest())

@@ -1,6 +1,8 @@
 package resource
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -12,9 +14,10 @@ const (
 	volumeBackupKeys = "backup-keys"
 )
 
-// addStoreAccess adds the volume or the credentials for access to stored data, and the keys that decrypt it.
+// addStoreAccess gives a Pod access to a store: the PVC or the bucket credentials, and the decryption keys.
 func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly bool) {
-	switch agent, ref := &pod.Containers[0], task.CredentialsOf(at); {
+	agent := &pod.Containers[0]
+	switch ref := task.CredentialsOf(at); {
 	case at.PVC != nil:
 		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volumeStore, VolumeSource: corev1.VolumeSource{
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: at.PVC.ClaimName},
@@ -31,12 +34,28 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 	addPrivateKeys(pod, at)
 }
 
-// addLastingStoreAccess mounts the credentials of a bucket as files, which the kubelet keeps up to date.
+// alwaysMountedKeys are projected for every store. The list is frozen, because a change would alter the specs of existing Pods.
+var alwaysMountedKeys = []string{
+	task.S3AccessKey, task.S3SecretKey, task.S3SessionToken, task.AzureKey, task.AzureSASToken, task.GoogleKey, task.AzureEndpoint,
+}
+
+// credentialKeys returns the keys to mount from the credentials Secret.
+func credentialKeys(at v1alpha2.SnapshotLocation) []string {
+	keys := slices.Clone(alwaysMountedKeys)
+	for _, key := range task.StoreOf(at).Keys {
+		if !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// addLastingStoreAccess mounts bucket credentials as files. The kubelet updates them, so a long-running Pod survives a rotation.
 func addLastingStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	pod.ServiceAccountName = task.ServiceAccountOf(at) // for S3, the cloud's webhook mounts its own token
 	if ref := task.CredentialsOf(at); ref != nil {
-		// Only these keys are mounted, because the same Secret may hold the private keys of age.
-		keys := keyItems(S3AccessKey, S3SecretKey, S3SessionToken, task.AzureKey, task.AzureSASToken, task.GoogleKey, task.AzureEndpoint)
+		// Mount only these keys, because the same Secret may also contain the age private keys.
+		keys := keyItems(credentialKeys(at)...)
 		mountFiles(pod, volumeStoreLogin, task.StoreLoginRoot, []corev1.VolumeProjection{{
 			Secret: &corev1.SecretProjection{LocalObjectReference: *ref, Items: keys, Optional: new(true)},
 		}})
@@ -49,14 +68,14 @@ func addLastingStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 }
 
 func addStoreCAs(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
-	if at.S3 != nil && at.S3.CASecretRef != nil {
+	if secret, key := task.CABundleOf(at); secret != nil {
 		mountFiles(pod, volumeStoreCA, task.StoreCARoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
-			LocalObjectReference: *at.S3.CASecretRef, Items: []corev1.KeyToPath{{Key: CAKey(at.S3.CAKey), Path: trustFile}},
+			LocalObjectReference: *secret, Items: []corev1.KeyToPath{{Key: key, Path: trustFile}},
 		}}})
 	}
 }
 
-// addPrivateKeys mounts the keys of age. They are optional, so that data can be deleted after its key is gone.
+// addPrivateKeys mounts the age private keys. The Secret is optional, so that data can still be deleted after its key is lost.
 func addPrivateKeys(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	if ref := at.EncryptionSecretRef; ref != nil {
 		mountFiles(pod, volumeBackupKeys, task.KeysRoot, []corev1.VolumeProjection{{

@@ -100,16 +100,11 @@ var storeFailures = []task.Reason{task.StoreUnreachable, task.StoreAccessDenied,
 
 // accessHint returns what to do if the store denies access to the snapshot.
 func (s *memberState) accessHint() string {
-	switch restore := s.member.Spec.Restore; {
-	case restore != nil && restore.Source.PVC != nil:
-		return "; make the snapshot file on the volume readable for the group ID that the member's Pod runs with"
-	case restore != nil && (restore.Source.Azure != nil || restore.Source.GCS != nil):
-		return "; correct the Secret of credentialsSecretRef, or allow the identity to read and list the objects"
-	case restore != nil && restore.Source.S3 != nil && restore.Source.S3.CredentialsSecretRef == nil:
-		return "; grant s3:GetObject and s3:ListBucket to the cloud identity of the ServiceAccount in serviceAccountName"
+	restore := s.member.Spec.Restore
+	if restore == nil || task.CountStores(restore.Source) == 0 {
+		return ""
 	}
-	return "; correct the credentials in the Secret of credentialsSecretRef, and the fetch is retried at once; if they are correct, grant " +
-		"s3:GetObject and s3:ListBucket to their S3 user"
+	return "; " + task.HintsOf(restore.Source).RestoreDenied
 }
 
 func restoreFailure(reason, message string) *finding {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 
@@ -46,18 +47,20 @@ type cloud struct {
 	access   Access
 	connect  func(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error)
 
-	mu     sync.Mutex
-	client cloudClient
-	login  string // the credentials of client
+	mu          sync.Mutex
+	client      cloudClient
+	credentials []string // the Secret values that client was created with
 }
 
-// currentClient returns a client with the present content of the Secret.
+// currentClient returns the cached client, or a new one if the credentials were rotated.
 func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	login := c.access.value(task.AzureKey) + c.access.value(task.AzureSASToken) + c.access.value(task.GoogleKey) +
-		c.access.value(task.AzureEndpoint)
-	if c.client != nil && login == c.login {
+	var credentials []string
+	for _, key := range task.StoreOf(c.location).Keys {
+		credentials = append(credentials, c.access.value(key))
+	}
+	if c.client != nil && slices.Equal(credentials, c.credentials) {
 		return c.client, nil
 	}
 	transport, err := transport(c.access)
@@ -69,7 +72,7 @@ func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
 	client, err := c.connect(context.WithoutCancel(ctx), c.location, c.access, web)
 	if err == nil {
 		c.client = client
-		c.login = login
+		c.credentials = credentials
 	}
 	return client, err
 }

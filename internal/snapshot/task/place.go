@@ -28,17 +28,17 @@ func StoredAt(name string, destination v1alpha2.SnapshotLocation, c v1alpha2.Sna
 // FolderOf returns a destination whose key is empty or ends in a slash.
 func FolderOf(destination v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at := tidy(destination)
-	if key := partsOf(at).key; *key != "" {
+	if key := fieldsOf(at).key; *key != "" {
 		*key = strings.TrimSuffix(*key, "/") + "/"
 	}
 	return at
 }
 
-// beforeBucket matches what the tools of stores show before the name of a bucket.
+// beforeBucket matches the prefixes that consoles and CLIs print before a bucket name.
 var beforeBucket = regexp.MustCompile(`(?i)^((s3a?|gs)://|arn:[a-z-]+:s3:::|/)`)
 
-// tidy returns a location as its store understands it. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with
-// a line break at its end. Stores reject such bucket names, so correcting them cannot move the place of an existing snapshot.
+// tidy normalizes an S3 location. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with a trailing newline.
+// Stores reject such bucket names, so correcting them cannot change the location of an existing snapshot.
 func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at = *at.DeepCopy()
 	if at.S3 == nil {
@@ -47,18 +47,19 @@ func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at.S3.Endpoint = strings.TrimSpace(at.S3.Endpoint)
 	bucket, prefix, _ := strings.Cut(beforeBucket.ReplaceAllString(strings.TrimSpace(at.S3.Bucket), ""), "/")
 	at.S3.Bucket = bucket
-	if prefix = strings.Trim(prefix, "/"); prefix != "" {
+	prefix = strings.Trim(prefix, "/")
+	if prefix != "" {
 		at.S3.Key = strings.TrimSuffix(prefix+"/"+at.S3.Key, "/")
 	}
 	return at
 }
 
-// Source returns the exact place of a snapshot that a user names for a restore. Instead of a key or path, it also
+// Source returns the exact location of a snapshot that a user names for a restore. Instead of a key or path, it also
 // accepts the whole URI from the snapshot's status.
 func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	typed := strings.TrimSpace(KeyOf(at))
 	at = tidy(at)
-	key, isURI := strings.CutPrefix(typed, partsOf(at).root) // the URI already includes any prefix that was entered with the bucket
+	key, isURI := strings.CutPrefix(typed, rootURI(at)) // the URI already includes any prefix that was entered with the bucket
 	if !isURI {
 		key = strings.TrimSpace(KeyOf(at))
 	}
@@ -70,7 +71,8 @@ func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 
 // DestinationOf returns where the snapshots of a schedule are stored. The operator provides a PVC if the schedule names no destination.
 func DestinationOf(s *v1alpha2.EtcdSnapshotSchedule) (at v1alpha2.SnapshotLocation, operatorProvides bool) {
-	if at = s.Spec.Destination; InBucket(at) || at.PVC != nil {
+	at = s.Spec.Destination
+	if CountStores(at) > 0 {
 		return at, false
 	}
 	return v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: s.Name + "-snapshots"}}, true
@@ -79,18 +81,27 @@ func DestinationOf(s *v1alpha2.EtcdSnapshotSchedule) (at v1alpha2.SnapshotLocati
 // MaxS3Key is the longest key that S3 and the other stores accept, in bytes.
 const MaxS3Key = 1024
 
-// Exact returns the exact place of the data of an EtcdSnapshot.
+// Exact returns the exact location of the data of an EtcdSnapshot.
 func Exact(s *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	return StoredAt(s.Name, s.Spec.Destination, s.Spec.Compression)
 }
 
-// inheritedVolume is how version 0.5 of the operator began the URI of a snapshot on a PVC.
+// inheritedVolume is the URI prefix that operator 0.5 used for snapshots on a PVC.
 const inheritedVolume = "file:///snapshot/data/"
 
-// URI returns a place as text: s3://<bucket>/<key>, az://<container>/<key>, gs://<bucket>/<key> or pvc://<claim>/<path>.
+// URI formats a location as <scheme>://<bucket>/<key>, for example s3://backups/prod/a.db.
 func URI(at v1alpha2.SnapshotLocation) string {
-	p := partsOf(tidy(at))
-	return p.root + *p.key
+	at = tidy(at)
+	return rootURI(at) + KeyOf(at)
+}
+
+// rootURI returns the URI without the key, or "" for an empty location.
+func rootURI(at v1alpha2.SnapshotLocation) string {
+	scheme := StoreOf(at).Scheme
+	if scheme == "" {
+		return ""
+	}
+	return scheme + "://" + *fieldsOf(at).bucket + "/"
 }
 
 // SamePlace reports whether two locations name the same object or folder. The URI is not enough: two stores can have the same bucket.
@@ -105,19 +116,12 @@ func HostOf(at v1alpha2.SnapshotLocation) string {
 	return strings.TrimSuffix(strings.TrimSuffix(rest, "/"), defaultPort)
 }
 
-// ReachedAs returns the place at with the credentials and settings of another location in the same bucket. Its encryption stays.
+// ReachedAs returns at with the credentials and connection settings of model, which must be in the same bucket. Encryption is unchanged.
 func ReachedAs(at, model v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	to := WithKey(model, KeyOf(at))
 	to.EncryptionSecretRef = at.EncryptionSecretRef.DeepCopy()
 	to.RequireEncryption = at.RequireEncryption
-	switch {
-	case at.S3 != nil:
-		to.S3.Endpoint = at.S3.Endpoint
-		to.S3.Bucket = at.S3.Bucket
-	case at.Azure != nil:
-		to.Azure.Endpoint = at.Azure.Endpoint
-	case at.GCS != nil:
-		to.GCS.Endpoint = at.GCS.Endpoint
-	}
+	*fieldsOf(to).endpoint = *fieldsOf(at).endpoint // model may spell these two differently
+	*fieldsOf(to).bucket = *fieldsOf(at).bucket
 	return to
 }

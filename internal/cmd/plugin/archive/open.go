@@ -133,12 +133,12 @@ func (o opener) access(ctx context.Context) (access store.Access, err error) {
 		return access, err
 	}
 	access.Secret = func(key string) string { return string(login[key]) }
-	if s3 := o.at.S3; s3 != nil && s3.CASecretRef != nil {
-		data, err := o.secret(ctx, s3.CASecretRef.Name)
+	if secret, key := task.CABundleOf(o.at); secret != nil {
+		data, err := o.secret(ctx, secret.Name)
 		if err != nil {
 			return access, err
 		}
-		access.CAs = data[cmp.Or(s3.CAKey, task.TrustKey)]
+		access.CAs = data[key]
 	}
 	if err := o.forward(ctx, &access); err != nil {
 		return access, fmt.Errorf("%w: %w", ErrNoAccess, err)

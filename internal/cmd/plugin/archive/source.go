@@ -71,10 +71,7 @@ func (s *source) find(ctx context.Context, arg string) (err error) {
 		return errors.New("use either --schedule or the URL of an archive")
 	}
 	if before == nil && hasLocalLogin(s.Session) {
-		// Locations in these clouds must name a login. This Secret is never read.
-		unused := &corev1.LocalObjectReference{}
-		before = &v1alpha2.SnapshotLocation{Azure: &v1alpha2.AzureLocation{CredentialsSecretRef: unused},
-			GCS: &v1alpha2.GCSLocation{CredentialsSecretRef: unused}}
+		before = placeholderCredentials()
 	}
 	s.at, err = s.location.Parse(arg, before)
 	return err
@@ -172,4 +169,13 @@ func shellBytes(key string) string {
 		return ui.ShellWord(key)
 	}
 	return printable.ShellBytes(key)
+}
+
+// placeholderCredentials satisfies the stores that require a Secret or a workload identity. This Secret is never read.
+func placeholderCredentials() *v1alpha2.SnapshotLocation {
+	unused := &corev1.LocalObjectReference{}
+	return &v1alpha2.SnapshotLocation{
+		Azure: &v1alpha2.AzureLocation{CredentialsSecretRef: unused},
+		GCS:   &v1alpha2.GCSLocation{CredentialsSecretRef: unused},
+	}
 }
