@@ -18,7 +18,15 @@ import (
 
 // BuildCluster turns the observed state into the input for decisions. It is a pure function.
 func BuildCluster(s *State, now time.Time) plan.Cluster {
-	c := plan.Cluster{
+	c := plan.Assess(s.buildFacts(now))
+	s.avoid = plan.PlacesToAvoid(c)
+	s.expectsSilence = plan.ExpectsSilence(c)
+	s.setObjects(&c)
+	return c
+}
+
+func (s *State) buildFacts(now time.Time) plan.Facts {
+	c := plan.Facts{
 		Want:             s.wantedMembers(),
 		SizeBeforePause:  cmp.Or(int(s.Cluster.Status.LastReplicas), len(s.Members)),
 		InMemory:         s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory,
@@ -75,14 +83,9 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 		}
 	}
 	c.Spare = s.buildSpare(s.spareTarget(a, c), now)
-	c = c.WithRemediesJudged()
 	s.setLogs(&c)
 	s.setVolumeGrowth(&c, now)
-	c = c.WithRestartsForRoom()
 	c.UnknownMembers = s.unknownMembers()
-	s.avoid = plan.PlacesToAvoid(c)
-	s.expectsSilence = plan.ExpectsSilence(c)
-	s.setObjects(&c)
 	return c
 }
 
@@ -124,18 +127,18 @@ func (s *State) FindCopy(named plan.Copy) client.Object {
 // chooseRoute decides which template (version, options and other settings) members get now, and stores this "route" in s.route. It needs
 // the members' health, so it builds them with the spec as a provisional target. It decides twice, because route and startup check depend
 // on each other: a refused version is not checked, and an unchecked one is not rolled out.
-func (s *State) chooseRoute(c *plan.Cluster, now time.Time) {
+func (s *State) chooseRoute(c *plan.Facts, now time.Time) {
 	bare := *c
 	if s.isMinorChanging() {
 		for _, m := range s.Members {
 			bare.Members = append(bare.Members, s.buildMember(rolloutTarget{target: s.Cluster}, m, now))
 		}
 	}
-	s.route = plan.ChooseRoute(bare)
+	s.route = bare.RolloutTarget()
 	c.StartupCheck = s.buildStartupCheck(now)
 	bare.StartupCheck = c.StartupCheck
-	s.route = plan.ChooseRoute(bare)
-	s.skipsStartupCheck = plan.StartupCheckTakesLong(*c)
+	s.route = bare.RolloutTarget()
+	s.skipsStartupCheck = c.SkipsStartupCheck()
 }
 
 // lacksMutualTrust reports whether members do not accept each other's certificates. It ignores members that reject only

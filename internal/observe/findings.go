@@ -19,17 +19,12 @@ import (
 
 // setProblem sets what is wrong with m, and whether a user requested its replacement.
 func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
-	*p = p.WithFindings(s.findingsOf(m, p, now))
-	if p.LossReason == "" {
-		describeAnswer(m, p)
-	}
+	p.Findings = new(s.findingsOf(m, p, now))
+	describeAnswer(m, p)
 	setPending(m, p)
 	p.Silence = s.silenceOf(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
 	p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked)
-	if p.ReplacementRequested && p.Problem == "" {
-		p.Problem = plan.ProblemRequested
-	}
 }
 
 // meansNo reports whether the value of an annotation is empty or withdraws the request, such as "false" or "cancel".
@@ -41,17 +36,17 @@ func meansNo(value string) bool {
 func describeAnswer(m *Member, p *plan.Member) {
 	switch {
 	case p.AccessDenied():
-		p.Problem = accessProblem(p)
+		p.Findings.ProbeProblem = accessProblem(p)
 	case p.Healthy() || p.ShouldPause || p.RemovalConfirmed():
 	case m.Answer.Status != nil && !p.Answered():
-		p.Problem = fmt.Sprintf("answers as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
+		p.Findings.ProbeProblem = fmt.Sprintf("answers as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
 			m.Answer.Status.MemberID, m.Answer.Status.ClusterID)
 	case !kube.IsReady(m.Pod):
-		p.Starting = true
+		p.Findings.PodUnready = true
 	default:
-		p.Problem = silenceMessage(m)
+		p.Findings.ProbeProblem = silenceMessage(m)
 		if p.Slow != "" {
-			p.Problem += ", and has " + p.Slow.Explain()
+			p.Findings.ProbeProblem += ", and has " + p.Slow.Explain()
 		}
 	}
 }
@@ -202,7 +197,7 @@ func isPVCMarked(m *Member) bool {
 }
 
 // setReplacementPolicy sets the limits for replacements, and the replacements of the last hour.
-func (s *State) setReplacementPolicy(c *plan.Cluster, now time.Time) {
+func (s *State) setReplacementPolicy(c *plan.Facts, now time.Time) {
 	policy := s.Cluster.Spec.MemberReplacement
 	c.ManualReplacement = policy.Mode == v1alpha2.ReplacementManual
 	c.NodeLossGrace = resource.NodeLossGracePeriod(s.Cluster)
@@ -215,7 +210,7 @@ func (s *State) setReplacementPolicy(c *plan.Cluster, now time.Time) {
 
 // setVolumes sets volumes without a member, volumes that were set aside, and how long those are kept. Volumes that are
 // being deleted do not count.
-func (s *State) setVolumes(c *plan.Cluster, now time.Time) {
+func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 	for _, pvc := range s.Orphans {
 		name := pvc.Labels[v1alpha2.LabelMember]
 		if pvc.DeletionTimestamp == nil && s.isMemberName(name, pvc) {
@@ -250,7 +245,7 @@ func (s *State) isMemberName(name string, pvc *corev1.PersistentVolumeClaim) boo
 }
 
 // setAlarms sets the alarms that any answering member reports, and whether the members' data agrees.
-func (s *State) setAlarms(c *plan.Cluster) {
+func (s *State) setAlarms(c *plan.Facts) {
 	c.DataAgrees = s.dataAgrees()
 	for answer := range s.answers {
 		if answer.Status == nil {

@@ -35,7 +35,7 @@ func (s *State) recordOf(e *etcd.Member) v1alpha2.OutsideMember {
 }
 
 // setJoin describes the running cluster that the members join.
-func (s *State) setJoin(c *plan.Cluster) {
+func (s *State) setJoin(c *plan.Facts) {
 	c.JoinGivenUp = resource.IsJoinGivenUp(s.Cluster)
 	if !resource.IsJoining(s.Cluster) {
 		return

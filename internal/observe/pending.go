@@ -1,8 +1,6 @@
 package observe
 
 import (
-	"cmp"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -17,6 +15,6 @@ func setPending(m *Member, p *plan.Member) {
 	c := meta.FindStatusCondition(m.Object.Status.Conditions, v1alpha2.ConditionPodPending)
 	if c != nil && p.Down && m.Pod != nil && string(m.Pod.UID) == m.Object.Status.PodUID {
 		p.Pending = c.Reason != v1alpha2.ReasonSandboxFailed
-		p.Problem = cmp.Or(p.Problem, c.Message)
+		p.Findings.PodPending = c.Message
 	}
 }

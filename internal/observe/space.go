@@ -126,7 +126,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 }
 
 // setLogs sets which members keep a short write-ahead log, now and after a restart.
-func (s *State) setLogs(c *plan.Cluster) {
+func (s *State) setLogs(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
 		p.ShortLog = m.Pod != nil && resource.HasShortLog(m.Pod)

@@ -69,8 +69,8 @@ func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2
 }
 
 // spareTarget returns the settings that a new spare would get.
-func (s *State) spareTarget(a rolloutTarget, c plan.Cluster) rolloutTarget {
-	if !s.Cluster.Spec.MemberReplacement.Spare || plan.IsTargetProven(c) {
+func (s *State) spareTarget(a rolloutTarget, c plan.Facts) rolloutTarget {
+	if !s.Cluster.Spec.MemberReplacement.Spare || c.IsTargetProven() {
 		return a
 	}
 	return s.newRolloutTarget(s.withRequestedSize(s.withFormerTemplate()))

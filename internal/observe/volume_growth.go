@@ -6,7 +6,6 @@ import (
 
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -15,7 +14,7 @@ import (
 const growthTimeout = 10 * time.Minute
 
 // setVolumeGrowth describes the volumes that may grow by themselves.
-func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
+func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		c.VolumeGrowth.Limit = limit.Value()
 	}
@@ -24,14 +23,11 @@ func (s *State) setVolumeGrowth(c *plan.Cluster, now time.Time) {
 			continue
 		}
 		v := s.growingVolume(m, now)
-		p := &c.Members[i]
 		if v.Capacity == 0 {
 			continue
 		}
 		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
-		if p.LossReason == v1alpha2.FailureDiskFull { // it reports no quota
-			p.Quota = quotaOf(m)
-		}
+		c.Members[i].Findings.PodQuota = quotaOf(m)
 	}
 }
 

@@ -224,11 +224,17 @@ type Findings struct {
 	Volume     Finding // its volume is being deleted, or none is known
 	Leader     Finding // neither the operator nor the leader hears it
 	Rounds     Finding // measurements show that it is stuck
+
+	// These are symptoms. They never lead to a replacement.
+	ProbeProblem string // why the operator's probe failed
+	PodUnready   bool   // the probe failed, and the Pod is not ready
+	PodPending   string // what the Pod waits for
+	PodQuota     int64  // the backend quota in the Pod's flags; set only if the volume grows automatically
 }
 
-// WithFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader does not hear a
+// withFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader does not hear a
 // member, so it wins: a full disk must not lead to a replacement as Unreachable.
-func (m Member) WithFindings(all Findings) Member {
+func (m Member) withFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
 	isStarting := f.SeenFor < timeToRead(f.Opening)

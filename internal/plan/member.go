@@ -36,6 +36,9 @@ type Member struct {
 	Failure
 
 	Container Container
+
+	// Findings are set only in Facts. Assess turns them into Failure and Damage.
+	Findings *Findings
 }
 
 // Records say how far a member has joined, and where that is written down.

@@ -24,7 +24,7 @@ func TestScenarios(t *testing.T) {
 			if d.Cmd != "next" {
 				d.Fatalf(t, "unknown command %q", d.Cmd)
 			}
-			c := parseCluster(t, d).WithRemediesJudged().WithRestartsForRoom()
+			c := Assess(Facts(parseCluster(t, d)))
 			got := Next(c)
 			checkObstacle(t, c, got)
 			if why := undeclared(got); why != "" {

@@ -59,7 +59,7 @@ var spareWords = map[string]func(*Member){
 		m.UnreadyFor = 10 * time.Second
 	},
 	"over-quota": func(m *Member) {
-		*m = m.WithFindings(Findings{Record: Finding{Reason: "PodRefused", SeenFor: time.Second, LacksRoom: true}})
+		*m = m.withFindings(Findings{Record: Finding{Reason: "PodRefused", SeenFor: time.Second, LacksRoom: true}})
 	},
 }
 

@@ -242,5 +242,5 @@ const (
 
 var (
 	openLauncher = []edit{{"internal/launcher/launcher.go", "err = l.checkAndRecord()", "_ = l.checkAndRecord()"}}
-	ownEyesOnly  = []edit{{"internal/observe/answers.go", `slices.Contains(heard, m.Entry.ID)`, `slices.Contains(heard, 0)`}}
+	ownEyesOnly  = []edit{{"internal/observe/probe.go", `slices.Contains(heard, m.Entry.ID)`, `slices.Contains(heard, 0)`}}
 )

@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cozystack/etcd-operator/internal/reasons"
+)
+
+// Facts is a Cluster as package observe has read it: its members have Findings, but none is lost yet. It is a type of its own, so that
+// no rule, invariant or condition can be called with members that were not judged.
+type Facts Cluster
+
+// Assess draws the conclusions that Next, the conditions, the other controllers and the plugin share: which members are lost, which
+// remediations have helped, and which members need a restart to get more space.
+func Assess(f Facts) Cluster {
+	return f.withMembersJudged().WithRemediesJudged().WithRestartsForRoom()
+}
+
+// RolloutTarget chooses the version that members get now. Package observe needs it early, to compare each member with it.
+func (f Facts) RolloutTarget() Route { return ChooseRoute(f.withMembersJudged()) }
+
+// IsTargetProven reports whether a spare may get the configuration that is being rolled out.
+func (f Facts) IsTargetProven() bool { return IsTargetProven(f.withMembersJudged()) }
+
+// SkipsStartupCheck reports whether the settings that the startup check does not cover roll out without it.
+func (f Facts) SkipsStartupCheck() bool { return StartupCheckTakesLong(f.withMembersJudged()) }
+
+func (f Facts) withMembersJudged() Cluster {
+	c := Cluster(f)
+	c.Members = judgeMembers(f.Members)
+	c.Spare.Members = judgeMembers(f.Spare.Members)
+	return c
+}
+
+func judgeMembers(observed []Member) []Member {
+	members := slices.Clone(observed)
+	for i, m := range members {
+		if m.Findings != nil {
+			members[i] = judgeMember(m)
+		}
+	}
+	return members
+}
+
+// judgeMember replaces the Findings of m by their consequences.
+func judgeMember(m Member) Member {
+	found := *m.Findings
+	m.Findings = nil
+	m = m.withFindings(found)
+	switch m.LossReason {
+	case "":
+		m.Problem = found.ProbeProblem
+		m.Starting = found.PodUnready
+	case reasons.DiskFull: // etcd is down, so it reports no quota
+		m.Quota = found.PodQuota
+	}
+	m.Problem = cmp.Or(m.Problem, found.PodPending)
+	if m.ReplacementRequested {
+		m.Problem = cmp.Or(m.Problem, ProblemRequested)
+	}
+	return m
+}
