@@ -55,7 +55,7 @@ func (s *snapshotState) ticket(step backup.RunAgent) slot.Ticket {
 			attempt.LastSnapshot = last.CompletedAt.Time
 		}
 	}
-	return slot.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), PVC: precedence.OfSnapshot(attempt, s.input.Now)}
+	return slot.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Priority: precedence.OfSnapshot(attempt, s.input.Now)}
 }
 
 // queuedFor returns how long the snapshot has been waiting for its turn.

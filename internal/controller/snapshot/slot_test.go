@@ -121,7 +121,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.limit(true)
 		w.settle()
 		w.advance(waited)
-		w.Agents.Ask(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, PVC: precedence.PVC{Rank: -1}})
+		w.Agents.Ask(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Priority: precedence.Priority{Rank: -1}})
 		w.Agents.MaxConcurrent++
 		w.settle()
 		w.expectJobs(jobs...)

@@ -38,7 +38,7 @@ const (
 	Drain           // wait until the running passes have ended
 	Release         // record that the cluster has no owner
 	AwaitOwner      // wait until another shard releases the cluster, or stops
-	PVC             // record the wish to take over from a stopped shard
+	Claim           // record the wish to take over from a stopped shard
 	Take            // record this shard as the owner, and remove any claim
 )
 
@@ -52,7 +52,7 @@ func Next(f Facts) Step {
 	case f.Owner == ThisShard:
 		return nextOfOwner(f)
 	case f.Selected:
-		return nextOfSuccessor(f)
+		return nextOfCandidate(f)
 	}
 	return Nothing
 }
@@ -69,12 +69,12 @@ func nextOfOwner(f Facts) Step {
 	return Nothing
 }
 
-func nextOfSuccessor(f Facts) Step {
+func nextOfCandidate(f Facts) Step {
 	switch {
 	case f.Owner == RunningShard:
 		return AwaitOwner
 	case f.Owner == StoppedShard && !f.Claimed:
-		return PVC
+		return Claim
 	}
 	return Take
 }

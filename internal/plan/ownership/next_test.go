@@ -57,7 +57,7 @@ func (w world) act(i int) world {
 		w.shards[i].open = step == Open
 	case Release:
 		r.owner, r.claimed = -1, false
-	case PVC:
+	case Claim:
 		r.claimed = true
 	case Take:
 		r.owner, r.claimed = i, false

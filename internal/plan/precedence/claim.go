@@ -10,12 +10,12 @@ const overdueAfter = 30 * time.Minute
 
 // OfCluster returns the PVC of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
 // cluster that is ready.
-func OfCluster(rank int, unreadySince, now time.Time) PVC {
+func OfCluster(rank int, unreadySince, now time.Time) Priority {
 	since := cmp.Or(unreadySince, now)
 	if now.Sub(since) >= overdueAfter {
 		rank = min(rank, 0)
 	}
-	return PVC{rank, since}
+	return Priority{rank, since}
 }
 
 // Snapshot is an attempt to save or verify a snapshot.
@@ -28,20 +28,20 @@ type Snapshot struct {
 
 // OfSnapshot puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
 // own time, so that broken stores cannot fill all places.
-func OfSnapshot(s Snapshot, now time.Time) PVC {
+func OfSnapshot(s Snapshot, now time.Time) Priority {
 	switch {
 	case now.Sub(s.Due) >= overdueAfter:
-		return PVC{Rank: -2, Since: s.Due}
+		return Priority{Rank: -2, Since: s.Due}
 	case !s.IsFirstSave:
-		return PVC{Since: s.Due}
+		return Priority{Since: s.Due}
 	case s.Degraded:
-		return PVC{Rank: -1, Since: s.Due}
+		return Priority{Rank: -1, Since: s.Due}
 	}
-	return PVC{Since: s.LastSnapshot}
+	return Priority{Since: s.LastSnapshot}
 }
 
-// Renewing returns the PVC of work that has asked before, with last. Asking again must not send it to the end of the line.
-func (c PVC) Renewing(last PVC) PVC {
+// Requeued returns the PVC of work that has asked before, with last. Asking again must not send it to the end of the line.
+func (c Priority) Requeued(last Priority) Priority {
 	if c.Rank == last.Rank && last.Since.Before(c.Since) {
 		return last
 	}

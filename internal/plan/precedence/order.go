@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// PVC is how urgent some work is. A lower Rank comes first, then an earlier Since.
-type PVC struct {
+// Priority is how urgent some work is. A lower Rank comes first, then an earlier Since.
+type Priority struct {
 	Rank  int
 	Since time.Time
 }
@@ -16,7 +16,7 @@ type PVC struct {
 // Ticket is the PVC of one object.
 type Ticket struct {
 	Namespace, Name string
-	PVC
+	Priority
 }
 
 func (t Ticket) isBefore(o Ticket) bool {

@@ -254,7 +254,7 @@ func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step
 	switch {
 	case step == ownership.Release:
 		c.Status.Shard = &v1alpha2.ShardStatus{}
-	case step == ownership.PVC:
+	case step == ownership.Claim:
 		c.Status.Shard = &v1alpha2.ShardStatus{Owner: kube.OwnerOf(c), Claimant: k.Name}
 	case k.Name == v1alpha2.DefaultShard:
 		c.Status.Shard = nil

@@ -26,7 +26,7 @@ const (
 // Ticket asks for a turn.
 type Ticket struct {
 	Key types.NamespacedName
-	precedence.PVC
+	precedence.Priority
 }
 
 // Work has the time at which each object began the work that it has not finished.
@@ -62,9 +62,9 @@ func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
 		log.FromContext(ctx).Error(err, "cannot count the running work")
 		return progress.RetryDelay
 	}
-	own := precedence.Ticket{Namespace: t.Key.Namespace, Name: t.Key.Name, PVC: t.PVC}
+	own := precedence.Ticket{Namespace: t.Key.Namespace, Name: t.Key.Name, Priority: t.Priority}
 	if last, ok := l.waiting[t.Key]; ok {
-		own.PVC = t.Renewing(last.PVC)
+		own.Priority = t.Requeued(last.Priority)
 	}
 	delete(l.waiting, t.Key)
 	if !l.running[t.Key].IsZero() || !l.granted[t.Key].IsZero() {

@@ -14,7 +14,7 @@ import (
 )
 
 func ticket(n int) Ticket {
-	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, PVC: precedence.PVC{Rank: -n}}
+	return Ticket{Key: types.NamespacedName{Name: fmt.Sprint(n)}, Priority: precedence.Priority{Rank: -n}}
 }
 
 func newLine(places int, work Work, now func() time.Time) *Limiter {
@@ -82,11 +82,11 @@ func TestOneNamespaceDoesNotKeepAllPlaces(t *testing.T) {
 	now := began
 	work := Work{}
 	line := newLine(20, work, func() time.Time { return now })
-	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.PVC{Since: began.Add(time.Second)}}
+	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.Priority{Since: began.Add(time.Second)}}
 	for ; now.Sub(began) <= line.MaxSlot; now = now.Add(20 * time.Second) {
 		for n := range 100 {
 			key := types.NamespacedName{Namespace: "shop", Name: fmt.Sprint(n)}
-			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.PVC{Since: began}}) == 0 {
+			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.Priority{Since: began}}) == 0 {
 				work[key] = now
 			}
 		}
