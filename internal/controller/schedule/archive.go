@@ -74,7 +74,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 	switch err := r.write(ctx, s, d.Step); {
 	case kube.IsBlocked(err), kube.IsNamespaceEnding(err), apierrors.IsAlreadyExists(err):
 		s.archive.RefusedSteps[d.Step] = generatedName.ReplaceAllString(kube.Message(err), "-archiver")
-		s.archive.NamespaceEnding = s.archive.NamespaceEnding || kube.IsNamespaceEnding(err)
+		s.archive.NamespaceTerminating = s.archive.NamespaceTerminating || kube.IsNamespaceEnding(err)
 		return r.advance(ctx, s)
 	case err != nil:
 		return d, fmt.Errorf("%s: %w", d.Message, err)

@@ -184,20 +184,20 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 		Name: pod.Name, Timeline: notes.Timeline, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
 		Key:      string(encryption.PublicKey(orders.PublicKey).Name()),
 		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
-		Problem: podProblem(pod), Uninformed: !reflect.DeepEqual(orders, s.informed(pod)),
+		Problem: podProblem(pod), StaleConfig: !reflect.DeepEqual(orders, s.informed(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
 	}
-	p.TooEarly = heard.At.Before(notes.WithdrawnAt.Add(time.Second))
+	p.ReportPredatesSeal = heard.At.Before(notes.WithdrawnAt.Add(time.Second))
 	if heard.Silent {
-		p.SilentFor = s.plan.Now.Sub(heard.At)
+		p.UnreachableFor = s.plan.Now.Sub(heard.At)
 	}
 	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have got its address
-		p.Answered = true
-		p.Answer = backup.Answer{
-			Stored: state.Stored, Lag: state.Lag + p.SilentFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
+		p.Reported = true
+		p.ArchiverReport = backup.ArchiverReport{
+			Stored: state.Stored, Lag: state.Lag + p.UnreachableFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
-			Obstacle: backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
-			Surveyed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), Rival: state.Rival,
+			Obstacle:    backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
+			StoreListed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), OtherWriter: state.Rival,
 			AheadUntil: state.AheadUntil, SafeUntil: heard.At.Add(-state.Lag),
 		}
 	}
@@ -209,12 +209,12 @@ func (s *archiveState) addReader(pod *corev1.Pod) {
 	a := &s.archive
 	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool { return resource.EndReaderName(s.schedule, s.cluster, v.Member) == pod.Name })
 	if i < 0 {
-		a.Leftovers = append(a.Leftovers, pod.Name)
+		a.StaleInspectionPods = append(a.StaleInspectionPods, pod.Name)
 		return
 	}
 	v, result := &a.Volumes[i], agentResult(pod)
-	v.Reader = pod.Name
-	v.Read = result.IsOver()
+	v.InspectionPod = pod.Name
+	v.Inspected = result.IsOver()
 	v.Problem = podProblem(pod)
 	switch data := task.ParseReport(result.Exit.Message).Member; {
 	case !result.Succeeded():

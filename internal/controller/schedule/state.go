@@ -68,7 +68,7 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		Created:         schedule.CreationTimestamp.Time,
 		LastRecorded:    timeOf(schedule.Status.LastScheduleTime),
 		Suspended:       spec.Suspend,
-		OfOriginal:      resource.PrefixOfOriginal(schedule),
+		PrefixConflict:  resource.PrefixOfOriginal(schedule),
 		Overlap:         backup.Overlap(spec.ConcurrencyPolicy),
 		Deleting:        !schedule.DeletionTimestamp.IsZero(),
 		HasFinalizer:    controllerutil.ContainsFinalizer(schedule, v1alpha2.FinalizerSchedule),

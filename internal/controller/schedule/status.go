@@ -33,7 +33,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	before := s.schedule
 	after := before.DeepCopy()
 	record := s.plan.Record(readRecord(&before.Status))
-	standing := s.plan.Standing(record)
+	standing := s.plan.Condition(record)
 	writeRecord(&after.Status, record)
 	after.Status.ObservedGeneration = before.Generation
 	after.Status.NextScheduleTime = metaTime(s.plan.NextRun())

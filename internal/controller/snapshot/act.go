@@ -127,7 +127,7 @@ func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState
 		return err
 	}
 	err = r.Client.Create(ctx, job, client.DryRunAll)
-	s.input.Ending = apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+	s.input.NamespaceTerminating = apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 	return nil
 }
 

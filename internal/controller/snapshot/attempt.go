@@ -70,7 +70,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	if t.State == backup.AttemptRunning {
 		t.Message = waitReason(pod)
 		if !hasStarted(pod) {
-			t.LacksRoom = pod == nil || kube.Unscheduled(pod) != ""
+			t.LacksCapacity = pod == nil || kube.Unscheduled(pod) != ""
 			t.UnstartedFor = s.input.Now.Sub(job.CreationTimestamp.Time)
 		}
 		return
@@ -95,7 +95,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	t.Message = cmp.Or(report.Message, string(report.Reason))
 	t.Foreign = report.Reason == task.ForeignObject
 	t.Final = report.Reason.Final()
-	t.ConcernsStored = report.Reason.ConcernsStored()
+	t.StoredDataBad = report.Reason.ConcernsStored()
 	if report.Reason != task.Interrupted {
 		return
 	}

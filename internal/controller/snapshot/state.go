@@ -223,8 +223,8 @@ func (r *Reconciler) readLastPod(ctx context.Context, s *snapshotState, attempts
 		t.Message = r.explainWaiting(ctx, job, pod, t.Message)
 	}
 	t.Late = t.State == backup.AttemptRunning && s.isSlow(t)
-	t.Works = isWorking(pod)
-	if t.Works && s.input.Saves != nil && t == lastAttempt(s.input.Saves) {
+	t.AgentRunning = isWorking(pod)
+	if t.AgentRunning && s.input.Saves != nil && t == lastAttempt(s.input.Saves) {
 		s.agentAddress = pod.Status.PodIP
 	}
 	return nil

@@ -64,7 +64,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 		setVerified(conditions, s, d)
 	}
 	setVerifying(conditions, d.Verifying)
-	st.HeldUp = s.input.IsHeldUp()
+	st.HeldUp = s.input.IsBlocked()
 	s.setQueued(&st, conditions, d)
 	if d.Reason != "" {
 		setConditions(conditions, s, d)

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// silenceLimit is how long an archiver may give no answer before a second one starts.
-	silenceLimit = 10 * time.Second
+	// unreachableTimeout is how long an archiver may give no answer before a second one starts.
+	unreachableTimeout = 10 * time.Second
 	// lagAllowance is the lag beyond the period that is no problem. It covers an election and the restart of a member.
 	lagAllowance = 20 * time.Second
 	// baseInterval is the least time between two snapshots for the archive, so that recurring gaps or failures do not load etcd.
@@ -36,15 +36,15 @@ type Archive struct {
 	Downgrading bool
 	NoBucket    bool // the destination is none any more, so nothing can be pruned
 
-	Archivers []Archiver // the oldest first
-	Volumes   []Volume   // of the members; set only while Stopped
-	Leftovers []string   // Pods that read volumes for an earlier pause
-	Pruner    *Pruner    // nil if there is none
-	Recorded  ArchiveRecord
+	Archivers           []Archiver // the oldest first
+	Volumes             []Volume   // of the members; set only while Stopped
+	StaleInspectionPods []string   // Pods that read volumes for an earlier pause
+	Pruner              *Pruner    // nil if there is none
+	Recorded            ArchiveRecord
 	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its words.
 	RefusedSteps map[ArchiveStep]string
-	// NamespaceEnding means that no Pod can be created any more.
-	NamespaceEnding bool
+	// NamespaceTerminating means that no Pod can be created any more.
+	NamespaceTerminating bool
 }
 
 // Archiver is a Pod that stores changes.
@@ -58,16 +58,16 @@ type Archiver struct {
 	Deleting       bool
 	Problem        string // why it does not run
 	Orders         Orders
-	Uninformed     bool // it lacks the present members or the present key
+	StaleConfig    bool // it lacks the present members or the present key
 
-	SilentFor time.Duration // since its last answer, if a later question got none
-	Answered  bool          // the following fields have its last answer
-	TooEarly  bool          // it gave that answer before it could know of the last order for an end record
-	Answer
+	UnreachableFor     time.Duration // since its last answer, if a later question got none
+	Reported           bool          // the following fields have its last answer
+	ReportPredatesSeal bool          // it gave that answer before it could know of the last order for an end record
+	ArchiverReport
 }
 
-// Answer is what an archiver reports about itself.
-type Answer struct {
+// ArchiverReport is what an archiver reports about itself.
+type ArchiverReport struct {
 	Stored        int64
 	Lag           time.Duration // at the answer, or as of now if the archiver is silent
 	SafeUntil     time.Time     // the store has all writes that were acknowledged before
@@ -79,13 +79,13 @@ type Answer struct {
 	Ended         bool
 	Obstacle      Obstacle
 
-	// Surveyed means that Gaps and the following fields come from the store.
-	Surveyed   bool
-	Since      time.Time
-	Unlisted   string // the newest base, if the store does not list it
-	Keys       []KeyUse
-	Rival      string    // another cluster that writes to the prefix
-	AheadUntil time.Time // the time of the last segment, if that is in the future
+	// StoreListed means that Gaps and the following fields come from the store.
+	StoreListed bool
+	Since       time.Time
+	Unlisted    string // the newest base, if the store does not list it
+	Keys        []KeyUse
+	OtherWriter string    // another cluster that writes to the prefix
+	AheadUntil  time.Time // the time of the last segment, if that is in the future
 }
 
 // Orders are what the operator asks of an archiver, and what it notes on the Pod for the cluster's controller.
@@ -96,40 +96,40 @@ type Orders struct {
 	Sealed bool   // the archive may have an end record
 }
 
-func (p Archiver) isSilent() bool { return p.SilentFor >= silenceLimit }
-func (p Archiver) answers() bool  { return p.Answered && !p.isSilent() }
-func (p Archiver) isSealed() bool { return p.answers() && p.Ended && p.Obstacle.Reason == "" }
+func (p Archiver) isUnreachable() bool { return p.UnreachableFor >= unreachableTimeout }
+func (p Archiver) responds() bool      { return p.Reported && !p.isUnreachable() }
+func (p Archiver) isSealed() bool      { return p.responds() && p.Ended && p.Obstacle.Reason == "" }
 
 // isUnknown reports whether the first answer of a running archiver is still to come, as after a restart of the operator.
-func (p Archiver) isUnknown() bool { return p.Running && !p.Answered && !p.isSilent() }
+func (p Archiver) isUnknown() bool { return p.Running && !p.Reported && !p.isUnreachable() }
 
 // mayHoldChanges reports whether changes could be lost with the Pod.
-func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || (p.answers() && p.Spooling) }
+func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || (p.responds() && p.Spooling) }
 
 // follows reports whether an archiver keeps the archive up to date.
 func (a Archive) follows(p Archiver) bool {
-	return p.isSealed() || (p.answers() && p.CaughtUp && p.Lag <= a.Period+lagAllowance)
+	return p.isSealed() || (p.responds() && p.CaughtUp && p.Lag <= a.Period+lagAllowance)
 }
 
-// isOn reports whether the schedule asks for an archiver.
-func (a Archive) isOn() bool { return a.Continuous && a.mayWrite() && !a.Deleting }
+// isEnabled reports whether the schedule asks for an archiver.
+func (a Archive) isEnabled() bool { return a.Continuous && a.mayWrite() && !a.Deleting }
 
 // hasTimeline reports whether there is a cluster to archive.
 func (a Archive) hasTimeline() bool { return !a.ClusterMissing && a.ClusterID != "" }
 
-// onDuty returns the archivers of the present timeline that are not being deleted.
-func (a Archive) onDuty() []Archiver {
+// activeArchivers returns the archivers of the present timeline that are not being deleted.
+func (a Archive) activeArchivers() []Archiver {
 	return slices.DeleteFunc(slices.Clone(a.Archivers), func(p Archiver) bool {
-		return p.Deleting || p.Timeline != a.ClusterID || !a.hasTimeline() || !a.isOn()
+		return p.Deleting || p.Timeline != a.ClusterID || !a.hasTimeline() || !a.isEnabled()
 	})
 }
 
 // best returns the archiver that says the most about the archive. Its name is empty if there is none.
 func (a Archive) best() Archiver {
-	all := a.onDuty()
+	all := a.activeArchivers()
 	for _, is := range []func(Archiver) bool{
 		func(p Archiver) bool { return a.follows(p) && !p.Outdated }, a.follows, Archiver.isUnknown,
-		func(p Archiver) bool { return p.answers() && p.CaughtUp }, Archiver.answers, func(Archiver) bool { return true },
+		func(p Archiver) bool { return p.responds() && p.CaughtUp }, Archiver.responds, func(Archiver) bool { return true },
 	} {
 		if i := slices.IndexFunc(all, is); i >= 0 {
 			return all[i]
@@ -184,28 +184,28 @@ type ArchiveDecision struct {
 // NextArchive returns the first step that Kubernetes has not refused. Steps that the cluster may be waiting for come first.
 func NextArchive(a Archive) ArchiveDecision {
 	for _, rule := range []func(Archive) ArchiveDecision{
-		giveOrders, deleteReaders, startArchiver, stopArchiver, takeBase, readVolumes, pruneArchive,
+		giveOrders, deleteInspectionPods, startArchiver, stopArchiver, takeBase, inspectVolumes, pruneArchive,
 	} {
 		if d := rule(a); d.Step != nil && a.RefusedSteps[d.Step] == "" {
 			return d
 		}
 	}
-	return ArchiveDecision{Step: Nothing{}, RequeueAfter: a.nextLook()}
+	return ArchiveDecision{Step: Nothing{}, RequeueAfter: a.requeueDelay()}
 }
 
-// nextLook returns the time until the next reconcile. A changed answer of an archiver causes one too.
-func (a Archive) nextLook() time.Duration {
-	switch all, best := a.onDuty(), a.best(); {
-	case slices.ContainsFunc(all, a.awaits):
+// requeueDelay returns the time until the next reconcile. A changed answer of an archiver causes one too.
+func (a Archive) requeueDelay() time.Duration {
+	switch all, best := a.activeArchivers(), a.best(); {
+	case slices.ContainsFunc(all, a.expectsReport):
 		return progress.RetryDelay
-	case a.isOn() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
-		return silenceLimit
+	case a.isEnabled() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
+		return unreachableTimeout
 	}
 	return progress.IdleDelay
 }
 
-func (a Archive) awaits(p Archiver) bool {
-	return (!p.isSilent() && p.SilentFor > 0) || (p.answers() && ((a.Serves && p.Orders.Synced != a.Sync) || (p.Orders.Sealed && !a.Stopped)))
+func (a Archive) expectsReport(p Archiver) bool {
+	return (!p.isUnreachable() && p.UnreachableFor > 0) || (p.responds() && ((a.Serves && p.Orders.Synced != a.Sync) || (p.Orders.Sealed && !a.Stopped)))
 }
 
 func (a Archive) ordersFor(p Archiver) Orders {
@@ -213,13 +213,13 @@ func (a Archive) ordersFor(p Archiver) Orders {
 	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
 		orders.Synced = a.Sync
 	}
-	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || (p.Orders.Sealed && (!p.answers() || p.TooEarly))
+	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || (p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal))
 	return orders
 }
 
 func giveOrders(a Archive) ArchiveDecision {
-	for _, p := range a.onDuty() {
-		if orders := a.ordersFor(p); !p.Failed && (orders != p.Orders || p.Uninformed) {
+	for _, p := range a.activeArchivers() {
+		if orders := a.ordersFor(p); !p.Failed && (orders != p.Orders || p.StaleConfig) {
 			return ArchiveDecision{Step: GiveOrders{p.Name, orders}, Message: "giving new orders to " + p.Name}
 		}
 	}
@@ -227,17 +227,17 @@ func giveOrders(a Archive) ArchiveDecision {
 }
 
 func startArchiver(a Archive) ArchiveDecision {
-	if !a.isOn() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.Access.Reason != "" {
+	if !a.isEnabled() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.Access.Reason != "" {
 		return ArchiveDecision{}
 	}
 	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: reasons.ArchiverStarted}
-	switch current := slices.DeleteFunc(a.onDuty(), func(p Archiver) bool { return p.Outdated }); {
-	case len(a.onDuty()) == 0:
+	switch current := slices.DeleteFunc(a.activeArchivers(), func(p Archiver) bool { return p.Outdated }); {
+	case len(a.activeArchivers()) == 0:
 		d.Message = "starting an archiver for the timeline " + a.ClusterID
 	case len(current) == 0:
 		d.Message = "starting an archiver with new settings"
-	case len(current) == 1 && current[0].isSilent():
-		d.Message = fmt.Sprintf("starting a second archiver: %s has not answered for %s", current[0].Name, silenceLimit)
+	case len(current) == 1 && current[0].isUnreachable():
+		d.Message = fmt.Sprintf("starting a second archiver: %s has not answered for %s", current[0].Name, unreachableTimeout)
 	default:
 		return ArchiveDecision{}
 	}
@@ -256,11 +256,11 @@ func stopArchiver(a Archive) ArchiveDecision {
 // whyStop returns why an archiver is not needed, or an empty string.
 func (a Archive) whyStop(p Archiver) string {
 	switch {
-	case !a.isOn() && a.owesEnd():
+	case !a.isEnabled() && a.mustRecordEnd():
 		return ""
-	case !a.isOn():
+	case !a.isEnabled():
 		return "the schedule does not ask for continuous backup now"
-	case p.Failed && p.Age >= silenceLimit: // a node may reject each new Pod at once
+	case p.Failed && p.Age >= unreachableTimeout: // a node may reject each new Pod at once
 		return cmp.Or(p.Problem, "it has ended")
 	case a.hasTimeline() && p.Timeline == a.ClusterID:
 		return a.whyReplaced(p)
@@ -270,8 +270,8 @@ func (a Archive) whyStop(p Archiver) string {
 	return "its timeline has ended"
 }
 
-// owesEnd reports whether the status has yet to record how far the archive reaches. Only an archiver knows that, and a recovery needs it.
-func (a Archive) owesEnd() bool {
+// mustRecordEnd reports whether the status has yet to record how far the archive reaches. Only an archiver knows that, and a recovery needs it.
+func (a Archive) mustRecordEnd() bool {
 	return !a.Deleting && a.Recorded.End.Revision == 0 && a.NextRecord().End.Revision != 0
 }
 
@@ -288,18 +288,18 @@ func (a Archive) whyReplaced(p Archiver) string {
 		return best.Name + " has caught up"
 	case !p.Outdated:
 		return ""
-	case len(a.onDuty()) > maxArchivers:
+	case len(a.activeArchivers()) > maxArchivers:
 		return "too many archivers have earlier settings"
 	case a.follows(p), p.mayHoldChanges():
 		return ""
-	case p.isSilent() && !a.hasSuccessor(): // perhaps only the operator cannot reach it
+	case p.isUnreachable() && !a.hasReplacement(): // perhaps only the operator cannot reach it
 		return ""
 	}
 	return "it has earlier settings, and does not follow the cluster"
 }
 
-func (a Archive) hasSuccessor() bool {
-	return slices.ContainsFunc(a.onDuty(), func(p Archiver) bool { return !p.Outdated && p.Running })
+func (a Archive) hasReplacement() bool {
+	return slices.ContainsFunc(a.activeArchivers(), func(p Archiver) bool { return !p.Outdated && p.Running })
 }
 
 // takeBase takes a snapshot when the newest changes have none to build on. One from before the archiver's start would not do.
@@ -325,7 +325,7 @@ func takeBase(a Archive) ArchiveDecision {
 // neededBase returns the least revision of a snapshot that the archive lacks, or 0.
 func (a Archive) neededBase() int64 {
 	best := a.best()
-	if !best.answers() {
+	if !best.responds() {
 		return 0
 	}
 	if _, exists := a.firstBase(0); !exists && best.CaughtUp { // all were deleted, or have become unusable
@@ -344,4 +344,4 @@ func (a Archive) firstBase(revision int64) (ScheduledSnapshot, bool) {
 	return ScheduledSnapshot{}, false
 }
 
-func (s ScheduledSnapshot) isGoodBase() bool { return s.Base && s.isSound() }
+func (s ScheduledSnapshot) isGoodBase() bool { return s.Base && s.isRestorable() }

@@ -13,12 +13,12 @@ import (
 
 // Volume is the volume of a paused member.
 type Volume struct {
-	Member   string
-	Voter    bool   // the member certainly votes
-	Reader   string // the Pod that reads it, empty if there is none
-	Read     bool   // that Pod has ended
-	Revision int64  // the volume has no later revision; 0 if that is unknown
-	Problem  string
+	Member        string
+	Voter         bool   // the member certainly votes
+	InspectionPod string // the Pod that reads it, empty if there is none
+	Inspected     bool   // that Pod has ended
+	Revision      int64  // the volume has no later revision; 0 if that is unknown
+	Problem       string
 }
 
 // orderedEnd returns the end that an archiver was given for the present pause, or 0.
@@ -40,7 +40,7 @@ func (a Archive) endRevision() int64 {
 		return ordered
 	}
 	end := provenEnd(a.Volumes)
-	if end > a.best().Stored && slices.ContainsFunc(a.Volumes, func(v Volume) bool { return !v.Read }) {
+	if end > a.best().Stored && slices.ContainsFunc(a.Volumes, func(v Volume) bool { return !v.Inspected }) {
 		return 0 // another volume may show that the last entries were never acknowledged
 	}
 	return end
@@ -66,20 +66,20 @@ func provenEnd(volumes []Volume) int64 {
 	return known[needed-1]
 }
 
-func readVolumes(a Archive) ArchiveDecision {
-	i := slices.IndexFunc(a.Volumes, func(v Volume) bool { return v.Reader == "" })
-	if i < 0 || len(a.onDuty()) == 0 || a.endRevision() != 0 {
+func inspectVolumes(a Archive) ArchiveDecision {
+	i := slices.IndexFunc(a.Volumes, func(v Volume) bool { return v.InspectionPod == "" })
+	if i < 0 || len(a.activeArchivers()) == 0 || a.endRevision() != 0 {
 		return ArchiveDecision{}
 	}
 	return ArchiveDecision{Step: ReadVolume{a.Volumes[i].Member}, Message: "reading the last revision of " + a.Volumes[i].Member}
 }
 
-// deleteReaders frees the volumes. If the end is not proven, the Pods stay as the record of that until the pause ends.
-func deleteReaders(a Archive) ArchiveDecision {
-	pods := slices.Clone(a.Leftovers)
+// deleteInspectionPods frees the volumes. If the end is not proven, the Pods stay as the record of that until the pause ends.
+func deleteInspectionPods(a Archive) ArchiveDecision {
+	pods := slices.Clone(a.StaleInspectionPods)
 	for _, v := range a.Volumes {
-		if v.Reader != "" && (a.orderedEnd() != 0 || !a.isOn()) {
-			pods = append(pods, v.Reader)
+		if v.InspectionPod != "" && (a.orderedEnd() != 0 || !a.isEnabled()) {
+			pods = append(pods, v.InspectionPod)
 		}
 	}
 	if len(pods) == 0 {
@@ -91,8 +91,8 @@ func deleteReaders(a Archive) ArchiveDecision {
 // isSealed reports whether the archive has the end record of the present pause.
 func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
 
-// endStanding describes the archive of a paused cluster.
-func (a Archive) endStanding() progress.Condition {
+// pausedCondition describes the archive of a paused cluster.
+func (a Archive) pausedCondition() progress.Condition {
 	const unsealed = "the cluster is paused, and the archive has no end record"
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():

@@ -21,21 +21,21 @@ type Pruner struct {
 	Problem                 string // why it has failed or does not start
 }
 
-// isEnding reports whether the archive goes with its last snapshot.
-func (a Archive) isEnding() bool {
+// isPhasingOut reports whether the archive goes with its last snapshot.
+func (a Archive) isPhasingOut() bool {
 	if a.Deleting {
 		return a.Cascades
 	}
 	return !a.Continuous
 }
 
-func (a Archive) canPrune() bool { return !a.NoBucket && a.OfOriginal == "" }
+func (a Archive) canPrune() bool { return !a.NoBucket && a.PrefixConflict == "" }
 
 // IsOver reports whether there is nothing more to do or to say about the archive.
 func (a Archive) IsOver() bool {
 	hasPods := a.Pruner != nil || len(a.Archivers) > 0
 	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && a.canPrune()
-	return a.isEnding() && (a.NamespaceEnding || (!hasPods && !hasWork))
+	return a.isPhasingOut() && (a.NamespaceTerminating || (!hasPods && !hasWork))
 }
 
 // pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.
@@ -44,7 +44,7 @@ func (a Archive) pruning() StartPruner {
 		return StartPruner{}
 	}
 	hasBase := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.Base && !o.Failed })
-	if a.isEnding() && a.HasArchive && !hasBase && len(a.Archivers) == 0 {
+	if a.isPhasingOut() && a.HasArchive && !hasBase && len(a.Archivers) == 0 {
 		return StartPruner{For: erased, Erase: true}
 	}
 	if a.Deleting || a.Retention == (Retention{}) {
@@ -58,7 +58,7 @@ func (a Archive) window() StartPruner {
 	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
 	last, counted := len(bases), 0 // keepLast keeps the bases from last on
 	for last > 0 && counted < a.Retention.KeepLast {
-		if last--; bases[last].counts() {
+		if last--; bases[last].countsForKeepLast() {
 			counted++
 		}
 	}
@@ -81,14 +81,14 @@ func pruneArchive(a Archive) ArchiveDecision {
 		return ArchiveDecision{}
 	}
 	step := a.pruning()
-	if step.For == "" || step.For == a.Recorded.PrunedFor || slices.ContainsFunc(a.Snapshots, a.holdsPruning) {
+	if step.For == "" || step.For == a.Recorded.PrunedFor || slices.ContainsFunc(a.Snapshots, a.blocksPruning) {
 		return ArchiveDecision{}
 	}
 	return ArchiveDecision{Step: step, Message: "deleting the changes that no kept snapshot needs"}
 }
 
-// holdsPruning is also true for an unreadable base, which needs its segments again when its key or version returns.
-func (a Archive) holdsPruning(o ScheduledSnapshot) bool {
+// blocksPruning is also true for an unreadable base, which needs its segments again when its key or version returns.
+func (a Archive) blocksPruning(o ScheduledSnapshot) bool {
 	mayReturn := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
 	isLeaving := o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
 	return o.Needed || mayReturn || isLeaving
@@ -99,7 +99,7 @@ func (a Archive) deletePruner(p Pruner) ArchiveDecision {
 	case p.Deleting:
 	case p.Done && p.For == a.Recorded.PrunedFor:
 		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is pruned"}
-	case p.For == erased && !a.isEnding():
+	case p.For == erased && !a.isPhasingOut():
 		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is wanted again"}
 	case !p.Done && !p.Running && p.Age >= pruneRetry:
 		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "pruning the archive again"}

@@ -79,7 +79,7 @@ func (a Archive) NextRecord() ArchiveRecord {
 		r.End = Point{}
 	}
 	r.Since, r.Gaps = a.restorable(r)
-	r.Sealed = a.isSealed() || (r.Sealed && a.Stopped && !a.best().answers())
+	r.Sealed = a.isSealed() || (r.Sealed && a.Stopped && !a.best().responds())
 	r.End = a.restorableEnd(r)
 	return r
 }
@@ -93,11 +93,11 @@ func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 		oldest = ScheduledSnapshot{}
 		hasBase = false
 	}
-	isOlderVersion := best.answers() && best.CaughtUp && !best.Surveyed
+	isOlderVersion := best.responds() && best.CaughtUp && !best.StoreListed
 	hasExpired := !last.Since.IsZero() && last.Since.Before(oldest.Created)
-	hasReturned := last.Since.IsZero() && !a.isOn() // as when a key is back, and no archiver will look
+	hasReturned := last.Since.IsZero() && !a.isEnabled() // as when a key is back, and no archiver will look
 	switch {
-	case a.hasSurvey():
+	case a.hasStoreListing():
 		return best.Since, best.Gaps
 	case best.isUnknown():
 		return last.Since, last.Gaps
@@ -116,16 +116,16 @@ func (a Archive) isNewestBaseUnreadable() bool {
 	return false
 }
 
-// hasSurvey reports whether an archiver has listed the present destination.
-func (a Archive) hasSurvey() bool {
+// hasStoreListing reports whether an archiver has listed the present destination.
+func (a Archive) hasStoreListing() bool {
 	best := a.best()
-	return best.answers() && best.Surveyed && !best.Outdated
+	return best.responds() && best.StoreListed && !best.Outdated
 }
 
-// witness returns the archiver that knows how far the timeline reaches. After archiving is turned off, that is one that has yet to stop.
-func (a Archive) witness() Archiver {
+// endReporter returns the archiver that knows how far the timeline reaches. After archiving is turned off, that is one that has yet to stop.
+func (a Archive) endReporter() Archiver {
 	for _, p := range a.Archivers {
-		if !a.isOn() && p.Timeline == a.ClusterID && p.answers() {
+		if !a.isEnabled() && p.Timeline == a.ClusterID && p.responds() {
 			return p
 		}
 	}
@@ -137,7 +137,7 @@ func (a Archive) prunedFor() string {
 	if a.Pruner != nil && a.Pruner.Done {
 		done = a.Pruner.For
 	}
-	if done == erased && !a.isEnding() {
+	if done == erased && !a.isPhasingOut() {
 		return ""
 	}
 	return done
@@ -163,9 +163,9 @@ func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
 
 // restorableEnd returns the newest point that is known to be restorable, or nothing while that point moves with the cluster.
 func (a Archive) restorableEnd(r ArchiveRecord) Point {
-	best := a.witness()
+	best := a.endReporter()
 	switch gap, isOpen := r.OpenGap(); {
-	case r.Since.IsZero() && !a.isOn():
+	case r.Since.IsZero() && !a.isEnabled():
 		return r.End // only an archiver could report it again
 	case r.Since.IsZero():
 		return Point{}
@@ -173,7 +173,7 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 		return gap.After
 	case best.NeedsSnapshot != 0:
 		return r.End
-	case a.isOn() && a.Serves && a.follows(best):
+	case a.isEnabled() && a.Serves && a.follows(best):
 		return Point{}
 	case best.Stored > r.End.Revision:
 		return Point{best.Stored, best.SafeUntil}
@@ -208,7 +208,7 @@ func (use KeyUse) isSame(other KeyUse) bool {
 // storeNeeds also covers the snapshots that an earlier life of the cluster has left in the bucket. They have no EtcdSnapshots, so without
 // a survey their keys stay.
 func (a Archive) storeNeeds(use KeyUse) bool {
-	if a.hasSurvey() {
+	if a.hasStoreListing() {
 		return slices.ContainsFunc(a.best().Keys, use.isSame)
 	}
 	hasSnapshots := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.ClusterID == use.Timeline })
@@ -238,7 +238,7 @@ func (a Archive) lastProof() Proof {
 // Lag returns the age of the oldest write that the store may lack, and false if no archiving is expected. failingSince is when the
 // condition Archiving became False, or zero.
 func (a Archive) Lag(failingSince time.Time) (time.Duration, bool) {
-	if !a.isOn() || !a.hasTimeline() || a.isAtRest() {
+	if !a.isEnabled() || !a.hasTimeline() || a.isAtRest() {
 		return 0, false
 	}
 	best := a.best()
@@ -255,21 +255,21 @@ func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
 // is unknown. Messages contain nothing that changes by itself.
 func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
 	switch best := a.best(); {
-	case !a.isOn() || !a.hasTimeline():
-		return a.offStanding()
+	case !a.isEnabled() || !a.hasTimeline():
+		return a.disabledCondition()
 	case best.isUnknown():
 		return progress.Condition{}
-	case !best.answers():
-		return a.absentStanding(best)
+	case !best.responds():
+		return a.noArchiverCondition(best)
 	case a.Stopped:
-		return cmp.Or(a.damage(r), a.endStanding())
+		return cmp.Or(a.unrestorableCondition(r), a.pausedCondition())
 	case !a.follows(best):
-		return a.behindStanding(best)
+		return a.laggingCondition(best)
 	}
-	return cmp.Or(a.damage(r), a.followingStanding())
+	return cmp.Or(a.unrestorableCondition(r), a.followingCondition())
 }
 
-func (a Archive) offStanding() progress.Condition {
+func (a Archive) disabledCondition() progress.Condition {
 	switch why := a.pruneProblem(); {
 	case why != "":
 		return progress.Waiting.Because(reasons.PruningFailed, "old changes cannot be deleted: "+why)
@@ -279,8 +279,8 @@ func (a Archive) offStanding() progress.Condition {
 		return progress.Progressing.Because(reasons.TurnedOff, "spec.continuous is unset: the archive expires with its snapshots")
 	case a.Suspended:
 		return progress.Progressing.Because(reasons.Suspended, "no changes are archived: spec.suspend is true")
-	case a.OfOriginal != "":
-		return progress.Stalled.Because(reasons.PrefixOfOriginal, a.OfOriginal)
+	case a.PrefixConflict != "":
+		return progress.Stalled.Because(reasons.PrefixOfOriginal, a.PrefixConflict)
 	case a.ClusterMissing:
 		return progress.Progressing.Because(reasons.ClusterMissing, "the EtcdCluster does not exist or is being deleted")
 	}
@@ -295,11 +295,11 @@ func (a Archive) startObstacle() Obstacle {
 	return cmp.Or(a.Obstacle, a.Access)
 }
 
-func (a Archive) absentStanding(p Archiver) progress.Condition {
+func (a Archive) noArchiverCondition(p Archiver) progress.Condition {
 	switch obstacle := a.startObstacle(); {
 	case obstacle.Reason != "":
 		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
-	case p.isSilent():
+	case p.isUnreachable():
 		return progress.Waiting.Because(reasons.ArchiverSilent, p.Name+" does not answer the operator on port 8080")
 	case p.Problem != "":
 		return progress.Waiting.Because(reasons.ArchiverFailing, p.Name+" does not run: "+p.Problem)
@@ -307,7 +307,7 @@ func (a Archive) absentStanding(p Archiver) progress.Condition {
 	return progress.Progressing.Because(reasons.ArchiverStarting, "the archiver is starting")
 }
 
-func (a Archive) behindStanding(p Archiver) progress.Condition {
+func (a Archive) laggingCondition(p Archiver) progress.Condition {
 	switch limit := a.Period + lagAllowance; {
 	case p.Obstacle.Reason != "":
 		return progress.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
@@ -317,8 +317,8 @@ func (a Archive) behindStanding(p Archiver) progress.Condition {
 	return progress.Progressing.Because(reasons.ArchiverStarting, "the archiver is catching up")
 }
 
-// damage returns why stored changes cannot be restored, or nothing.
-func (a Archive) damage(r ArchiveRecord) progress.Condition {
+// unrestorableCondition returns why stored changes cannot be restored, or nothing.
+func (a Archive) unrestorableCondition(r ArchiveRecord) progress.Condition {
 	until := "until a snapshot is complete"
 	if why := a.RefusedSteps[TakeBase{}]; why != "" {
 		until += ", but none can be created: " + why
@@ -346,20 +346,20 @@ func (a Archive) damage(r ArchiveRecord) progress.Condition {
 // LacksBase reports whether the newest changes have no snapshot to build on, after a gap or in a new timeline.
 func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 
-// followingStanding also names problems that do not keep changes from being restored yet.
-func (a Archive) followingStanding() progress.Condition {
+// followingCondition also names problems that do not keep changes from being restored yet.
+func (a Archive) followingCondition() progress.Condition {
 	const following = "every change is archived"
 	if obstacle := a.startObstacle(); obstacle.Reason != "" {
 		return progress.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
 	}
-	for _, p := range a.onDuty() {
+	for _, p := range a.activeArchivers() {
 		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
 			return progress.Ready.Because(reasons.ArchiverFailing, following+" with the earlier settings, because "+p.Name+" fails: "+why)
 		}
 	}
 	switch best, why := a.best(), a.pruneProblem(); {
-	case best.Rival != "":
-		return progress.Ready.Because(reasons.PrefixShared, following+", but another cluster writes to the same prefix: "+best.Rival+
+	case best.OtherWriter != "":
+		return progress.Ready.Because(reasons.PrefixShared, following+", but another cluster writes to the same prefix: "+best.OtherWriter+
 			"; give one of the schedules another prefix")
 	case !best.AheadUntil.IsZero():
 		return progress.Ready.Because(reasons.ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+

@@ -91,7 +91,7 @@ func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {
 
 func TestFailedProofOutlastsItsSnapshotUntilAnotherOnePasses(t *testing.T) {
 	a := archiveWithBases(60, 80, 100)
-	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Answered: true, Answer: Answer{CaughtUp: true}}}
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
 	for _, tc := range []struct {
 		outcome VerificationOutcome
 		want    string
@@ -108,8 +108,8 @@ func TestFailedProofOutlastsItsSnapshotUntilAnotherOnePasses(t *testing.T) {
 func TestScheduleOfAStandbyWaitsQuietly(t *testing.T) {
 	s := scheduleAt(500, func(s *Schedule) { s.ClusterStandby = true })
 	record := s.Record(ScheduleRecord{})
-	if due, _ := s.Due(record); NextSchedule(s).Step != (Nothing{}) || !due.IsZero() || s.Standing(record).Reason != "ClusterStandby" {
-		t.Errorf("%+v, due at %v, %+v", NextSchedule(s), due, s.Standing(record))
+	if due, _ := s.Due(record); NextSchedule(s).Step != (Nothing{}) || !due.IsZero() || s.Condition(record).Reason != "ClusterStandby" {
+		t.Errorf("%+v, due at %v, %+v", NextSchedule(s), due, s.Condition(record))
 	}
 }
 
@@ -136,9 +136,9 @@ func TestUnreadableSnapshotsDisplaceNoReadableOne(t *testing.T) {
 // The operator was upgraded while the store was down. The new archiver has recorded a gap, and the old one has its changes.
 func TestAnArchiverWithTheOnlyCopyOfAGapStays(t *testing.T) {
 	a := archiveWithBases(60)
-	old := Archiver{Name: "old", Timeline: "c1", Outdated: true, Answered: true, Answer: Answer{Stored: 70, Spooling: true}}
-	answer := Answer{Stored: 900, CaughtUp: true, Gaps: []Gap{{After: Point{Revision: 70}, ResumedAt: 900}}}
-	a.Archivers = []Archiver{old, {Name: "new", Timeline: "c1", Answered: true, Answer: answer}}
+	old := Archiver{Name: "old", Timeline: "c1", Outdated: true, Reported: true, ArchiverReport: ArchiverReport{Stored: 70, Spooling: true}}
+	answer := ArchiverReport{Stored: 900, CaughtUp: true, Gaps: []Gap{{After: Point{Revision: 70}, ResumedAt: 900}}}
+	a.Archivers = []Archiver{old, {Name: "new", Timeline: "c1", Reported: true, ArchiverReport: answer}}
 	if d := stopArchiver(a); d.Step != nil {
 		t.Error(d.Message)
 	}
@@ -149,7 +149,7 @@ func TestAnArchiverWithTheOnlyCopyOfAGapStays(t *testing.T) {
 
 func TestNoBaseIsTakenThatADowngradeWouldMakeUnreadable(t *testing.T) {
 	a := archiveWithBases(60)
-	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Answered: true, Answer: Answer{CaughtUp: true}}}
+	a.Archivers = []Archiver{{Name: "a", Timeline: "c1", Reported: true, ArchiverReport: ArchiverReport{CaughtUp: true}}}
 	a.Snapshots[0].Unreadable, a.Downgrading = true, true
 	if got := a.Archiving(a.NextRecord()); got.Reason != "SnapshotNeeded" || takeBase(a).Step != nil {
 		t.Errorf("during the downgrade: %+v and %+v", got, takeBase(a))

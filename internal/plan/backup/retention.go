@@ -30,7 +30,7 @@ const (
 // store gets one deletion of a complete snapshot at a time, so that a store that refuses deletions gets requests for one object and not
 // for all. Nothing waits for the deletion of a failed snapshot, which may not have stored anything.
 func deleteExpiredSnapshot(s Schedule) (ScheduleDecision, bool) {
-	if s.Disabled || s.OfOriginal != "" {
+	if s.Disabled || s.PrefixConflict != "" {
 		return ScheduleDecision{}, false
 	}
 	if old, found := s.oldestFailure(); found {
@@ -95,14 +95,14 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	complete := s.Completed()
 	always := alwaysKept(complete)
 	kept := 0
-	always[newestSound(complete)] = true
+	always[newestRestorable(complete)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isGoodBase)] = true
 	always[s.windowBase(complete, ScheduledSnapshot.isIntactBase)] = true // its key may be missing only for a moment
 	surplus := surplusBases(complete)
 	for _, snapshot := range slices.Backward(complete) {
 		switch {
 		case always[snapshot.Name], kept < s.Retention.KeepLast && !surplus[snapshot.Name], s.isYoung(snapshot):
-			if snapshot.counts() {
+			if snapshot.countsForKeepLast() {
 				kept++
 			}
 		case !snapshot.Needed && !snapshot.Verification.Pending:
@@ -113,11 +113,13 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	return expired
 }
 
-// counts reports whether a snapshot counts for keepLast. An extra base does not: each restore causes one, so the search for the right point
+// countsForKeepLast reports whether a snapshot counts for keepLast. An extra base does not: each restore causes one, so the search for the right point
 // would delete that point.
-func (s ScheduledSnapshot) counts() bool { return s.isSound() && !s.Extra }
+func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Extra }
 
-func (s ScheduledSnapshot) isSound() bool { return s.Finding != VerificationFailed && !s.Unreadable }
+func (s ScheduledSnapshot) isRestorable() bool {
+	return s.Finding != VerificationFailed && !s.Unreadable
+}
 
 func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.Finding != VerificationFailed }
 
@@ -127,7 +129,7 @@ func surplusBases(complete []ScheduledSnapshot) map[string]bool {
 	surplus, extras := map[string]bool{}, map[string]int{} // extras are by cluster ID
 	for i, snapshot := range slices.Backward(complete) {
 		isFirst := i == 0 || complete[i-1].ClusterID != snapshot.ClusterID
-		if snapshot.Extra && snapshot.isSound() && !isFirst {
+		if snapshot.Extra && snapshot.isRestorable() && !isFirst {
 			extras[snapshot.ClusterID]++
 			surplus[snapshot.Name] = extras[snapshot.ClusterID] > maxGaps
 		}
@@ -135,9 +137,9 @@ func surplusBases(complete []ScheduledSnapshot) map[string]bool {
 	return surplus
 }
 
-func newestSound(complete []ScheduledSnapshot) string {
+func newestRestorable(complete []ScheduledSnapshot) string {
 	for _, snapshot := range slices.Backward(complete) {
-		if snapshot.isSound() {
+		if snapshot.isRestorable() {
 			return snapshot.Name
 		}
 	}

@@ -36,8 +36,8 @@ type Schedule struct {
 	Disabled       bool // an annotation stops the operator for the cluster: backups go on, but none expires
 	ClusterID      string
 	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
-	// OfOriginal says that the schedule is a copy with the prefix of its original, and what to do. Nothing is written or deleted there.
-	OfOriginal string
+	// PrefixConflict says that the schedule is a copy with the prefix of its original, and what to do. Nothing is written or deleted there.
+	PrefixConflict string
 	// LacksPVC means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksPVC bool
 	// StoreCreated is when the PVC for the snapshots was created, by the clock of the API server. It is zero for a bucket.
@@ -180,7 +180,7 @@ func NextSchedule(s Schedule) ScheduleDecision {
 		name   string
 		decide func(Schedule) (ScheduleDecision, bool)
 	}{
-		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", keepFinalizer}, {"claim", providePVC}, {"run", runSchedule},
+		{"delete-snapshots", deleteScheduleSnapshots}, {"finalizer", syncScheduleFinalizer}, {"claim", ensurePVC}, {"run", runSchedule},
 		{"new-store", verifyInNewStore}, {"verify", verifyNewest}, {"retention", deleteExpiredSnapshot}, {"access", updateAccess},
 	}
 	for _, rule := range rules {
@@ -224,7 +224,7 @@ func deleteWithData(snapshot ScheduledSnapshot, why string) ScheduleDecision {
 		Message: fmt.Sprintf("deleting %s and its data: %s", snapshot.Name, why)}
 }
 
-func keepFinalizer(s Schedule) (ScheduleDecision, bool) {
+func syncScheduleFinalizer(s Schedule) (ScheduleDecision, bool) {
 	switch {
 	case s.Cascades && !s.HasFinalizer:
 		return ScheduleDecision{Step: AddFinalizer{}, Message: "adding the finalizer, because deletionPolicy is Delete"}, true
@@ -234,8 +234,8 @@ func keepFinalizer(s Schedule) (ScheduleDecision, bool) {
 	return ScheduleDecision{}, false
 }
 
-// providePVC creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
-func providePVC(s Schedule) (ScheduleDecision, bool) {
+// ensurePVC creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
+func ensurePVC(s Schedule) (ScheduleDecision, bool) {
 	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.Refused != "" {
 		return ScheduleDecision{}, false
 	}
@@ -283,7 +283,7 @@ func runSchedule(s Schedule) (ScheduleDecision, bool) {
 
 func (s Schedule) takesRuns() bool { return s.Next != nil && s.mayWrite() && !s.ClusterStandby }
 
-func (s Schedule) mayWrite() bool { return !s.Suspended && s.OfOriginal == "" }
+func (s Schedule) mayWrite() bool { return !s.Suspended && s.PrefixConflict == "" }
 
 // runObstacle returns why no snapshot is taken for a run, empty if one is.
 func (s Schedule) runObstacle(due time.Time) string {

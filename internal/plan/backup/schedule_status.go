@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Standing returns whether snapshots are taken as declared, and otherwise the most important problem.
-func (s Schedule) Standing(record ScheduleRecord) progress.Condition {
+// Condition returns whether snapshots are taken as declared, and otherwise the most important problem.
+func (s Schedule) Condition(record ScheduleRecord) progress.Condition {
 	switch trouble, found := s.worstProblem(record); {
 	case found:
 		return trouble
@@ -39,21 +39,21 @@ func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool)
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
 	for _, check := range []func() (progress.Condition, bool){
-		s.deletionStanding, s.obstacleStanding, s.keyStanding, failing, overdue, s.damageStanding, s.refusalStanding, s.undeletedStanding,
-		s.unverifiedStanding,
+		s.deletionCondition, s.obstacleCondition, s.missingKeyCondition, failing, overdue, s.damageCondition, s.refusalCondition, s.stuckDeletionCondition,
+		s.unverifiedCondition,
 	} {
-		if standing, found := check(); found {
-			return standing, true
+		if condition, found := check(); found {
+			return condition, true
 		}
 	}
 	return progress.Condition{}, false
 }
 
-// deletionStanding reports that the schedule is being deleted, or what keeps its deletion from finishing.
-func (s Schedule) deletionStanding() (progress.Condition, bool) {
-	for _, check := range []func() (progress.Condition, bool){s.refusalStanding, s.undeletedStanding} {
-		if standing, found := check(); found && s.Deleting {
-			return standing, true
+// deletionCondition reports that the schedule is being deleted, or what keeps its deletion from finishing.
+func (s Schedule) deletionCondition() (progress.Condition, bool) {
+	for _, check := range []func() (progress.Condition, bool){s.refusalCondition, s.stuckDeletionCondition} {
+		if condition, found := check(); found && s.Deleting {
+			return condition, true
 		}
 	}
 	if len(s.Snapshots) == 0 && s.HasArchive {
@@ -64,15 +64,15 @@ func (s Schedule) deletionStanding() (progress.Condition, bool) {
 		len(s.Snapshots))), s.Deleting
 }
 
-// obstacleStanding returns why no snapshot can be taken at all.
-func (s Schedule) obstacleStanding() (progress.Condition, bool) {
+// obstacleCondition returns why no snapshot can be taken at all.
+func (s Schedule) obstacleCondition() (progress.Condition, bool) {
 	switch {
 	case s.Problem != "":
 		return progress.Stalled.Because(reasons.InvalidSchedule, s.Problem), true
 	case s.takesRuns() && s.NextRun().IsZero():
 		return progress.Stalled.Because(reasons.NeverDue, "spec.schedule names a date that never comes"), true
-	case s.OfOriginal != "" && !s.Suspended:
-		return progress.Stalled.Because(reasons.PrefixOfOriginal, s.OfOriginal), true
+	case s.PrefixConflict != "" && !s.Suspended:
+		return progress.Stalled.Because(reasons.PrefixOfOriginal, s.PrefixConflict), true
 	case s.ClusterMissing:
 		return progress.Waiting.Because(reasons.ClusterMissing, "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.Refused != "":
@@ -88,8 +88,8 @@ func (s Schedule) WithoutKey() []ScheduledSnapshot {
 	return slices.DeleteFunc(s.Completed(), func(o ScheduledSnapshot) bool { return o.LostKey == "" })
 }
 
-// keyStanding reports the first of them. Right after the change, somebody may still have the key.
-func (s Schedule) keyStanding() (progress.Condition, bool) {
+// missingKeyCondition reports the first of them. Right after the change, somebody may still have the key.
+func (s Schedule) missingKeyCondition() (progress.Condition, bool) {
 	all := s.WithoutKey()
 	if len(all) == 0 {
 		return progress.Condition{}, false
@@ -98,8 +98,8 @@ func (s Schedule) keyStanding() (progress.Condition, bool) {
 		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
-// damageStanding reports that the newest snapshot with a conclusive verification has failed that verification.
-func (s Schedule) damageStanding() (progress.Condition, bool) {
+// damageCondition reports that the newest snapshot with a conclusive verification has failed that verification.
+func (s Schedule) damageCondition() (progress.Condition, bool) {
 	var latest ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if snapshot.Finding != "" {
@@ -110,14 +110,14 @@ func (s Schedule) damageStanding() (progress.Condition, bool) {
 		" found that its data is wrong: see its condition Verified"), latest.Finding == VerificationFailed
 }
 
-// refusalStanding reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
-func (s Schedule) refusalStanding() (progress.Condition, bool) {
+// refusalCondition reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
+func (s Schedule) refusalCondition() (progress.Condition, bool) {
 	return progress.Waiting.Because(reasons.SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
 }
 
-// undeletedStanding reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends
+// stuckDeletionCondition reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends
 // by itself, because they may not have stored anything.
-func (s Schedule) undeletedStanding() (progress.Condition, bool) {
+func (s Schedule) stuckDeletionCondition() (progress.Condition, bool) {
 	for _, snapshot := range s.Snapshots {
 		if !snapshot.Complete || !snapshot.DeletesData || !s.isDeletionOverdue(snapshot) {
 			continue
@@ -131,8 +131,8 @@ func (s Schedule) undeletedStanding() (progress.Condition, bool) {
 	return progress.Condition{}, false
 }
 
-// unverifiedStanding reports that the last verification was inconclusive.
-func (s Schedule) unverifiedStanding() (progress.Condition, bool) {
+// unverifiedCondition reports that the last verification was inconclusive.
+func (s Schedule) unverifiedCondition() (progress.Condition, bool) {
 	var last ScheduledSnapshot
 	for _, snapshot := range s.Completed() {
 		if at := snapshot.Verification.StartedAt; at.After(last.Verification.StartedAt) && !s.isFuture(at) {

@@ -295,7 +295,7 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 			progress.Progressing.Because("Deleting", "the schedule is being deleted; snapshots to delete first: 0")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := scheduleAt(1, c.change).Standing(c.record); got != c.want {
+			if got := scheduleAt(1, c.change).Condition(c.record); got != c.want {
 				t.Errorf("got %v", got)
 			}
 		})

@@ -70,18 +70,18 @@ type Attempt struct {
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool
 	// OnlySidecars means that its agent has ended, but other containers of its Pod still run. Works means that its agent runs.
-	OnlySidecars, Works bool
+	OnlySidecars, AgentRunning bool
 	// UnstartedFor is the age of a running attempt while none of its containers has started, and otherwise 0.
 	UnstartedFor time.Duration
-	// LacksRoom means that it gets no Pod, or that no node takes its Pod.
-	LacksRoom bool
+	// LacksCapacity means that it gets no Pod, or that no node takes its Pod.
+	LacksCapacity bool
 	// EndsBy is when Kubernetes stops it.
 	EndsBy time.Time
 	// Reason and Message say why it failed, or what it waits for.
 	Reason, Message string
 	Final           bool // it failed, and any further attempt would fail too
 	Foreign         bool // it failed because the store has something else under the name of this snapshot
-	ConcernsStored  bool // it failed because the stored data is missing or differs from the saved data
+	StoredDataBad   bool // it failed because the stored data is missing or differs from the saved data
 	Ended           time.Time
 }
 
@@ -109,7 +109,7 @@ type Snapshot struct {
 	Deleting, HasFinalizer bool          // HasFinalizer keeps the EtcdSnapshot until its data is deleted
 	DeletedAt              time.Time     // when its deletion was requested
 	DeleteStored           bool          // its data is deleted with it
-	Ending                 bool          // its namespace is being deleted: no Job can be created any more
+	NamespaceTerminating   bool          // its namespace is being deleted: no Job can be created any more
 	NeededBy               string        // the cluster that is being restored from its data, empty if there is none
 	MarkedForDeletion      time.Time     // when its schedule marked it for deletion, zero if it did not
 	Replaced               bool          // the cluster to save is gone, and another one has its name
@@ -192,7 +192,7 @@ var snapshotRules = []snapshotRule{
 	{"finalizer", syncSnapshotFinalizer},
 	{"interrupt-attempts", interruptAttempts},
 	{"delete-data", deleteStored},
-	{"end-sidecars", endSidecars},
+	{"end-sidecars", stopSidecars},
 	{"verify", verifySnapshot},
 	{"delete-old-verifications", deleteOldVerifications},
 	{"delete-old-attempts", deleteOldSaves},

@@ -60,14 +60,14 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	}
 	t := lastAttempt(s.Deletes)
 	switch {
-	case s.countAttempts() == 0 && !s.beganBefore(), s.Ending:
+	case s.countAttempts() == 0 && !s.wasStartedByLegacyOperator(), s.NamespaceTerminating:
 		return s.take(RemoveSnapshotFinalizer{}), true
 	case s.NeededBy != "" && (t == nil || t.State != AttemptRunning):
 		return s.report(progress.Waiting, reasons.InUse,
 			fmt.Sprintf("EtcdCluster %s is being restored from the stored data, which is deleted afterwards", s.NeededBy),
 			ObstacleRequeue), true
 	case s.canGiveUpDeletion(t):
-		return s.release(cmp.Or(t, &Attempt{State: AttemptFailed, Reason: s.Store.Reason, Message: s.Store.Message})), true
+		return s.removeFinalizer(cmp.Or(t, &Attempt{State: AttemptFailed, Reason: s.Store.Reason, Message: s.Store.Message})), true
 	case t == nil:
 		return s.runDelete(1), true
 	}
@@ -88,8 +88,8 @@ func (s Snapshot) canGiveUpDeletion(t *Attempt) bool {
 	return t.State == AttemptFailed && !t.Foreign && (over || t.Final)
 }
 
-// release lets Kubernetes delete the EtcdSnapshot. last is the attempt to delete the data that this decision is based on.
-func (s Snapshot) release(last *Attempt) SnapshotDecision {
+// removeFinalizer lets Kubernetes delete the EtcdSnapshot. last is the attempt to delete the data that this decision is based on.
+func (s Snapshot) removeFinalizer(last *Attempt) SnapshotDecision {
 	d := s.take(RemoveSnapshotFinalizer{})
 	d.Basis = last
 	return d
@@ -103,7 +103,7 @@ func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 	case t.State == AttemptRunning:
 		return s.reportDeleting(t)
 	case t.State == AttemptSucceeded, t.Foreign:
-		return s.release(t)
+		return s.removeFinalizer(t)
 	case len(s.Deletes) > 1 && !s.Deletes[0].JobDeleting: // only the last attempt is kept, for its log
 		return s.take(DeleteJob{s.Deletes[0].Job})
 	}

@@ -28,8 +28,8 @@ func (s Snapshot) hasInheritedAgent() bool {
 	return slices.ContainsFunc(s.Inherited, func(t Attempt) bool { return t.State == AttemptRunning || t.PodRemains || t.JobDeleting })
 }
 
-// beganBefore reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator followed. Version 0.5
+// wasStartedByLegacyOperator reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator followed. Version 0.5
 // recorded the phase, but counted no attempts.
-func (s Snapshot) beganBefore() bool {
+func (s Snapshot) wasStartedByLegacyOperator() bool {
 	return s.Record.Attempts == 0 && (s.Record.Phase == SnapshotStarted || s.Record.Phase == SnapshotComplete)
 }

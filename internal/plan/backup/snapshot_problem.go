@@ -68,9 +68,9 @@ func (t *Attempt) failure() string {
 	return t.Reason + ": " + t.Message
 }
 
-// endSidecars deletes a Job whose own container has ended, but whose Pod keeps running because of injected sidecars. It does so only after
+// stopSidecars deletes a Job whose own container has ended, but whose Pod keeps running because of injected sidecars. It does so only after
 // the result of the attempt is recorded.
-func endSidecars(s Snapshot) (SnapshotDecision, bool) {
+func stopSidecars(s Snapshot) (SnapshotDecision, bool) {
 	if s.Deleting {
 		return SnapshotDecision{}, false
 	}

@@ -54,7 +54,7 @@ func (s Snapshot) currentSave() *Attempt {
 // the operator's, which recorded Created, and that of Kubernetes, which started the Job. An agent that still runs does not hang: Kubernetes
 // would have stopped it if the deadline had really passed.
 func (s Snapshot) isHanging(t *Attempt) bool {
-	return !t.Works && s.Now.Sub(s.end()) > hangTimeout && s.Now.Sub(t.EndsBy) > hangTimeout
+	return !t.AgentRunning && s.Now.Sub(s.deadline()) > hangTimeout && s.Now.Sub(t.EndsBy) > hangTimeout
 }
 
 // activity says what the attempts do, for messages.
@@ -109,12 +109,12 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	d.Failed = t
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
-	case t.Final, s.Adopts && t.ConcernsStored:
+	case t.Final, s.Adopts && t.StoredDataBad:
 		d.Status = progress.Stalled
 		d.Record.Phase = SnapshotFailed
 		d.RequeueAfter = 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
-	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.end()):
+	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.deadline()):
 		over := s.giveUp(fmt.Sprintf("attempt %d failed: %s", t.Number, t.failure()))
 		d.Status = over.Status
 		d.Record.Phase = over.Record.Phase
@@ -125,8 +125,8 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	return d, true
 }
 
-// end returns the deadline of all attempts.
-func (s Snapshot) end() time.Time { return s.Created.Add(s.Deadline) }
+// deadline returns the deadline of all attempts.
+func (s Snapshot) deadline() time.Time { return s.Created.Add(s.Deadline) }
 
 // giveUp returns the decision at the deadline.
 func (s Snapshot) giveUp(why string) SnapshotDecision {
@@ -152,7 +152,7 @@ func saveReplaced(s Snapshot) (SnapshotDecision, bool) {
 
 // saveTooLate gives up once there is no time left for another attempt.
 func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
-	if s.nextAttemptAt().Before(s.end()) {
+	if s.nextAttemptAt().Before(s.deadline()) {
 		return SnapshotDecision{}, false
 	}
 	why := "no attempt began"
@@ -192,6 +192,6 @@ func saveObstacle(s Snapshot) (SnapshotDecision, bool) {
 		d.Record.Phase = SnapshotFailed
 		return d, true
 	}
-	left := s.end().Sub(s.Now)
+	left := s.deadline().Sub(s.Now)
 	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRequeue, left)), missing.Reason != ""
 }

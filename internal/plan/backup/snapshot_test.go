@@ -149,7 +149,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 			s.Deletes[0].Foreign, s.Deletes[0].Final = true, true
 		}), RemoveSnapshotFinalizer{}, ""},
 		{"the data stays if the namespace is being deleted, because no Job can run there", with(func(s *Snapshot) {
-			s.Ending, s.Store = true, Obstacle{Reason: "SecretMissing"}
+			s.NamespaceTerminating, s.Store = true, Obstacle{Reason: "SecretMissing"}
 		}), RemoveSnapshotFinalizer{}, ""},
 		{"a failed deletion is reported with a remedy", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptFailed) }),
 			Nothing{},
@@ -269,7 +269,7 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 	verification := func(number int, state AttemptState, damaged bool) func(*Snapshot) {
 		return func(s *Snapshot) {
 			s.Verifications = append(s.Verifications, Attempt{
-				Job: fmt.Sprint("d-", number), Number: number, Request: "r2", State: state, ConcernsStored: damaged, Ended: after(30),
+				Job: fmt.Sprint("d-", number), Number: number, Request: "r2", State: state, StoredDataBad: damaged, Ended: after(30),
 			})
 		}
 	}

@@ -52,7 +52,7 @@ func (s Snapshot) judgeVerification(t *Attempt) SnapshotDecision {
 	switch {
 	case t.State == AttemptSucceeded:
 		return s.endVerification(VerificationPassed, t)
-	case t.ConcernsStored:
+	case t.StoredDataBad:
 		return s.endVerification(VerificationFailed, t)
 	case t.Final || t.Number >= maxVerifications:
 		return s.endVerification(VerificationInconclusive, t)
