@@ -48,16 +48,16 @@ type Finding struct {
 	Severity Severity `json:"severity"`
 	// Evidence says what was found, with the figures.
 	Evidence string `json:"evidence"`
-	// Remedy says what to do.
-	Remedy string `json:"remedy"`
+	// Remediation says what to do.
+	Remediation string `json:"remedy"`
 }
 
 // Check finds one kind of risk.
 type Check struct {
-	Name     string
-	Severity Severity
-	Remedy   string                // its commands may have the placeholders CLUSTER, NAMESPACE, SNAPSHOT and VERSION
-	evidence func(*Subject) string // empty if there is nothing to report
+	Name        string
+	Severity    Severity
+	Remediation string                // its commands may have the placeholders CLUSTER, NAMESPACE, SNAPSHOT and VERSION
+	evidence    func(*Subject) string // empty if there is nothing to report
 }
 
 // Examine runs all checks. Findings are in the order of Checks, which begins with problems.
@@ -65,17 +65,17 @@ func Examine(s *Subject) []Finding { return examine(s, nil) }
 
 // examine takes the evidence of a check that finds nothing from recorded, by the name of the check.
 func examine(s *Subject, recorded map[string]string) []Finding {
-	findings, names := []Finding{}, remedyNames(s)
+	findings, names := []Finding{}, placeholders(s)
 	for _, check := range Checks {
 		if evidence := cmp.Or(check.evidence(s), recorded[check.Name]); evidence != "" {
-			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.Remedy)})
+			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.Remediation)})
 		}
 	}
 	return findings
 }
 
-// remedyNames returns a Replacer that fills in the placeholders of remedies, so that their commands work when pasted.
-func remedyNames(s *Subject) *strings.Replacer {
+// placeholders returns a Replacer that fills in the placeholders of remedies, so that their commands work when pasted.
+func placeholders(s *Subject) *strings.Replacer {
 	snapshot := "SNAPSHOT"
 	if last := s.Cluster.Status.LastSnapshot; last != nil {
 		snapshot = last.Name

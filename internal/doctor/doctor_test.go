@@ -245,7 +245,7 @@ func TestTheCertificateThatExpiresFirstIsNamed(t *testing.T) {
 	s.Cluster.Status.TLS.Client.NotAfter = &metav1.Time{Time: now.Add(5 * day)}
 	s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}
 	for range 20 { // repeated, in case the result depends on a random order
-		if got, want := certificateEnds(s), now.Add(3*day).Format(time.DateOnly); !strings.HasSuffix(got, "between members expires on "+want) {
+		if got, want := certificateExpires(s), now.Add(3*day).Format(time.DateOnly); !strings.HasSuffix(got, "between members expires on "+want) {
 			t.Fatalf("got %q, want %s", got, want)
 		}
 	}
@@ -333,7 +333,7 @@ func TestCommandsInRemediesWorkWhenPasted(t *testing.T) {
 		s := healthy()
 		s.Cluster.Name = "demo"
 		risks[check](s)
-		found := slices.IndexFunc(Examine(s), func(f Finding) bool { return f.Check == check && strings.Contains(f.Remedy, want) })
+		found := slices.IndexFunc(Examine(s), func(f Finding) bool { return f.Check == check && strings.Contains(f.Remediation, want) })
 		if found < 0 {
 			t.Errorf("%s: no remedy has %q: %+v", check, want, Examine(s))
 		}

@@ -153,14 +153,14 @@ func sharedZone(s *Subject) string {
 }
 
 // crowded finds a node or zone with more members than the cluster can lose. place maps the name of a node to that node or to its zone.
-func (s *Subject) crowded(kind string, place func(node string) string) string {
+func (s *Subject) crowded(kind string, domainOf func(node string) string) string {
 	if !s.isRunning() || s.Planned.Want < 3 {
 		return ""
 	}
 	count := map[string]int{}
 	for _, m := range s.State.Members {
-		if m.Pod != nil && m.Pod.Spec.NodeName != "" && place(m.Pod.Spec.NodeName) != "" {
-			count[place(m.Pod.Spec.NodeName)]++
+		if m.Pod != nil && m.Pod.Spec.NodeName != "" && domainOf(m.Pod.Spec.NodeName) != "" {
+			count[domainOf(m.Pod.Spec.NodeName)]++
 		}
 	}
 	for name, n := range count {
@@ -188,7 +188,7 @@ func manualReplacement(s *Subject) string {
 // noRoomToHeal finds a ResourceQuota without room for one more member.
 func noRoomToHeal(s *Subject) string {
 	for _, quota := range s.Quotas {
-		needs := needsOfMember(s.Cluster)
+		needs := memberQuotaUsage(s.Cluster)
 		for _, name := range slices.Sorted(maps.Keys(needs)) {
 			hard, limited := quota.Status.Hard[name]
 			left, need := hard.DeepCopy(), needs[name]
@@ -202,8 +202,8 @@ func noRoomToHeal(s *Subject) string {
 	return ""
 }
 
-// needsOfMember returns the resources that one more member needs, under every name that a ResourceQuota may use for them.
-func needsOfMember(c *v1alpha2.EtcdCluster) corev1.ResourceList {
+// memberQuotaUsage returns the resources that one more member needs, under every name that a ResourceQuota may use for them.
+func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	one := *apiresource.NewQuantity(1, apiresource.DecimalSI)
 	needs := corev1.ResourceList{"pods": one, "count/pods": one}
 	if c.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {

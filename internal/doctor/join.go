@@ -17,7 +17,7 @@ func joinOpen(s *Subject) string {
 	return fmt.Sprintf("the cluster joins a running etcd, in the stage %s", s.Cluster.Spec.Join.Stage)
 }
 
-func outsideMemberDown(s *Subject) string {
+func externalMemberDown(s *Subject) string {
 	var down []string
 	for _, m := range resource.ListedOutside(s.Cluster) {
 		if !m.Healthy {
@@ -34,14 +34,14 @@ func outsideMemberDown(s *Subject) string {
 }
 
 func oldServiceAstray(s *Subject) string {
-	var astray []string
+	var misrouted []string
 	for i := range s.MovedServices {
 		if service := &s.MovedServices[i]; resource.IsAstray(s.Cluster, service) {
-			astray = append(astray, service.Namespace+"/"+service.Name)
+			misrouted = append(misrouted, service.Namespace+"/"+service.Name)
 		}
 	}
-	if len(astray) == 0 {
+	if len(misrouted) == 0 {
 		return ""
 	}
-	return "these Services of the former etcd do not lead to the members, so their clients may be cut off: " + strings.Join(astray, ", ")
+	return "these Services of the former etcd do not lead to the members, so their clients may be cut off: " + strings.Join(misrouted, ", ")
 }

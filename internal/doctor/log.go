@@ -21,12 +21,12 @@ func logNearVolume(s *Subject) string {
 	if s.State == nil || space.Volume == 0 || s.options().SnapshotCount != nil {
 		return ""
 	}
-	room := resource.LogRoom(space.Volume, space.Quota)
+	available := resource.LogRoom(space.Volume, space.Quota)
 	for _, m := range s.State.Members {
 		// Without any room, the checks of the volume's size have the better advice.
-		if log := resource.LogLimitsOf(m.Pod); room > 0 && log.OnVolume*log.EntryBytes > room {
+		if log := resource.LogLimitsOf(m.Pod); available > 0 && log.OnVolume*log.EntryBytes > available {
 			return fmt.Sprintf("%s keeps up to %d writes in its write-ahead log: beside a full database, they fill the volume if they "+
-				"average more than %d KiB", m.Object.Name, log.OnVolume, room/log.OnVolume>>10)
+				"average more than %d KiB", m.Object.Name, log.OnVolume, available/log.OnVolume>>10)
 		}
 	}
 	return ""
@@ -54,20 +54,20 @@ func writeSizeLimited(s *Subject) string {
 // WriteSizeLimit returns the average size of writes above which the log exceeds the memory limit. The message is empty if the largest
 // writes fit, or if users have chosen the length of the log.
 func (s *Subject) WriteSizeLimit() (average int64, message string) {
-	room, entries := s.memoryBesideData()/heapGrowth, int64(0)
-	if s.State == nil || room <= 0 || s.options().SnapshotCatchUpEntries != nil {
+	available, entries := s.memoryBesideData()/heapGrowth, int64(0)
+	if s.State == nil || available <= 0 || s.options().SnapshotCatchUpEntries != nil {
 		return 0, ""
 	}
 	for _, m := range s.State.Members {
-		if log := resource.LogLimitsOf(m.Pod); log.InMemory*log.EntryBytes > room {
+		if log := resource.LogLimitsOf(m.Pod); log.InMemory*log.EntryBytes > available {
 			entries = max(entries, log.InMemory)
 		}
 	}
 	if entries == 0 {
 		return 0, ""
 	}
-	return room / entries, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
-		entries, s.memoryLimit(), room/entries>>10)
+	return available / entries, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
+		entries, s.memoryLimit(), available/entries>>10)
 }
 
 func dataNearMemory(s *Subject) string {

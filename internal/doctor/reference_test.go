@@ -26,7 +26,7 @@ func TestThePageListsAllChecks(t *testing.T) {
 	var page strings.Builder
 	fmt.Fprintf(&page, pageHead, "`kubectl etcd doctor`", "`AtRisk`")
 	for _, check := range Checks {
-		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", check.Name, check.Severity, check.Remedy)
+		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", check.Name, check.Severity, check.Remediation)
 	}
 	if *rewrite {
 		if err := os.WriteFile(file, []byte(page.String()), 0o600); err != nil {

@@ -33,14 +33,14 @@ func certificatesNotReady(s *Subject) string {
 	return "" // the other reasons mean that the operator is still issuing or changing certificates
 }
 
-func certificateEnds(s *Subject) string {
-	return s.firstEnd("a certificate of a member", 14*day, func(p plane) (*metav1.Time, time.Duration) {
+func certificateExpires(s *Subject) string {
+	return s.firstExpiry("a certificate of a member", 14*day, func(p plane) (*metav1.Time, time.Duration) {
 		return p.status.NotAfter, p.renewCertificates
 	})
 }
 
-func authorityEnds(s *Subject) string {
-	return s.firstEnd("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) { return p.status.RootsNotAfter, p.renewAuthority })
+func caExpires(s *Subject) string {
+	return s.firstExpiry("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) { return p.status.RootsNotAfter, p.renewCA })
 }
 
 // plane has the state and the renewal times of the certificates for one kind of connections: from clients, or between members.
@@ -48,7 +48,7 @@ type plane struct {
 	connections string
 	status      *v1alpha2.PlaneTLSStatus
 	// How long before expiry the operator or cert-manager renews the certificates, and their CA. 0 means that they are renewed by hand.
-	renewCertificates, renewAuthority time.Duration
+	renewCertificates, renewCA time.Duration
 }
 
 func (s *Subject) planes() [2]plane {
@@ -75,7 +75,7 @@ func (s *Subject) planes() [2]plane {
 // renewAuto sets the renewal times of certificates that the operator issues: a third of their lifetime before expiry, as pki.RenewBefore.
 func (p *plane) renewAuto(of v1alpha2.AutoCertificates) {
 	p.renewCertificates = ptr.Deref(of.CertificateDuration, metav1.Duration{Duration: pki.DefaultLeafLife}).Duration / 3
-	p.renewAuthority = ptr.Deref(of.CADuration, metav1.Duration{Duration: pki.DefaultCALife}).Duration / 3
+	p.renewCA = ptr.Deref(of.CADuration, metav1.Duration{Duration: pki.DefaultCALife}).Duration / 3
 }
 
 // renewByCertManager sets the renewal time from the spec, or else from cert-manager's defaults: a third of a lifetime of 90 days.
@@ -84,10 +84,10 @@ func (p *plane) renewByCertManager(of v1alpha2.CertManagerCertificates) {
 	p.renewCertificates = ptr.Deref(of.RenewBefore, metav1.Duration{Duration: third}).Duration
 }
 
-// firstEnd reports the certificate or CA that expires first, if it expires within limit. With automatic renewal, it reports only a late
+// firstExpiry reports the certificate or CA that expires first, if it expires within limit. With automatic renewal, it reports only a late
 // renewal: one that was due 10 days before expiry, for example, when fewer than 5 are left. Otherwise it would keep reporting
 // short-lived certificates.
-func (s *Subject) firstEnd(what string, limit time.Duration, of func(plane) (*metav1.Time, time.Duration)) (finding string) {
+func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (*metav1.Time, time.Duration)) (finding string) {
 	first := s.Now.Add(limit)
 	for _, p := range s.planes() {
 		if p.status == nil {

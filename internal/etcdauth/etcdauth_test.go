@@ -75,7 +75,7 @@ func (o *operator) pass(t *testing.T) (d auth.Decision, err error) {
 	defer client.Close()
 	a := o.auth
 	a.Observed = seen
-	if !seen.LoggedIn {
+	if !seen.Authenticated {
 		t.Fatalf("login failed: %+v", o.auth.Record)
 	}
 	d = auth.Next(a)
@@ -271,7 +271,7 @@ func TestRestoredClusterAcceptsThePasswordInTheSecret(t *testing.T) {
 	}
 	o.auth.Record, o.auth.Want.Root = auth.Record{}, o.password("wrong")
 	seen, client, err := o.connection.Observe(t.Context(), o.auth)
-	if err != nil || seen.LoggedIn || !seen.Enabled {
+	if err != nil || seen.Authenticated || !seen.Enabled {
 		t.Fatalf("with a wrong password: got %+v, %v", seen, err)
 	}
 	_ = client.Close()

@@ -23,7 +23,7 @@ func (d Connection) Observe(ctx context.Context, a auth.State) (auth.Observed, e
 	if err != nil {
 		return auth.Observed{}, nil, err
 	}
-	if observed.LoggedIn {
+	if observed.Authenticated {
 		if err := d.readUsersAndRoles(ctx, client, a, &observed); err != nil {
 			_ = client.Close()
 			return auth.Observed{}, nil, err
@@ -45,7 +45,7 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 		_ = client.Close()
 		return auth.Observed{}, nil, fmt.Errorf("read whether authentication is on: %w", err)
 	case err == nil && !status.Enabled:
-		return auth.Observed{LoggedIn: true}, client, nil // without authentication, anyone may act as root
+		return auth.Observed{Authenticated: true}, client, nil // without authentication, anyone may act as root
 	}
 	passwordless := false
 	for _, password := range d.sendablePasswords(a.Passwords()) {
@@ -55,14 +55,14 @@ func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etc
 			continue
 		}
 		_ = client.Close()
-		return auth.Observed{Enabled: true, LoggedIn: true, Password: password}, root, err
+		return auth.Observed{Enabled: true, Authenticated: true, Password: password}, root, err
 	}
 	_, err = client.Users(ctx)
 	if err != nil && !isRefused(err) {
 		_ = client.Close()
 		return auth.Observed{}, nil, fmt.Errorf("check whether the client certificate is for root: %w", err)
 	}
-	return auth.Observed{Enabled: true, LoggedIn: err == nil, RootHasNoPassword: passwordless}, client, nil
+	return auth.Observed{Enabled: true, Authenticated: err == nil, RootHasNoPassword: passwordless}, client, nil
 }
 
 // sendablePasswords returns the passwords that may be sent over this connection: none without TLS.

@@ -97,7 +97,7 @@ func (s *State) hasCompactionsToTrack() bool {
 func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Round {
 	options := cmp.Or(resource.OptionsOf(s.Cluster), &v1alpha2.EtcdOptions{})
 	round := compaction.Round{
-		Time: now, Revision: s.Revision(), Mark: ptr.Deref(s.Cluster.Status.Compaction, v1alpha2.HistoryCompaction{}).Revision,
+		Time: now, Revision: s.Revision(), PlannedRevision: ptr.Deref(s.Cluster.Status.Compaction, v1alpha2.HistoryCompaction{}).Revision,
 		CheckTime:      ptr.Deref(options.CompactHashCheckTime, metav1.Duration{Duration: defaultHashCheckTime}).Duration,
 		HasFullHashing: ptr.Deref(options.CorruptCheckTime, metav1.Duration{}).Duration > 0,
 	}
@@ -105,7 +105,7 @@ func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Roun
 		var p plan.Member
 		s.setTimes(m, &p, now)
 		st := m.Answer.Status
-		round.Members = append(round.Members, compaction.Member{Name: m.Object.Name, Leads: m == s.Leader(), Answers: st != nil, UpFor: p.UpFor})
+		round.Members = append(round.Members, compaction.Member{Name: m.Object.Name, Leads: m == s.Leader(), Responds: st != nil, UpFor: p.UpFor})
 		if st != nil {
 			round.InUse = max(round.InUse, st.DBSizeInUse)
 		}
@@ -118,7 +118,7 @@ func (o *Observer) addMVCC(ctx context.Context, listed []*Member, members []comp
 	defer cancel()
 	var wg conc.WaitGroup
 	for i, m := range listed {
-		if members[i].Answers {
+		if members[i].Responds {
 			wg.Go(func() {
 				if metrics, err := o.Peers.MVCC(ctx, MetricsPort(m.Object)); err == nil {
 					members[i].Metrics = new(compaction.Metrics(metrics))

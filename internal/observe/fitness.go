@@ -102,9 +102,9 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 func (o *Observer) addSamples(ctx context.Context, history fitness.History, voters []*Member, probes []fitness.Probe) {
 	var wg conc.WaitGroup
 	for i, m := range voters {
-		if p := &probes[i]; p.Answers || p.Unready { // the others are down or out of reach, and would delay the reconcile
+		if p := &probes[i]; p.Responds || p.Unready { // the others are down or out of reach, and would delay the reconcile
 			timeout := sampleTimeout
-			if history.MayAnswerLate(p.Name) {
+			if history.MayRespondLate(p.Name) {
 				timeout = patientTimeout
 			}
 			wg.Go(func() {
@@ -132,7 +132,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Answer.ReadTook}
 		probe.Settings = m.FitnessSettings()
 		if isRunning(m.Pod) && !m.Answer.leadsElsewhere() {
-			probe.Answers = p.Answered() || m.Answer.IsLoginUnanswered()
+			probe.Responds = p.Answered() || m.Answer.IsLoginUnanswered()
 			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
 			probe.WasReady = p.WasReady()
 		}

@@ -72,7 +72,7 @@ func returnClients(c Cluster) (Decision, bool) {
 			why = "taking them away has not helped"
 		case m.Slow == "":
 			why = "it is not slow any more"
-		case m.LikeMajority, m.Slow.IsOfCPU():
+		case m.LikeMajority, m.Slow.IsCPUStarvation():
 			why = "its disk and network are not far slower than those of the others"
 		default:
 			continue

@@ -17,7 +17,7 @@ func hasFastDiskAndNetwork(m Member) bool {
 	return !hasSlowDiskOrNetwork(m) && m.Stuck == "" && m.Withheld == ""
 }
 
-func hasSlowDiskOrNetwork(m Member) bool { return m.Slow != "" && !m.Slow.IsOfCPU() }
+func hasSlowDiskOrNetwork(m Member) bool { return m.Slow != "" && !m.Slow.IsCPUStarvation() }
 
 func andFast(is func(Member) bool) func(Member) bool {
 	return func(m Member) bool { return is(m) && isFast(m) }
@@ -78,7 +78,7 @@ func MembersSlow(c Cluster) Condition {
 	if out := c.membersThat(func(m Member) bool { return isWithheld(m) && m.OutOfService }); len(out) > 0 {
 		message += "; the client Service leaves out " + memberNames(out) + restartNote(c)
 	}
-	if worst.Slow.IsOfCPU() {
+	if worst.Slow.IsCPUStarvation() {
 		message += "; " + worst.Slow.Advice()
 	} else if c.ManualReplacement {
 		message += "; " + onlyReports

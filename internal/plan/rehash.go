@@ -36,7 +36,7 @@ func mayCompactTwice(c Cluster) bool {
 	h := c.History
 	rows := max(h.Keys, h.Revision-h.CompactRevision, 1)
 	hasSmallBatches := c.MostInUse()/rows*min(h.BatchLimit, rows) <= maxBatchBytes
-	areAged := h.CompactRevision+compaction.RemedyRevisions <= h.AgedRevision
+	areAged := h.CompactRevision+compaction.RemediationRevisions <= h.AgedRevision
 	return areAged && hasSmallBatches && !h.KeepsAll && !c.Archiving.Down && !c.Archiving.Unsynced
 }
 
@@ -46,7 +46,7 @@ func compactForHash(c Cluster) (Decision, bool) {
 	if h.LacksHash == "" || !mindsFullHashes(c) || !mayCompactTwice(c) {
 		return noDecision()
 	}
-	revision := h.CompactRevision + compaction.RemedyRevisions
+	revision := h.CompactRevision + compaction.RemediationRevisions
 	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the hash "+
 		"of the last compaction, and would read its whole database at each of etcd's checks", revision, h.LacksHash))
 }

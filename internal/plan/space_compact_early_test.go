@@ -86,8 +86,8 @@ func (w workload) run() compactions {
 		used := int64(share * testQuota / 100)
 		got.peak = max(got.peak, share)
 		tracker = tracker.Next(compaction.Round{
-			Time: time.Unix(now, 0), Revision: m.Revision, InUse: used, Mark: h.Planned,
-			Members: []compaction.Member{{Name: "a", Leads: true, Answers: true, Metrics: new(m)}},
+			Time: time.Unix(now, 0), Revision: m.Revision, InUse: used, PlannedRevision: h.Planned,
+			Members: []compaction.Member{{Name: "a", Leads: true, Responds: true, Metrics: new(m)}},
 		})
 		c.Members[0].DBInUse, c.Members[0].Quota = used, testQuota
 		h.Revision, h.Findings, h.Since = m.Revision, tracker.Findings, h.Since+time.Second

@@ -216,7 +216,7 @@ func (x *mixed) expectOnlyAReportOfCPU() {
 	x.t.Helper()
 	isReported := func() bool {
 		slow := x.conditionOf(v1alpha2.ConditionMembersSlow)
-		return slow != nil && fitness.Cause(slow.Reason).IsOfCPU()
+		return slow != nil && fitness.Cause(slow.Reason).IsCPUStarvation()
 	}
 	if !x.whileMeasured(isReported) {
 		x.t.Fatalf("MembersSlow is %v: %s", x.conditionOf(v1alpha2.ConditionMembersSlow), x.summary())

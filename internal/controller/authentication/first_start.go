@@ -40,7 +40,7 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 	s.auth.Observed.Enabled = len(observed.Members) > 0 // they cannot start without it
 	first := auth.FirstStart{Enabled: login != "", Password: login == v1alpha2.RootWithPassword, Standby: observed.IsUnstarted()}
 	if first.Standby {
-		s.auth.Observed = auth.Observed{Enabled: first.Enabled, LoggedIn: true}
+		s.auth.Observed = auth.Observed{Enabled: first.Enabled, Authenticated: true}
 	}
 	d := auth.Prepare(s.auth, first)
 	record, changes := s.auth.Record.With(d.Step)

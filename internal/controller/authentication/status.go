@@ -60,7 +60,9 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *authState, d auth.Deci
 }
 
 // observedEtcd reports whether etcd was observed in this reconcile.
-func (s *authState) observedEtcd() bool { return s.auth.Observed.LoggedIn || s.auth.Observed.Enabled }
+func (s *authState) observedEtcd() bool {
+	return s.auth.Observed.Authenticated || s.auth.Observed.Enabled
+}
 
 // recordEvents records an Event for every change in etcd, when AuthReady turns True, and for a new problem that a user has to solve. Steps
 // that only change the operator's record in status.auth or in its Secret get no Event.

@@ -94,7 +94,7 @@ func (p *plane) describeLeaf(chain []*x509.Certificate, holder string, usages us
 // buildTrustMember describes a member for trust.Next: Has is what its process uses now, Given is what it will use next.
 func (p *plane) buildTrustMember(m *member) trust.Member {
 	stored, shown := p.certificates[m.name], m.shownCertificates[p.kind]
-	t := trust.Member{Name: m.name, Answers: shown != nil, FollowsSource: m.followsSource(p.kind)}
+	t := trust.Member{Name: m.name, Responds: shown != nil, FollowsSource: m.followsSource(p.kind)}
 	t.Successor = m.name == resource.SuccessorName(p.cluster)
 	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)

@@ -32,7 +32,7 @@ func (r *Reconciler) readState(ctx context.Context, etcdDefrag *v1alpha2.EtcdDef
 		s.run.Deadline = s.run.Created.Add(time.Duration(*seconds) * time.Second)
 	}
 	for _, m := range etcdDefrag.Status.Members {
-		s.run.Turns = append(s.run.Turns, turnOf(m))
+		s.run.MemberRuns = append(s.run.MemberRuns, turnOf(m))
 	}
 	if s.run.Unfinished, err = r.readUnfinished(ctx, key); err != nil {
 		return nil, err

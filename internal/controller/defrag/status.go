@@ -19,13 +19,13 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 	st.ObservedGeneration = etcdDefrag.Generation
 	st.Members = nil
 	st.Defragmented = 0
-	for _, t := range d.Turns {
+	for _, t := range d.MemberRuns {
 		st.Members = append(st.Members, entryOf(t))
 		if t.Outcome == defrag.Done {
 			st.Defragmented++
 		}
 	}
-	if len(d.Turns) > 0 && st.StartedAt == nil {
+	if len(d.MemberRuns) > 0 && st.StartedAt == nil {
 		st.StartedAt = &metav1.Time{Time: r.Now()}
 	}
 	switch {
@@ -61,7 +61,7 @@ func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDe
 const roleLeader, roleFollower = "leader", "follower"
 
 // entryOf returns a turn as the status records it.
-func entryOf(t defrag.Turn) v1alpha2.MemberDefragStatus {
+func entryOf(t defrag.MemberRun) v1alpha2.MemberDefragStatus {
 	m := v1alpha2.MemberDefragStatus{
 		Name: t.Member, Role: roleFollower, Outcome: v1alpha2.DefragOutcome(t.Outcome), Reason: t.Reason, Message: t.Message,
 		DBSizeBefore: t.SizeBefore, DBSizeAfter: t.SizeAfter, ReclaimedBytes: t.Reclaimed(),
@@ -76,8 +76,8 @@ func entryOf(t defrag.Turn) v1alpha2.MemberDefragStatus {
 }
 
 // turnOf is the reverse of entryOf.
-func turnOf(m v1alpha2.MemberDefragStatus) defrag.Turn {
-	return defrag.Turn{
+func turnOf(m v1alpha2.MemberDefragStatus) defrag.MemberRun {
+	return defrag.MemberRun{
 		Member: m.Name, Leader: m.Role == roleLeader, Outcome: defrag.Outcome(m.Outcome),
 		Result: defrag.Result{
 			Reason: m.Reason, Message: m.Message, SizeBefore: m.DBSizeBefore, SizeAfter: m.DBSizeAfter,

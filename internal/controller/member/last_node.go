@@ -34,9 +34,9 @@ func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision
 		return provision.LastNode{}
 	}
 	return provision.LastNode{
-		TakesPods: nodeStateOf(node) == nodeUp && !kube.IsCordoned(node),
-		Shared:    slices.Contains(s.peerNodes, name),
-		DiskMoves: !isPinned(volume),
+		Schedulable: nodeStateOf(node) == nodeUp && !kube.IsCordoned(node),
+		Shared:      slices.Contains(s.peerNodes, name),
+		DiskMoves:   !isPinned(volume),
 	}
 }
 

@@ -180,7 +180,7 @@ func (s *memberState) planVolume() provision.Volume {
 	p.Known = string(c.UID) == s.recordedVolumeUID()
 	p.Lost = c.Status.Phase == corev1.ClaimLost
 	p.SetAside = resource.IsAside(c)
-	p.Bequeathed = resource.AwaitsHandOver(m, c)
+	p.Reusable = resource.AwaitsHandOver(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().Unasked()
 	return p
@@ -200,8 +200,8 @@ func (s *memberState) planPod() provision.Pod {
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
-	p.Ended = resource.HasEnded(pod)
-	p.PrefersInVain = s.prefersInVain()
+	p.Terminated = resource.HasEnded(pod)
+	p.StaleNodePreference = s.prefersInVain()
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)

@@ -108,7 +108,7 @@ func checkAuthDecision(t *testing.T, w authWorld, d Decision) {
 		}
 	case strings.ContainsAny(d.Message, "ABX"): // the passwords of the model are A, B and X
 		t.Fatalf("the message contains a password: %q", d.Message)
-	case !rests && w.authOn && !w.auth().Observed.LoggedIn:
+	case !rests && w.authOn && !w.auth().Observed.Authenticated:
 		t.Fatalf("%#v although etcd rejects the operator: %+v", d.Step, w)
 	}
 }
@@ -139,7 +139,7 @@ func checkAuthRests(t *testing.T, w authWorld, d Decision, rests map[authWorld]b
 // checkAuthRest checks a state in which the operator takes no more steps: etcd matches the spec, or the decision reports the obstacle.
 func checkAuthRest(t *testing.T, w authWorld, d Decision) {
 	t.Helper()
-	want, loggedIn := authWants[w.want], w.auth().Observed.LoggedIn
+	want, loggedIn := authWants[w.want], w.auth().Observed.Authenticated
 	switch {
 	case !loggedIn:
 		if d.Status != progress.Stalled || w.recordedEnabled {

@@ -18,15 +18,15 @@ func Prepare(a State, first FirstStart) Decision {
 	var d Decision
 	switch known := a.hasFirstPassword(first); {
 	case !first.Enabled && a.Record.Enabled:
-		d, _ = takeAuthStep(RecordAuth{false}, reasons.DisablingAuth, "recording that the cluster starts without authentication")
+		d, _ = takeStep(RecordAuth{false}, reasons.DisablingAuth, "recording that the cluster starts without authentication")
 	case first.Password && !known && a.Want.Root == "":
-		d, _ = authWait(progress.Waiting, reasons.CredentialsMissing, "waiting for the Secret with the password of root")
+		d, _ = waitFor(progress.Waiting, reasons.CredentialsMissing, "waiting for the Secret with the password of root")
 	case first.Password && !known:
-		d, _ = takeAuthStep(RecordPassword{rootName, a.Want.Root}, reasons.PreparingRoot, "recording the password that root starts with")
+		d, _ = takeStep(RecordPassword{rootName, a.Want.Root}, reasons.PreparingRoot, "recording the password that root starts with")
 	case first.Enabled && !a.Record.Enabled:
-		d, _ = takeAuthStep(RecordAuth{true}, reasons.EnablingAuth, "recording that the cluster starts with authentication")
+		d, _ = takeStep(RecordAuth{true}, reasons.EnablingAuth, "recording that the cluster starts with authentication")
 	default:
-		d, _ = authWait(progress.Waiting, reasons.AwaitingWholeCluster, "users and roles are created once the cluster has formed")
+		d, _ = waitFor(progress.Waiting, reasons.AwaitingWholeCluster, "users and roles are created once the cluster has formed")
 	}
 	return d
 }

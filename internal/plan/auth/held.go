@@ -102,8 +102,8 @@ func (a State) isInheriting() bool {
 	return a.KeepsAccess && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
 }
 
-// holdOlder comes before all rules that change etcd.
-func holdOlder(a State) (Decision, bool) {
+// holdDifferences comes before all rules that change etcd.
+func holdDifferences(a State) (Decision, bool) {
 	if len(a.Record.Held) == 0 && !a.isInheriting() {
 		return Decision{}, false
 	}
@@ -115,7 +115,7 @@ func holdOlder(a State) (Decision, bool) {
 	}
 	for _, d := range differences {
 		if a.isInheriting() && !a.holds(d.Item) {
-			return takeAuthStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the access of the former primary: %s", d.Text)
+			return takeStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the access of the former primary: %s", d.Text)
 		}
 	}
 	return Decision{}, false
@@ -130,9 +130,9 @@ func (a State) reviewHold(item string, differences []Difference) (Decision, bool
 	case a.lacksSecret(item), i >= 0 && differences[i].Declared == held:
 		return Decision{}, false
 	case i >= 0 && isPassword(item) && !strings.HasPrefix(held, a.KeyID+"/"):
-		return takeAuthStep(Hold{item, differences[i].Declared}, reasons.KeepingUsers, "recording the %s with a new key", item)
+		return takeStep(Hold{item, differences[i].Declared}, reasons.KeepingUsers, "recording the %s with a new key", item)
 	}
-	return takeAuthStep(Release{item}, reasons.KeepingUsers, "recording that spec.auth counts again for the %s", item)
+	return takeStep(Release{item}, reasons.KeepingUsers, "recording that spec.auth counts again for the %s", item)
 }
 
 // reportHeld counts as ready, because all logins work as they did before the promotion.

@@ -17,20 +17,20 @@ type History struct {
 	DataReplaced bool     // the cluster has formed again, and the operator has not finished checking the new data
 }
 
-// deleteReturned deletes the users and roles that restored data has brought back.
-func deleteReturned(a State) (Decision, bool) {
+// deleteResurrected deletes the users and roles that restored data has brought back.
+func deleteResurrected(a State) (Decision, bool) {
 	const why = "it came back with the restored data, and spec.auth no longer declares it"
 	if !a.History.DataReplaced {
 		return Decision{}, false
 	}
 	for _, name := range a.History.Users {
 		if a.Observed.hasUser(name) && !a.NeedsUser(name) {
-			return takeAuthStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: %s", name, why)
+			return takeStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: %s", name, why)
 		}
 	}
 	for _, name := range a.History.Roles {
 		if a.Observed.hasRole(name) && !a.NeedsRole(name) {
-			return takeAuthStep(DeleteRole{name}, reasons.KeepingRoles, "deleting role %s: %s", name, why)
+			return takeStep(DeleteRole{name}, reasons.KeepingRoles, "deleting role %s: %s", name, why)
 		}
 	}
 	return Decision{}, false
@@ -39,12 +39,12 @@ func deleteReturned(a State) (Decision, bool) {
 // NextHistory returns the history to store together with a.Record.
 func (a State) NextHistory() History {
 	h := a.History
-	_, returned := deleteReturned(a)
+	_, returned := deleteResurrected(a)
 	users := slices.DeleteFunc(slices.Sorted(maps.Keys(a.Record.Users)), func(name string) bool { return name == rootName })
 	return History{
 		Users:        h.nextNames(h.Users, users, a.Observed.hasUser),
 		Roles:        h.nextNames(h.Roles, slices.Sorted(slices.Values(a.Record.Roles)), a.Observed.hasRole),
-		DataReplaced: h.DataReplaced && (returned || !a.Observed.LoggedIn || a.isAdopting()),
+		DataReplaced: h.DataReplaced && (returned || !a.Observed.Authenticated || a.isAdopting()),
 	}
 }
 

@@ -56,11 +56,11 @@ type Record struct {
 
 // Observed is what etcd has.
 type Observed struct {
-	Enabled  bool
-	LoggedIn bool   // the operator can act as root: authentication is off, or etcd accepts a password or certificate of root
-	Password string // the password from State.Passwords that etcd accepts for root; known only while authentication is on
-	Users    []User // all users in etcd; their roles are known only if NeedsUser is true
-	Roles    []Role // all roles in etcd; their permissions are known only if NeedsRole is true
+	Enabled       bool
+	Authenticated bool   // the operator can act as root: authentication is off, or etcd accepts a password or certificate of root
+	Password      string // the password from State.Passwords that etcd accepts for root; known only while authentication is on
+	Users         []User // all users in etcd; their roles are known only if NeedsUser is true
+	Roles         []Role // all roles in etcd; their permissions are known only if NeedsRole is true
 	// RootHasNoPassword means that root was created without a password. It is known only after an attempt to log in.
 	RootHasNoPassword bool
 }
@@ -117,8 +117,8 @@ type authRule struct {
 // so that users keep access that moves to another role.
 var authRules = []authRule{
 	{"let-in", awaitAccess},
-	{"hold", holdOlder},
-	{"returned", deleteReturned},
+	{"hold", holdDifferences},
+	{"returned", deleteResurrected},
 	{"disable", disableAuth},
 	{"remember", recordRootPassword},
 	{"root", ensureRoot},
@@ -138,7 +138,7 @@ func Next(a State) Decision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
 			if a.PlainClients && sendsPassword(d.Step) {
-				d, _ = authWait(progress.Waiting, reasons.AwaitingTLS, "waiting for all members to serve clients over TLS: no password is sent in plain text")
+				d, _ = waitFor(progress.Waiting, reasons.AwaitingTLS, "waiting for all members to serve clients over TLS: no password is sent in plain text")
 			}
 			d.Rule = r.name
 			return d
@@ -188,11 +188,11 @@ func (a State) NeedsRole(name string) bool {
 	return slices.Contains(a.Record.Roles, name) || slices.ContainsFunc(a.Want.Roles, func(r Role) bool { return r.Name == name })
 }
 
-func takeAuthStep(s Step, reason, format string, args ...any) (Decision, bool) {
+func takeStep(s Step, reason, format string, args ...any) (Decision, bool) {
 	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), RequeueAfter: progress.Immediately}, true
 }
 
-func authWait(o progress.Status, reason, message string) (Decision, bool) {
+func waitFor(o progress.Status, reason, message string) (Decision, bool) {
 	return Decision{Step: Nothing{}, Status: o, Reason: reason, Message: message, RequeueAfter: progress.RepairDelay}, true
 }
 
@@ -201,18 +201,18 @@ const plainTextMessage = "authentication is on, but members serve clients withou
 // awaitAccess stops all other rules while etcd rejects the operator.
 func awaitAccess(a State) (Decision, bool) {
 	switch n := len(a.Passwords()); {
-	case !a.Observed.Enabled || a.Observed.LoggedIn:
+	case !a.Observed.Enabled || a.Observed.Authenticated:
 		return Decision{}, false
 	case a.PlainClients:
-		return authWait(progress.Stalled, reasons.AwaitingTLS, plainTextMessage+"set spec.tls.client")
+		return waitFor(progress.Stalled, reasons.AwaitingTLS, plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
-		return authWait(progress.Stalled, reasons.RootRefused, "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
+		return waitFor(progress.Stalled, reasons.RootRefused, "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
 			"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
 	case n == 0:
-		return authWait(progress.Stalled, reasons.AuthRequiredNotConfigured,
+		return waitFor(progress.Stalled, reasons.AuthRequiredNotConfigured,
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
 	default:
-		return authWait(progress.Stalled, reasons.RootRefused, fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
+		return waitFor(progress.Stalled, reasons.RootRefused, fmt.Sprintf("authentication is on, but etcd rejects all known passwords of root "+
 			"(%d tried): put root's current password into the Secret of spec.auth.rootCredentialsSecretRef; to change the password, edit that "+
 			"Secret afterwards%s", n, adviseAccess(a)))
 	}
@@ -232,9 +232,9 @@ func disableAuth(a State) (Decision, bool) {
 	case a.Want.Enabled || !a.Record.Enabled:
 		return Decision{}, false
 	case a.Observed.Enabled:
-		return takeAuthStep(DisableAuth{}, reasons.DisablingAuth, "disabling authentication; declared users and roles stay")
+		return takeStep(DisableAuth{}, reasons.DisablingAuth, "disabling authentication; declared users and roles stay")
 	default:
-		return takeAuthStep(RecordAuth{false}, reasons.DisablingAuth, "recording that authentication is off")
+		return takeStep(RecordAuth{false}, reasons.DisablingAuth, "recording that authentication is off")
 	}
 }
 
@@ -246,11 +246,11 @@ func enableAuth(a State) (Decision, bool) {
 	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || (!a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0):
 		return Decision{}, false
 	case !a.AllHealthy:
-		return authWait(progress.Waiting, reasons.AwaitingWholeCluster, "waiting for all members to be healthy before authentication is enabled")
+		return waitFor(progress.Waiting, reasons.AwaitingWholeCluster, "waiting for all members to be healthy before authentication is enabled")
 	case !a.Record.Enabled:
-		return takeAuthStep(RecordAuth{true}, reasons.EnablingAuth, "recording that authentication is about to be enabled")
+		return takeStep(RecordAuth{true}, reasons.EnablingAuth, "recording that authentication is about to be enabled")
 	default:
-		return takeAuthStep(EnableAuth{}, reasons.EnablingAuth, "enabling authentication; declared users besides root: %d", len(a.Want.Users))
+		return takeStep(EnableAuth{}, reasons.EnablingAuth, "enabling authentication; declared users besides root: %d", len(a.Want.Users))
 	}
 }
 
@@ -263,7 +263,7 @@ func finishAdoption(a State) (Decision, bool) {
 	if !a.isAdopting() {
 		return Decision{}, false
 	}
-	return takeAuthStep(RecordAdopted{}, reasons.KeepingUsers,
+	return takeStep(RecordAdopted{}, reasons.KeepingUsers,
 		"recording that the operator now manages the restored users and roles that spec.auth declares")
 }
 
@@ -287,16 +287,16 @@ func reportUnresolved(a State) (Decision, bool) {
 		if a.Want.Enabled && !a.Observed.Enabled && !a.Record.Enabled {
 			message += "; authentication stays off until then"
 		}
-		return authWait(progress.Stalled, reasons.AuthConflict, message)
+		return waitFor(progress.Stalled, reasons.AuthConflict, message)
 	}
 	for _, u := range a.Observed.Users {
 		if u.NoPassword {
-			return authWait(progress.Stalled, reasons.AuthConflict, fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
+			return waitFor(progress.Stalled, reasons.AuthConflict, fmt.Sprintf("user %s was created without a password, and etcd never adds one: "+
 				"delete the user in etcd, and the operator creates it again with the password in its Secret", u.Name))
 		}
 	}
 	if missing := a.missing(); len(missing) > 0 {
-		return authWait(progress.Waiting, reasons.CredentialsMissing, fmt.Sprintf("waiting for %s", progress.JoinNames(missing)))
+		return waitFor(progress.Waiting, reasons.CredentialsMissing, fmt.Sprintf("waiting for %s", progress.JoinNames(missing)))
 	}
 	return Decision{}, false
 }

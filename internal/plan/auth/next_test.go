@@ -19,7 +19,7 @@ func settledAuth() State {
 			Enabled: true, Users: map[string]string{"root": "A", "u": "A"}, Roles: []string{"r"},
 		},
 		Observed: Observed{
-			Enabled: true, LoggedIn: true, Password: "A",
+			Enabled: true, Authenticated: true, Password: "A",
 			Users: []User{{Name: "root", Roles: []string{"root"}}, {Name: "u", Roles: []string{"r"}}},
 			Roles: []Role{{Name: "r", Permissions: []Permission{permOne, permMany}}, {Name: "root"}},
 		},
@@ -51,10 +51,10 @@ func TestNextAuth(t *testing.T) {
 		{"authentication enabled by others stays on", func(a *State) { a.Want.Enabled, a.Record.Enabled = false, false }, Nothing{}, progress.Ready,
 			"AsDesired", "on, but not enabled by this operator"},
 		{"missing credentials are reported", func(a *State) {
-			a.Observed.LoggedIn, a.Observed.Password, a.Want, a.Record = false, "", Want{}, Record{}
+			a.Observed.Authenticated, a.Observed.Password, a.Want, a.Record = false, "", Want{}, Record{}
 		}, Nothing{}, progress.Stalled, "AuthRequiredNotConfigured", "no credentials are configured"},
 		{"the message counts the rejected passwords of root", func(a *State) {
-			a.Observed.LoggedIn, a.Observed.Password, a.Want.Root, a.Record.Next = false, "", "B", "C"
+			a.Observed.Authenticated, a.Observed.Password, a.Want.Root, a.Record.Next = false, "", "B", "C"
 		}, Nothing{}, progress.Stalled, "RootRefused", "(3 tried)"},
 		{"authentication waits for a healthy cluster", func(a *State) {
 			a.Observed.Enabled, a.Observed.Password, a.AllHealthy = false, "", false

@@ -16,25 +16,25 @@ import (
 func ensureRoot(a State) (Decision, bool) {
 	_, ours := a.Record.Users[rootName]
 	switch {
-	case !a.Want.Enabled, a.wantedRootPassword() == "" && a.Record.Next == "":
+	case !a.Want.Enabled, a.desiredRootPassword() == "" && a.Record.Next == "":
 		return Decision{}, false
 	case !ours:
-		return takeAuthStep(RecordUser{rootName}, reasons.PreparingRoot, "recording that the operator manages user root")
+		return takeStep(RecordUser{rootName}, reasons.PreparingRoot, "recording that the operator manages user root")
 	case a.Observed.RootHasNoPassword:
 		return a.acceptPasswordlessRoot()
 	case a.Observed.Enabled:
 		return a.changeRootPassword()
 	case a.Record.Enabled && a.WasOn:
-		return takeAuthStep(RenewRoot{cmp.Or(a.wantedRootPassword(), a.Record.Next)}, reasons.PreparingRoot,
+		return takeStep(RenewRoot{cmp.Or(a.desiredRootPassword(), a.Record.Next)}, reasons.PreparingRoot,
 			"authentication was disabled without the operator, so user root may have changed: recording that its password is unknown")
 	default:
 		return a.prepareRootUser()
 	}
 }
 
-// wantedRootPassword returns the password in root's Secret. If that Secret is gone and others have disabled authentication, it
+// desiredRootPassword returns the password in root's Secret. If that Secret is gone and others have disabled authentication, it
 // returns the recorded one, so that authentication can be enabled again without it.
-func (a State) wantedRootPassword() string {
+func (a State) desiredRootPassword() string {
 	if a.Want.Root == "" && a.Record.Enabled && !a.Observed.Enabled {
 		return a.Record.Users[rootName]
 	}
@@ -51,9 +51,9 @@ func recordRootPassword(a State) (Decision, bool) {
 	case a.Want.Enabled:
 		return Decision{}, false
 	case a.Observed.Enabled && accepted != "" && accepted != known:
-		return takeAuthStep(RecordPassword{rootName, accepted}, reasons.KeepingAccess, "recording the password that etcd accepts for root")
+		return takeStep(RecordPassword{rootName, accepted}, reasons.KeepingAccess, "recording the password that etcd accepts for root")
 	case !a.Observed.Enabled && known != "":
-		return takeAuthStep(RecordAuth{false}, reasons.KeepingAccess,
+		return takeStep(RecordAuth{false}, reasons.KeepingAccess,
 			"forgetting the recorded password of root: authentication is off, so others may change it")
 	}
 	return Decision{}, false
@@ -66,11 +66,11 @@ func (a State) changeRootPassword() (Decision, bool) {
 	accepted := a.Observed.Password
 	switch {
 	case next != "" && accepted == next:
-		return takeAuthStep(RecordPassword{rootName, next}, reasons.ChangingRootPassword, "recording that root has its new password")
+		return takeStep(RecordPassword{rootName, next}, reasons.ChangingRootPassword, "recording that root has its new password")
 	case next != "":
-		return takeAuthStep(SetPassword{rootName, next}, reasons.ChangingRootPassword, "changing the password of root")
+		return takeStep(SetPassword{rootName, next}, reasons.ChangingRootPassword, "changing the password of root")
 	case accepted == a.Want.Root && known != accepted:
-		return takeAuthStep(RecordPassword{rootName, accepted}, reasons.ChangingRootPassword, "recording that root has the password in its Secret")
+		return takeStep(RecordPassword{rootName, accepted}, reasons.ChangingRootPassword, "recording that root has the password in its Secret")
 	case accepted != a.Want.Root:
 		return a.recordNextPassword()
 	}
@@ -82,14 +82,14 @@ func (a State) keepOn() (Decision, bool) {
 	if a.Record.Enabled {
 		return Decision{}, false
 	}
-	return takeAuthStep(RecordAuth{true}, reasons.EnablingAuth, "authentication is on already: recording that the operator keeps it on")
+	return takeStep(RecordAuth{true}, reasons.EnablingAuth, "authentication is on already: recording that the operator keeps it on")
 }
 
 // acceptPasswordlessRoot works with a root that others have created without a password. While authentication is on, etcd neither deletes
 // that user nor gives it a password, and each attempt would end the logins of clients.
 func (a State) acceptPasswordlessRoot() (Decision, bool) {
 	if a.Record.Users[rootName] != "" || a.Record.Next != "" {
-		return takeAuthStep(RenewRoot{}, reasons.KeepingAccess, "recording that root has no password")
+		return takeStep(RenewRoot{}, reasons.KeepingAccess, "recording that root has no password")
 	}
 	return a.keepOn()
 }
@@ -102,7 +102,7 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 	patch := func(field string) string {
 		return fmt.Sprintf(`kubectl patch etcdcluster %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
 	}
-	d, ok := authWait(progress.Stalled, reasons.RootWithoutPassword, "root was created without a password, and etcd adds none while authentication "+
+	d, ok := waitFor(progress.Stalled, reasons.RootWithoutPassword, "root was created without a password, and etcd adds none while authentication "+
 		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
 		", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
 	d.RequeueAfter = progress.IdleDelay
@@ -110,7 +110,7 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 }
 
 func (a State) recordNextPassword() (Decision, bool) {
-	return takeAuthStep(RecordNext{a.Want.Root}, reasons.ChangingRootPassword, "recording the new password of root next to the current one")
+	return takeStep(RecordNext{a.Want.Root}, reasons.ChangingRootPassword, "recording the new password of root next to the current one")
 }
 
 // prepareRootUser prepares root while authentication is off, when a password cannot be tested. If etcd has not acknowledged a
@@ -122,19 +122,19 @@ func (a State) prepareRootUser() (Decision, bool) {
 	u, exists := a.Observed.user(rootName)
 	switch {
 	case exists && known == "":
-		return takeAuthStep(DeleteUser{rootName}, reasons.PreparingRoot, "deleting user root to create it again with the password in its Secret")
+		return takeStep(DeleteUser{rootName}, reasons.PreparingRoot, "deleting user root to create it again with the password in its Secret")
 	case !exists && known != "":
-		return takeAuthStep(RecordUser{rootName}, reasons.PreparingRoot, "recording that user root is gone")
-	case next == "" && known != a.wantedRootPassword():
+		return takeStep(RecordUser{rootName}, reasons.PreparingRoot, "recording that user root is gone")
+	case next == "" && known != a.desiredRootPassword():
 		return a.recordNextPassword()
 	case !exists:
-		return takeAuthStep(AddUser{rootName, next}, reasons.PreparingRoot, "creating user root")
+		return takeStep(AddUser{rootName, next}, reasons.PreparingRoot, "creating user root")
 	case next != "":
-		return takeAuthStep(SetPassword{rootName, next}, reasons.ChangingRootPassword, "changing the password of root")
+		return takeStep(SetPassword{rootName, next}, reasons.ChangingRootPassword, "changing the password of root")
 	case !a.Observed.hasRole(rootName):
-		return takeAuthStep(AddRole{rootName}, reasons.PreparingRoot, "creating role root")
+		return takeStep(AddRole{rootName}, reasons.PreparingRoot, "creating role root")
 	case !slices.Contains(u.Roles, rootName):
-		return takeAuthStep(GrantRole{rootName, rootName}, reasons.PreparingRoot, "granting role root to user root")
+		return takeStep(GrantRole{rootName, rootName}, reasons.PreparingRoot, "granting role root to user root")
 	}
 	return Decision{}, false
 }
@@ -143,7 +143,7 @@ func (a State) prepareRootUser() (Decision, bool) {
 func (a State) isRootReady() bool {
 	u, exists := a.Observed.user(rootName)
 	known := a.Record.Users[rootName]
-	return exists && slices.Contains(u.Roles, rootName) && known != "" && known == a.wantedRootPassword() && a.Record.Next == ""
+	return exists && slices.Contains(u.Roles, rootName) && known != "" && known == a.desiredRootPassword() && a.Record.Next == ""
 }
 
 func (s Observed) user(name string) (User, bool) {

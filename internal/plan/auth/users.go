@@ -39,11 +39,11 @@ func ensureRoles(a State) (Decision, bool) {
 		have, exists := a.Observed.role(want.Name)
 		switch {
 		case !slices.Contains(a.Record.Roles, want.Name):
-			return takeAuthStep(RecordRole{want.Name}, reasons.KeepingRoles, "recording that the operator manages role %s", want.Name)
+			return takeStep(RecordRole{want.Name}, reasons.KeepingRoles, "recording that the operator manages role %s", want.Name)
 		case a.holds(roleItem(want.Name)):
 			continue
 		case !exists:
-			return takeAuthStep(AddRole{want.Name}, reasons.KeepingRoles, "creating role %s", want.Name)
+			return takeStep(AddRole{want.Name}, reasons.KeepingRoles, "creating role %s", want.Name)
 		}
 		if d, ok := grantPermissions(want.Name, mergePermissions(want.Permissions), have.Permissions); ok {
 			return d, ok
@@ -80,7 +80,7 @@ func grantPermissions(role string, want, have []Permission) (Decision, bool) {
 			}
 			p.Access = AccessReadWrite
 		}
-		return takeAuthStep(GrantPermission{role, p}, reasons.KeepingRoles, "granting role %s %s access to %s", role, p.Access, p.keys())
+		return takeStep(GrantPermission{role, p}, reasons.KeepingRoles, "granting role %s %s access to %s", role, p.Access, p.keys())
 	}
 	return Decision{}, false
 }
@@ -91,15 +91,15 @@ func revokePermissions(role string, want, have []Permission) (Decision, bool) {
 		switch {
 		case slices.Contains(have, p) && countPermissions(have, p.sameKeys) == 1:
 		case p.mustBeRevokedFirst(have):
-			return takeAuthStep(RevokePermission{role, p}, reasons.KeepingRoles, "revoking the access of role %s to %s, to grant %s access next",
+			return takeStep(RevokePermission{role, p}, reasons.KeepingRoles, "revoking the access of role %s to %s, to grant %s access next",
 				role, p.keys(), p.Access)
 		default:
-			return takeAuthStep(GrantPermission{role, p}, reasons.KeepingRoles, "limiting role %s to %s access to %s", role, p.Access, p.keys())
+			return takeStep(GrantPermission{role, p}, reasons.KeepingRoles, "limiting role %s to %s access to %s", role, p.Access, p.keys())
 		}
 	}
 	for _, p := range have {
 		if !slices.ContainsFunc(want, p.sameKeys) {
-			return takeAuthStep(RevokePermission{role, p}, reasons.KeepingRoles, "revoking the access of role %s to %s: spec.auth does not declare it",
+			return takeStep(RevokePermission{role, p}, reasons.KeepingRoles, "revoking the access of role %s to %s: spec.auth does not declare it",
 				role, p.keys())
 		}
 	}
@@ -168,17 +168,17 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	known, ours := a.Record.Users[want.Name]
 	switch {
 	case !ours && exists: // it came with a snapshot, and is kept even before its Secret exists
-		return takeAuthStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
+		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
 	case want.Password == "" || (exists && known == want.Password) || have.NoPassword:
 		return Decision{}, false
 	case !ours:
-		return takeAuthStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
+		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
 	case known != "":
-		return takeAuthStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the password of user %s changes", want.Name)
+		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the password of user %s changes", want.Name)
 	case !exists:
-		return takeAuthStep(AddUser{want.Name, want.Password}, reasons.KeepingUsers, "creating user %s", want.Name)
+		return takeStep(AddUser{want.Name, want.Password}, reasons.KeepingUsers, "creating user %s", want.Name)
 	case !a.Observed.Enabled:
-		return takeAuthStep(DeleteUser{want.Name}, reasons.KeepingUsers, "deleting user %s to create it again with its password", want.Name)
+		return takeStep(DeleteUser{want.Name}, reasons.KeepingUsers, "deleting user %s to create it again with its password", want.Name)
 	default:
 		return a.ensurePassword(want, have)
 	}
@@ -188,15 +188,15 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 func (a State) ensurePassword(want, have User) (Decision, bool) {
 	mayHaveNewer := want.ByCertificate && a.isInheriting()
 	if have.Password == want.Password || mayHaveNewer {
-		return takeAuthStep(RecordPassword{want.Name, want.Password}, reasons.KeepingUsers, "recording that user %s has its password", want.Name)
+		return takeStep(RecordPassword{want.Name, want.Password}, reasons.KeepingUsers, "recording that user %s has its password", want.Name)
 	}
-	return takeAuthStep(SetPassword{want.Name, want.Password}, reasons.KeepingUsers, "setting the password of user %s", want.Name)
+	return takeStep(SetPassword{want.Name, want.Password}, reasons.KeepingUsers, "setting the password of user %s", want.Name)
 }
 
 func (a State) grantRoles(want User, have []string) (Decision, bool) {
 	for _, role := range want.Roles {
 		if !slices.Contains(have, role) && a.canGrant(role) {
-			return takeAuthStep(GrantRole{want.Name, role}, reasons.KeepingUsers, "granting role %s to user %s", role, want.Name)
+			return takeStep(GrantRole{want.Name, role}, reasons.KeepingUsers, "granting role %s to user %s", role, want.Name)
 		}
 	}
 	return Decision{}, false
@@ -220,7 +220,7 @@ func revokeUndeclared(a State) (Decision, bool) {
 		}
 		for _, role := range have.Roles {
 			if !slices.Contains(want.Roles, role) {
-				return takeAuthStep(RevokeRole{want.Name, role}, reasons.KeepingUsers, "revoking role %s from user %s: spec.auth does not declare it",
+				return takeStep(RevokeRole{want.Name, role}, reasons.KeepingUsers, "revoking role %s from user %s: spec.auth does not declare it",
 					role, want.Name)
 			}
 		}
@@ -235,17 +235,17 @@ func deleteUndeclared(a State) (Decision, bool) {
 		if _, exists := a.Observed.user(name); name == rootName || declared {
 			continue
 		} else if exists {
-			return takeAuthStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: spec.auth no longer declares it", name)
+			return takeStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: spec.auth no longer declares it", name)
 		}
-		return takeAuthStep(ForgetUser{name}, reasons.KeepingUsers, "recording that user %s is gone", name)
+		return takeStep(ForgetUser{name}, reasons.KeepingUsers, "recording that user %s is gone", name)
 	}
 	for _, name := range a.Record.Roles {
 		switch declared := slices.ContainsFunc(a.Want.Roles, func(r Role) bool { return r.Name == name }); {
 		case declared:
 		case a.Observed.hasRole(name):
-			return takeAuthStep(DeleteRole{name}, reasons.KeepingRoles, "deleting role %s: spec.auth no longer declares it", name)
+			return takeStep(DeleteRole{name}, reasons.KeepingRoles, "deleting role %s: spec.auth no longer declares it", name)
 		default:
-			return takeAuthStep(ForgetRole{name}, reasons.KeepingRoles, "recording that role %s is gone", name)
+			return takeStep(ForgetRole{name}, reasons.KeepingRoles, "recording that role %s is gone", name)
 		}
 	}
 	return Decision{}, false

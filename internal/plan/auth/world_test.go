@@ -60,11 +60,11 @@ var authWants = []Want{
 // auth returns the planner's input for w: the spec, the record, and as much of etcd as the operator reads.
 func (w authWorld) auth() State {
 	a := State{AllHealthy: w.allHealthy, Restored: w.restored, Want: authWants[w.want], Record: w.record()}
-	a.Observed.Enabled, a.Observed.LoggedIn = w.authOn, !w.authOn || w.certificate
+	a.Observed.Enabled, a.Observed.Authenticated = w.authOn, !w.authOn || w.certificate
 	if w.authOn && slices.Contains(a.Passwords(), w.root.password) {
-		a.Observed.LoggedIn, a.Observed.Password = true, w.root.password
+		a.Observed.Authenticated, a.Observed.Password = true, w.root.password
 	}
-	if a.Observed.LoggedIn {
+	if a.Observed.Authenticated {
 		a.Observed.Users, a.Observed.Roles = w.users(), w.roles()
 	}
 	for i, u := range a.Observed.Users {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// RemedyRevisions is by how many revisions the operator compacts for a member that lacks a hash.
-const RemedyRevisions = 2
+// RemediationRevisions is by how many revisions the operator compacts for a member that lacks a hash.
+const RemediationRevisions = 2
 
 // recentStart is how long after the start of a member a new tracker expects the leader to ask. Later, it waits for a full hash as proof.
 const recentStart = 5 * time.Minute
@@ -25,9 +25,9 @@ type hashCheck struct {
 	lackedAt int64 // the last compaction whose hash a member has lacked
 }
 
-// isRemedy reports whether the operator has compacted to this revision for a member that lacked a hash.
-func (c *hashCheck) isRemedy(revision int64) bool {
-	return c.lackedAt > 0 && revision > c.lackedAt && revision <= c.lackedAt+RemedyRevisions
+// isRemediation reports whether the operator has compacted to this revision for a member that lacked a hash.
+func (c *hashCheck) isRemediation(revision int64) bool {
+	return c.lackedAt > 0 && revision > c.lackedAt && revision <= c.lackedAt+RemediationRevisions
 }
 
 // follow takes a round with the metrics of the leader. It returns a member that will be asked for a hash that it lacks.
@@ -35,7 +35,7 @@ func (c *hashCheck) follow(r Round) (lacking string) {
 	leader := r.leader()
 	if revision := leader.Metrics.CompactRevision; leader.Name != c.leader || revision != c.revision {
 		isLongAgo := c.leader == "" && !slices.ContainsFunc(r.Members, func(m Member) bool { return m.UpFor < recentStart })
-		*c = hashCheck{leader: leader.Name, revision: revision, hasPassed: isLongAgo || c.isRemedy(revision), lackedAt: c.lackedAt}
+		*c = hashCheck{leader: leader.Name, revision: revision, hasPassed: isLongAgo || c.isRemediation(revision), lackedAt: c.lackedAt}
 	}
 	if leader.Metrics.CompactionsBegun == 0 { // it has no hash to ask for
 		c.rehashes = ""

@@ -12,9 +12,9 @@ const KeptHistory = 30 * time.Second
 
 const (
 	routineInterval = time.Minute     // between two readings of the metrics
-	markedInterval  = 5 * time.Second // while an early compaction is planned
-	// clientMemory is how long the next compaction of a client is expected. It covers an hourly job.
-	clientMemory = 2 * time.Hour
+	plannedInterval = 5 * time.Second // while an early compaction is planned
+	// clientCompactionWindow is how long the next compaction of a client is expected. It covers an hourly job.
+	clientCompactionWindow = 2 * time.Hour
 	// putsPerOldValue is from how many puts on a single old value among them is not worth a compaction.
 	putsPerOldValue = 20
 )
@@ -34,19 +34,19 @@ type Metrics struct {
 
 // Member is a voter or a learner.
 type Member struct {
-	Name           string
-	Leads, Answers bool
-	UpFor          time.Duration
-	Metrics        *Metrics // nil if they were not read
+	Name            string
+	Leads, Responds bool
+	UpFor           time.Duration
+	Metrics         *Metrics // nil if they were not read
 }
 
 // Round is one observation of a cluster.
 type Round struct {
-	Time     time.Time
-	Members  []Member
-	Revision int64
-	InUse    int64 // bytes in the fullest database
-	Mark     int64 // revision of the compaction that the operator has planned or done; 0 if there is none
+	Time            time.Time
+	Members         []Member
+	Revision        int64
+	InUse           int64 // bytes in the fullest database
+	PlannedRevision int64 // revision of the compaction that the operator has planned or done; 0 if there is none
 
 	CheckTime      time.Duration // between two checks of the hashes of compactions
 	HasFullHashing bool          // the spec asks for periodic hashes of all data
@@ -97,13 +97,13 @@ type revisions struct{ after, upTo int64 }
 func (t Tracker) NeedsMetrics(r Round) bool {
 	since := r.Time.Sub(t.read.Time)
 	isSame := func(before, m Member) bool {
-		return m.Name == before.Name && m.Leads == before.Leads && m.Answers == before.Answers && m.UpFor >= before.UpFor
+		return m.Name == before.Name && m.Leads == before.Leads && m.Responds == before.Responds && m.UpFor >= before.UpFor
 	}
 	switch {
-	case t.LacksHash != "", r.Mark != t.read.Mark, !slices.EqualFunc(t.read.Members, r.Members, isSame):
+	case t.LacksHash != "", r.PlannedRevision != t.read.PlannedRevision, !slices.EqualFunc(t.read.Members, r.Members, isSame):
 		return true
-	case r.Mark > 0:
-		return since >= markedInterval
+	case r.PlannedRevision > 0:
+		return since >= plannedInterval
 	}
 	return since >= routineInterval
 }
@@ -126,7 +126,7 @@ func (t Tracker) Next(r Round) Tracker {
 		t.leader = *now
 	}
 	t.SendsSnapshot = slices.ContainsFunc(r.Members, func(m Member) bool { return m.Metrics != nil && m.Metrics.SendsSnapshot })
-	t.ClientCompacts = r.Time.Sub(t.clientCompact) < clientMemory
+	t.ClientCompacts = r.Time.Sub(t.clientCompact) < clientCompactionWindow
 	t.read = r
 	return t
 }
@@ -145,7 +145,7 @@ func (t *Tracker) noteGrowth(r Round) {
 // noteCompaction takes each compaction for that of a client, unless the operator is known to have planned it.
 func (t *Tracker) noteCompaction(r Round, now Metrics) {
 	revision := now.CompactRevision
-	isOwn := revision == r.Mark || revision == t.read.Mark || t.check.isRemedy(revision)
+	isOwn := revision == r.PlannedRevision || revision == t.read.PlannedRevision || t.check.isRemediation(revision)
 	switch {
 	case isOwn || revision <= t.CompactRevision:
 	case t.leader.Revision == 0 && now.CompactedAt.Before(r.Time): // it is older than the first round

@@ -18,15 +18,15 @@ func newScene() *scene {
 	s.members = map[string]*Metrics{"a": {Revision: 500}, "b": {Revision: 500}, "c": {Revision: 500}}
 	s.pass(0)
 	s.compact(100)
-	s.pass(clientMemory)
+	s.pass(clientCompactionWindow)
 	return s
 }
 
 func (s *scene) pass(d time.Duration) {
 	s.round.Time, s.round.Members = s.round.Time.Add(d), nil
 	for _, name := range []string{"a", "b", "c"} {
-		m := Member{Name: name, Leads: name == s.leads, Answers: s.members[name] != nil, UpFor: time.Hour}
-		if m.Answers {
+		m := Member{Name: name, Leads: name == s.leads, Responds: s.members[name] != nil, UpFor: time.Hour}
+		if m.Responds {
 			m.Metrics = new(*s.members[name])
 		}
 		s.round.Members = append(s.round.Members, m)
@@ -84,9 +84,9 @@ func TestCompactionsOfTheOperatorAreNotThoseOfAClient(t *testing.T) {
 	s := newScene()
 	s.restart("a", "b")
 	s.compact(102)
-	s.round.Mark = 200
+	s.round.PlannedRevision = 200
 	s.pass(0)
-	s.round.Mark = 300
+	s.round.PlannedRevision = 300
 	if s.compact(200); s.ClientCompacts {
 		t.Error("a client is expected to compact")
 	}

@@ -36,7 +36,7 @@ type Result struct {
 	Diverged  []uint64   // IDs of the members whose data differs from that of the majority, sorted
 	Groups    [][]uint64 // IDs of the members with equal data, if the data differs and no group has a majority
 	Message   string
-	Answers   []Hash // the hashes that were compared
+	Hashes    []Hash // the hashes that were compared
 	// Incomparable means that some hashes cover other revisions than the rest. This happens while etcd is written to or compacted.
 	Incomparable bool
 }
@@ -44,11 +44,11 @@ type Result struct {
 // Compare compares the hashes of all listed voters. Only hashes over the same revisions are comparable.
 // A majority counts only if it also outvotes the other voters when each copy counts with its origin.
 func Compare(hashes []Hash, origins Origins) Result {
-	answers := slices.DeleteFunc(slices.Clone(hashes), func(h Hash) bool { return h.Missing != "" })
-	hashed := slices.DeleteFunc(slices.Clone(answers), func(h Hash) bool { return h.Revision == 0 })
+	responses := slices.DeleteFunc(slices.Clone(hashes), func(h Hash) bool { return h.Missing != "" })
+	hashed := slices.DeleteFunc(slices.Clone(responses), func(h Hash) bool { return h.Revision == 0 })
 	group := largestGroup(hashed, func(h Hash) [2]int64 { return [2]int64{h.Revision, h.Compact} })
 	same := largestGroup(group, func(h Hash) uint32 { return h.Hash })
-	c := Result{Agreement: Unclear, Compared: hashIDs(group), Incomparable: len(group) < len(answers), Answers: answers}
+	c := Result{Agreement: Unclear, Compared: hashIDs(group), Incomparable: len(group) < len(responses), Hashes: responses}
 	if len(group) > 0 {
 		c.Revision = group[0].Revision
 	}
@@ -74,8 +74,8 @@ func Compare(hashes []Hash, origins Origins) Result {
 		c.Groups = groupIDs(group)
 		c.Message += fmt.Sprintf("; these groups of members hold different data: %x", c.Groups)
 	}
-	if len(answers) > len(group) {
-		c.Message += fmt.Sprintf("; the hashes of %d cover a different range of revisions, and were not compared", len(answers)-len(group))
+	if len(responses) > len(group) {
+		c.Message += fmt.Sprintf("; the hashes of %d cover a different range of revisions, and were not compared", len(responses)-len(group))
 	}
 	for _, h := range hashes {
 		if h.Missing != "" {
@@ -150,9 +150,9 @@ func (c Result) Repeated(second Result) Result {
 
 // isUnsettled reports whether a member that differs returned two different hashes of the same revisions.
 func (c Result) isUnsettled(second Result) bool {
-	return slices.ContainsFunc(c.Answers, func(a Hash) bool {
+	return slices.ContainsFunc(c.Hashes, func(a Hash) bool {
 		isSuspect := slices.Contains(c.Diverged, a.ID) || len(c.Groups) > 0
-		return isSuspect && slices.ContainsFunc(second.Answers, func(b Hash) bool {
+		return isSuspect && slices.ContainsFunc(second.Hashes, func(b Hash) bool {
 			return b.ID == a.ID && b.Revision == a.Revision && b.Compact == a.Compact && b.Hash != a.Hash
 		})
 	})
@@ -161,9 +161,9 @@ func (c Result) isUnsettled(second Result) bool {
 const (
 	// CompareRetry is the shortest time from the end of a comparison to the next one while something waits for one.
 	CompareRetry = 10 * time.Second
-	// compareRest sets the pause before a comparison that is awaited but not urgent, as a multiple of the duration of the last one.
+	// pauseFactor sets the pause before a comparison that is awaited but not urgent, as a multiple of the duration of the last one.
 	// Comparisons burden the members, and this limits them to a tenth of the time.
-	compareRest = 9
+	pauseFactor = 9
 	// clockResolution is the resolution of the times in status. Within it, the order of a comparison and another event is unknown.
 	clockResolution = time.Second
 )
@@ -211,7 +211,7 @@ func (c Comparisons) Due() (time.Duration, bool) {
 		next = earlierTime(next, urgent)
 	}
 	if c.Awaited {
-		next = earlierTime(next, c.Last.Add(c.Took+max(CompareRetry, compareRest*c.Took)))
+		next = earlierTime(next, c.Last.Add(c.Took+max(CompareRetry, pauseFactor*c.Took)))
 	}
 	if c.Requested {
 		next = earlierTime(next, c.Last.Add(c.Took+clockResolution))

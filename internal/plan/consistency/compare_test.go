@@ -164,16 +164,16 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 // TestARunningCompactionIsNoDivergence uses the answers of three members with the same data. One of them was still busy with a compaction
 // that left no keys, so its hash changes from one comparison to the next. Only a hash that stays different shows other data.
 func TestARunningCompactionIsNoDivergence(t *testing.T) {
-	answers := func(third uint32) Result {
+	responses := func(third uint32) Result {
 		return Compare([]Hash{
 			{ID: 1, Hash: 0x40a4756d, Revision: 5002, Compact: 5002}, {ID: 2, Hash: 0x40a4756d, Revision: 5002, Compact: 5002},
 			{ID: 3, Hash: third, Revision: 5002, Compact: 5002},
 		}, nil)
 	}
-	if got := answers(0xc087df97).Repeated(answers(0x05dda77a)); got.Agreement != Unclear {
+	if got := responses(0xc087df97).Repeated(responses(0x05dda77a)); got.Agreement != Unclear {
 		t.Errorf("the hash of a member changes, and the result is %s: %s", got.Agreement, got.Message)
 	}
-	if got := answers(0xc087df97).Repeated(answers(0xc087df97)); got.Agreement != Diverged {
+	if got := responses(0xc087df97).Repeated(responses(0xc087df97)); got.Agreement != Diverged {
 		t.Errorf("a member holds other data, and the result is %s: %s", got.Agreement, got.Message)
 	}
 }

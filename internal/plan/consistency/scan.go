@@ -64,10 +64,10 @@ func (s *Scan) HashOf(id uint64) Hash {
 func (s *Scan) Drop(id uint64, why string) { s.hashes[id] = Hash{ID: id, Missing: why} }
 
 // Add takes the answers of all remaining voters for s.Page, and moves on.
-func (s *Scan) Add(answers map[uint64]PageHash) {
+func (s *Scan) Add(responses map[uint64]PageHash) {
 	var next []string
 	var bytes, left int64
-	for id, a := range answers {
+	for id, a := range responses {
 		sum := crc32.Update(s.hashes[id].Hash, crc32.IEEETable, binary.BigEndian.AppendUint32(nil, a.Hash))
 		s.hashes[id] = Hash{ID: id, Hash: sum, Revision: s.Page.Revision}
 		bytes = max(bytes, a.Bytes)
@@ -84,11 +84,11 @@ func (s *Scan) Add(answers map[uint64]PageHash) {
 			s.prefix++
 		}
 	case left > 0:
-		for id := range answers {
+		for id := range responses {
 			s.Drop(id, "its keys are out of order")
 		}
 		s.Done = true
-	case s.Page.To == "" || len(answers) == 0:
+	case s.Page.To == "" || len(responses) == 0:
 		s.Done = true
 	default:
 		s.Page.From = s.Page.To

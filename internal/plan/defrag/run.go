@@ -19,8 +19,8 @@ type Run struct {
 	Now        time.Time
 	Deadline   time.Time // no member begins after it; zero if there is none
 	Rule       plan.DefragRule
-	Unfinished []Ref  // all unfinished EtcdDefrags of the cluster
-	Turns      []Turn // as recorded; empty until it has started
+	Unfinished []Ref       // all unfinished EtcdDefrags of the cluster
+	MemberRuns []MemberRun // as recorded; empty until it has started
 
 	ClusterName string
 	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
@@ -49,8 +49,8 @@ const (
 	Failed  Outcome = "Failed"
 )
 
-// Turn is the entry of one member in the status of an EtcdDefrag.
-type Turn struct {
+// MemberRun is the entry of one member in the status of an EtcdDefrag.
+type MemberRun struct {
 	Member  string
 	Leader  bool // it led when the EtcdDefrag started
 	Outcome Outcome
@@ -81,8 +81,8 @@ type Progress struct {
 // Decision is the new status of an EtcdDefrag. It is complete with progress.Ready, and has failed with progress.Stalled.
 type Decision struct {
 	progress.Condition
-	Turns   []Turn
-	Request string // the member whose turn it is; empty if there is none
+	MemberRuns []MemberRun
+	Request    string // the member whose turn it is; empty if there is none
 }
 
 // RunRequeue is the time between two reconciles of an EtcdDefrag if no watch reports a change.
@@ -93,7 +93,7 @@ var NothingToReclaim = progress.Ready.Because(reasons.NothingToReclaim,
 	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
 
 // HasStarted reports whether the members are selected.
-func (r Run) HasStarted() bool { return len(r.Turns) > 0 }
+func (r Run) HasStarted() bool { return len(r.MemberRuns) > 0 }
 
 // MayStart reports whether the start depends only on the cluster.
 func (r Run) MayStart() bool { return !r.HasStarted() && !r.isTooLate() && r.earlierRun() == "" }
@@ -111,31 +111,31 @@ func (r Run) earlierRun() string {
 
 // Next decides how an EtcdDefrag goes on. It waits for earlier ones, selects the members once, and gives them their turns in order.
 func Next(r Run) Decision {
-	d := Decision{Turns: r.Turns}
+	d := Decision{MemberRuns: r.MemberRuns}
 	switch {
 	case !r.HasStarted() && r.isTooLate():
 		d.Condition = progress.Stalled.Because(reasons.DeadlineExceeded, "the defragmentation could not begin within spec.startingDeadlineSeconds")
 	case r.earlierRun() != "":
 		d.Condition = progress.Waiting.Because(reasons.AwaitingDefrag, "waiting for the end of EtcdDefrag "+r.earlierRun())
 	case r.HasStarted():
-		return r.followTurns()
+		return r.advance()
 	case r.Cluster == nil:
 		d.Condition = progress.Waiting.Because(reasons.ClusterMissing, "there is no EtcdCluster "+r.ClusterName)
 	default:
-		return r.selectTurns()
+		return r.selectMembers()
 	}
 	return d
 }
 
-// selectTurns lists the members, and decides by the sizes of their databases which of them are defragmented.
-func (r Run) selectTurns() Decision {
-	targets, standing := plan.SelectDefragTargets(*r.Cluster, r.Rule)
-	if standing.Reason != "" {
-		return Decision{Condition: standing}
+// selectMembers lists the members, and decides by the sizes of their databases which of them are defragmented.
+func (r Run) selectMembers() Decision {
+	targets, condition := plan.SelectDefragTargets(*r.Cluster, r.Rule)
+	if condition.Reason != "" {
+		return Decision{Condition: condition}
 	}
-	var turns []Turn
+	var runs []MemberRun
 	for _, m := range targets {
-		t := Turn{m.Name, m.Leader(), Pending, Result{Message: m.Message, SizeBefore: m.DBSize}}
+		t := MemberRun{m.Name, m.Leader(), Pending, Result{Message: m.Message, SizeBefore: m.DBSize}}
 		switch {
 		case m.Skip != "":
 			t.Outcome = Skipped
@@ -146,22 +146,22 @@ func (r Run) selectTurns() Decision {
 			t.Reason = m.Fail
 			t.Finished = r.Now
 		}
-		turns = append(turns, t)
+		runs = append(runs, t)
 	}
-	return Decision{Condition: summarizeTurns(turns), Turns: turns}
+	return Decision{Condition: summarize(runs), MemberRuns: runs}
 }
 
-// followTurns ends the turns that are over, up to the first one that is not.
-func (r Run) followTurns() Decision {
-	d := Decision{Turns: slices.Clone(r.Turns)}
-	for i, t := range d.Turns {
-		d.Turns[i] = r.updatedTurn(t)
-		if d.Turns[i].Outcome == Pending {
+// advance ends the turns that are over, up to the first one that is not.
+func (r Run) advance() Decision {
+	d := Decision{MemberRuns: slices.Clone(r.MemberRuns)}
+	for i, t := range d.MemberRuns {
+		d.MemberRuns[i] = r.updated(t)
+		if d.MemberRuns[i].Outcome == Pending {
 			d.Request = t.Member
 			break
 		}
 	}
-	d.Condition = summarizeTurns(d.Turns)
+	d.Condition = summarize(d.MemberRuns)
 	switch {
 	case d.Request == "" || r.Members[d.Request].Begun:
 	case r.Unready != "" && r.Unready != reasons.Defragmenting:
@@ -174,7 +174,7 @@ func (r Run) followTurns() Decision {
 	return d
 }
 
-func (r Run) updatedTurn(t Turn) Turn {
+func (r Run) updated(t MemberRun) MemberRun {
 	switch m, stays := r.Members[t.Member]; {
 	case t.Outcome != Pending:
 	case !stays:
@@ -196,18 +196,18 @@ func (r Run) updatedTurn(t Turn) Turn {
 	return t
 }
 
-func summarizeTurns(turns []Turn) progress.Condition {
+func summarize(runs []MemberRun) progress.Condition {
 	count := map[Outcome]int{}
 	reclaimed := int64(0)
 	failure := ""
-	for _, t := range turns {
+	for _, t := range runs {
 		count[t.Outcome]++
 		reclaimed += t.Reclaimed()
 		if t.Outcome == Failed {
 			failure = t.Member + ": " + t.Message
 		}
 	}
-	summary := fmt.Sprintf("%d of %d members defragmented, which freed %d MiB", count[Done], len(turns), reclaimed>>20)
+	summary := fmt.Sprintf("%d of %d members defragmented, which freed %d MiB", count[Done], len(runs), reclaimed>>20)
 	switch {
 	case count[Pending] > 0:
 		return progress.Progressing.Because(reasons.Defragmenting, summary+" so far")
@@ -215,7 +215,7 @@ func summarizeTurns(turns []Turn) progress.Condition {
 		return progress.Stalled.Because(reasons.DefragFailed, summary+"; "+failure)
 	case count[Done] > 0:
 		return progress.Ready.Because(reasons.Defragmented, summary)
-	case slices.ContainsFunc(turns, func(t Turn) bool { return t.Reason == reasons.MemberGone }):
+	case slices.ContainsFunc(runs, func(t MemberRun) bool { return t.Reason == reasons.MemberGone }):
 		return progress.Ready.Because(reasons.MemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
 	}
 	return NothingToReclaim

@@ -14,7 +14,7 @@ var testNow = time.Date(2026, 3, 1, 2, 0, 0, 0, time.UTC)
 // describe returns a text such as "working Defragmenting b=Pending a=Pending next=b: message".
 func describe(d Decision) string {
 	text := fmt.Sprint(d.Status, " ", d.Reason)
-	for _, t := range d.Turns {
+	for _, t := range d.MemberRuns {
 		text += fmt.Sprintf(" %s=%s", t.Member, t.Outcome)
 	}
 	return text + " next=" + d.Request + ": " + d.Message
@@ -74,7 +74,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 	} {
 		r.Now = testNow
 		for _, name := range []string{"a", "b"} {
-			r.Turns = append(r.Turns, Turn{Member: name, Outcome: Pending, Result: Result{SizeBefore: 9 << 20}})
+			r.MemberRuns = append(r.MemberRuns, MemberRun{Member: name, Outcome: Pending, Result: Result{SizeBefore: 9 << 20}})
 		}
 		if got := describe(Next(r)); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)

@@ -12,8 +12,8 @@ const (
 	Overloaded Cause = reasons.Overloaded
 )
 
-// IsOfCPU reports whether the cause is a lack of CPU.
-func (c Cause) IsOfCPU() bool { return c == CPULimit || c == Overloaded }
+// IsCPUStarvation reports whether the cause is a lack of CPU.
+func (c Cause) IsCPUStarvation() bool { return c == CPULimit || c == Overloaded }
 
 const (
 	// NearLimit is the share of its CPU limit from which throttling explains the delays of a member: its bursts reach the limit.
@@ -62,13 +62,13 @@ func (r round) whyStarved(v reading) Cause {
 // hasStalledSyncs reports whether more than one sync in ten was slow. A disk that is only a little above its limit has no such syncs.
 func (v reading) hasStalledSyncs() bool {
 	fast := v.Sample.FastSyncs - v.before.FastSyncs
-	return v.syncs().noticed() >= v.Recommended().LogSync && 10*fast < 9*v.syncs().count
+	return v.syncs().significantMean() >= v.Recommended().LogSync && 10*fast < 9*v.syncs().count
 }
 
 // hasDelays reports whether a figure of this round is above what is recommended.
 func (v reading) hasDelays() bool {
 	limits := v.Recommended()
-	return v.syncs().noticed() >= limits.LogSync || v.commits().noticed() >= limits.Commit || v.roundTrip() >= limits.RoundTrip
+	return v.syncs().significantMean() >= limits.LogSync || v.commits().significantMean() >= limits.Commit || v.roundTrip() >= limits.RoundTrip
 }
 
 // mayWaitForCPU also holds while the verdict lasts, because etcd's average of the round trips needs as long to fall.
@@ -76,8 +76,8 @@ func (r round) mayWaitForCPU(v reading) bool {
 	return v.wasStarved || r.whyStarved(v) != ""
 }
 
-// hasTrueTrips reports whether v has round trips in which neither side has waited for CPU.
-func (r round) hasTrueTrips(v reading) bool {
+// hasReliableTrips reports whether v has round trips in which neither side has waited for CPU.
+func (r round) hasReliableTrips(v reading) bool {
 	return !r.mayWaitForCPU(v) && r.countOthers(v, r.mayWaitForCPU) < len(r.voters)-1
 }
 
@@ -103,15 +103,15 @@ func (s slowSyncs) next(r round, v reading) slowSyncs {
 }
 
 // hasSlowDiskAnyway reports whether no lack of CPU explains the syncs of the member.
-func (t *track) hasSlowDiskAnyway() bool {
+func (t *memberHistory) hasSlowDiskAnyway() bool {
 	if t.Slow == SlowDisk {
 		return t.slowSyncs.count > 0
 	}
 	return t.slowSyncs.count >= enoughSyncs && t.slowSyncs.span >= SlowAfter
 }
 
-// mayAnswerLate reports whether the next metrics of v are worth a longer wait. Those of a member that hangs are not.
-func (r round) mayAnswerLate(v reading) bool {
+// mayRespondLate reports whether the next metrics of v are worth a longer wait. Those of a member that hangs are not.
+func (r round) mayRespondLate(v reading) bool {
 	mayBeThrottled := v.before == nil && v.CPULimit > 0
 	return !r.isUnheard(v) && (mayBeThrottled || r.mayWaitForCPU(v))
 }

@@ -91,7 +91,7 @@ func TestALackOfCPUEndsWithoutAWarningOfTheNetwork(t *testing.T) {
 	c.b.throttle()
 	c.play(time.Minute)
 	c.b.CPULimit, c.b.tripTime, c.b.cpuWait, c.b.ReadTook = 2, c.b.cpuWait, 0, time.Millisecond
-	for range calmAfter / Interval {
+	for range recoveredAfter / Interval {
 		c.b.tripTime -= c.b.tripTime / 8 // etcd's moving average
 		if c.play(Interval); c.Of("b").Delays != (Delays{}) {
 			t.Fatalf("got %+v", c.Of("b"))
@@ -106,8 +106,8 @@ func TestMetricsGetMoreTimeOnlyWhileTheLeaderHearsTheMember(t *testing.T) {
 	c := newCluster()
 	c.b.CPULimit, c.b.hasNoMetrics = 0.1, true
 	for _, c.b.isUnheard = range []bool{false, true} {
-		if c.play(Interval); c.MayAnswerLate("b") == c.b.isUnheard || c.MayAnswerLate("c") {
-			t.Errorf("unheard: %t; more time: %t", c.b.isUnheard, c.MayAnswerLate("b"))
+		if c.play(Interval); c.MayRespondLate("b") == c.b.isUnheard || c.MayRespondLate("c") {
+			t.Errorf("unheard: %t; more time: %t", c.b.isUnheard, c.MayRespondLate("b"))
 		}
 	}
 }

@@ -32,40 +32,40 @@ func averagesFrom(d Delays) averages {
 }
 
 // noteDelays adds a round to the averages. It drops those that include a wait for CPU.
-func (t *track) noteDelays(r round, v reading) {
+func (t *memberHistory) noteDelays(r round, v reading) {
 	limits := v.Recommended()
 	if v.before != nil {
 		a := &t.averages.elections
-		a.value = a.value*fade(r.span, electionMemory) + float64(v.Sample.Elections-v.before.Elections)
-		t.Delays.Elections = noticeable(a, r.span, t.Delays.Elections, int(math.Round(a.value)), limits.Elections)
+		a.value = a.value*decay(r.span, electionMemory) + float64(v.Sample.Elections-v.before.Elections)
+		t.Delays.Elections = reportedValue(a, r.span, t.Delays.Elections, int(math.Round(a.value)), limits.Elections)
 	}
 	if !v.isTypical() {
 		return
 	}
-	note := func(shown *time.Duration, a *average, latest, limit time.Duration, isTrue bool) {
-		a.value = float64(latest) + (a.value-float64(latest))*fade(r.span, delayMemory)
-		if !isTrue {
+	note := func(shown *time.Duration, a *average, latest, limit time.Duration, isReliable bool) {
+		a.value = float64(latest) + (a.value-float64(latest))*decay(r.span, delayMemory)
+		if !isReliable {
 			a.value = 0
 		}
-		*shown = noticeable(a, r.span, *shown, time.Duration(a.value).Round(time.Millisecond), limit)
+		*shown = reportedValue(a, r.span, *shown, time.Duration(a.value).Round(time.Millisecond), limit)
 	}
 	isOfDisk := !r.mayWaitForCPU(v) || t.hasSlowDiskAnyway()
-	note(&t.Delays.LogSync, &t.averages.logSync, v.syncs().noticed(), limits.LogSync, isOfDisk)
-	note(&t.Delays.Commit, &t.averages.commit, v.commits().noticed(), limits.Commit, isOfDisk)
-	note(&t.Delays.RoundTrip, &t.averages.roundTrip, v.roundTrip(), limits.RoundTrip, r.hasTrueTrips(v))
+	note(&t.Delays.LogSync, &t.averages.logSync, v.syncs().significantMean(), limits.LogSync, isOfDisk)
+	note(&t.Delays.Commit, &t.averages.commit, v.commits().significantMean(), limits.Commit, isOfDisk)
+	note(&t.Delays.RoundTrip, &t.averages.roundTrip, v.roundTrip(), limits.RoundTrip, r.hasReliableTrips(v))
 }
 
-func fade(span, memory time.Duration) float64 { return math.Exp(-span.Seconds() / memory.Seconds()) }
+func decay(span, memory time.Duration) float64 { return math.Exp(-span.Seconds() / memory.Seconds()) }
 
-// noticeable returns the figure to show. It appears at the limit, and changes only by half or more, so that the status is rarely
-// rewritten. It goes after calmAfter below the limit, or at once below half of it.
-func noticeable[T int | time.Duration](a *average, span time.Duration, shown, value, limit T) T {
+// reportedValue returns the figure to show. It appears at the limit, and changes only by half or more, so that the status is rarely
+// rewritten. It goes after recoveredAfter below the limit, or at once below half of it.
+func reportedValue[T int | time.Duration](a *average, span time.Duration, shown, value, limit T) T {
 	a.belowFor += span
 	if value >= limit {
 		a.belowFor = 0
 	}
 	switch {
-	case shown == 0 && value < limit, 2*value < limit, a.belowFor >= calmAfter:
+	case shown == 0 && value < limit, 2*value < limit, a.belowFor >= recoveredAfter:
 		return 0
 	case 2*value >= 3*shown, 3*value <= 2*shown && value >= limit:
 		return value

@@ -21,8 +21,8 @@ const (
 	Interval = 5 * time.Second
 	// shortestInterval leaves the members time to do some work between two rounds.
 	shortestInterval = 4 * time.Second
-	// restInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a reconcile.
-	restInterval = 5 * time.Minute
+	// idleInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a reconcile.
+	idleInterval = 5 * time.Minute
 	// slowRead is the duration of a linearizable read that prompts a round.
 	slowRead = 100 * time.Millisecond
 )
@@ -51,8 +51,8 @@ type Sample struct {
 	Snapshots map[uint64]int64
 }
 
-// about returns s without the counters for others than these voters. etcd keeps those of every member that it ever had.
-func (s *Sample) about(voters []Probe) *Sample {
+// restrictedTo returns s without the counters for others than these voters. etcd keeps those of every member that it ever had.
+func (s *Sample) restrictedTo(voters []Probe) *Sample {
 	if s == nil {
 		return nil
 	}
@@ -82,7 +82,7 @@ type Probe struct {
 
 	Serves, Leads bool
 	ReadTook      time.Duration // if it serves
-	Answers       bool          // its etcd has answered a request, if only by asking for a login
+	Responds      bool          // its etcd has answered a request, if only by asking for a login
 	Unready       bool          // its kubelet reports that etcd runs, and is not ready
 	WasReady      bool          // this process has been ready before
 
@@ -90,7 +90,7 @@ type Probe struct {
 }
 
 // isSuspect reports whether p fails although it may have clients. A process that has never served has none.
-func (p Probe) isSuspect() bool { return !p.Serves && (p.Answers || (p.Unready && p.WasReady)) }
+func (p Probe) isSuspect() bool { return !p.Serves && (p.Responds || (p.Unready && p.WasReady)) }
 
 // Cause says why a member is stuck or slow. Its values appear in the status.
 type Cause string
@@ -109,18 +109,18 @@ type Verdict struct {
 	Delays Delays
 }
 
-// track is what the rounds so far say about one member.
-type track struct {
+// memberHistory is what the rounds so far say about one member.
+type memberHistory struct {
 	Verdict
 	last   *Sample // the last one that was read
 	lastAt time.Time
 	cores  float64 // the CPU that it used up to then
 
-	answersLate                            bool
+	respondsLate                           bool
 	slowSyncs                              slowSyncs
 	likeMajorityFor                        time.Duration
 	leads                                  bool
-	stuckFor, slowFor, outlierFor, calmFor time.Duration
+	stuckFor, slowFor, outlierFor, fastFor time.Duration
 	trips                                  map[uint64]time.Duration // the last round trip to each voter
 	averages                               averages
 }
@@ -128,24 +128,24 @@ type track struct {
 // History is what the rounds so far say about the voters of a cluster. Its methods leave it unchanged.
 type History struct {
 	at        time.Time // of the last round
-	tracks    map[string]track
+	members   map[string]memberHistory
 	needsMore bool // the last round followed a slow read, and the one before is too old to tell what has changed
 }
 
 // Resume returns a History that goes on from earlier verdicts, by the names of the members. No step follows from these alone.
 func Resume(verdicts map[string]Verdict) History {
-	h := History{tracks: map[string]track{}}
+	h := History{members: map[string]memberHistory{}}
 	for name, v := range verdicts {
-		h.tracks[name] = track{Verdict: v, averages: averagesFrom(v.Delays)}
+		h.members[name] = memberHistory{Verdict: v, averages: averagesFrom(v.Delays)}
 	}
 	return h
 }
 
 // Of returns the verdict on a member.
-func (h History) Of(name string) Verdict { return h.tracks[name].Verdict }
+func (h History) Of(name string) Verdict { return h.members[name].Verdict }
 
-// MayAnswerLate reports whether a member may lack the CPU to send its metrics in the usual time.
-func (h History) MayAnswerLate(name string) bool { return h.tracks[name].answersLate }
+// MayRespondLate reports whether a member may lack the CPU to send its metrics in the usual time.
+func (h History) MayRespondLate(name string) bool { return h.members[name].respondsLate }
 
 // Urgency says whether a round is due.
 type Urgency uint8
@@ -163,9 +163,9 @@ func (h History) Due(now time.Time, probes []Probe) Urgency {
 	switch {
 	case since < shortestInterval:
 		return NotDue
-	case h.needsMore, h.has(track.isTroubled), slices.ContainsFunc(probes, Probe.isSuspect):
+	case h.needsMore, h.has(memberHistory.isTroubled), slices.ContainsFunc(probes, Probe.isSuspect):
 		return Urgent
-	case since >= restInterval, hasSlowRead(probes):
+	case since >= idleInterval, hasSlowRead(probes):
 		return Routine
 	}
 	return NotDue
@@ -173,19 +173,19 @@ func (h History) Due(now time.Time, probes []Probe) Urgency {
 
 // IsOpen reports whether the next round should follow within Interval, because a step may depend on it.
 func (h History) IsOpen() bool {
-	return h.needsMore || h.has(func(t track) bool { return t.stuckFor > 0 || (t.outlierFor > 0 && t.outlierFor < StaysSlow) })
+	return h.needsMore || h.has(func(t memberHistory) bool { return t.stuckFor > 0 || (t.outlierFor > 0 && t.outlierFor < StaysSlow) })
 }
 
 // SuspectsSlowness reports whether a member is slow, or was in the last round.
 func (h History) SuspectsSlowness() bool {
-	return h.has(func(t track) bool { return t.Slow != "" || t.slowFor > 0 })
+	return h.has(func(t memberHistory) bool { return t.Slow != "" || t.slowFor > 0 })
 }
 
-func (h History) has(is func(track) bool) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(h.tracks)), is)
+func (h History) has(is func(memberHistory) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(h.members)), is)
 }
 
-func (t track) isTroubled() bool {
+func (t memberHistory) isTroubled() bool {
 	return t.Stuck != "" || t.Slow != "" || t.stuckFor > 0 || t.slowFor > 0
 }
 
@@ -196,10 +196,10 @@ func hasSlowRead(probes []Probe) bool {
 // WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence for a step begins
 // again. The evidence of slowness stays: with only slow members, the operator's reads fail now and then.
 func (h History) WithoutQuorum() History {
-	next := History{tracks: map[string]track{}}
-	for name, t := range h.tracks {
+	next := History{members: map[string]memberHistory{}}
+	for name, t := range h.members {
 		kept := Verdict{Slow: t.Slow, Delays: t.Delays}
-		next.tracks[name] = track{
+		next.members[name] = memberHistory{
 			Verdict: kept, slowFor: t.slowFor, slowSyncs: t.slowSyncs, likeMajorityFor: t.likeMajorityFor, averages: t.averages,
 		}
 	}
@@ -210,22 +210,22 @@ func (h History) WithoutQuorum() History {
 func (h History) Next(now time.Time, probes []Probe) History {
 	r := round{span: now.Sub(h.at).Abs()}
 	for _, p := range probes {
-		r.voters = append(r.voters, newReading(now, p, h.tracks[p.Name], probes))
+		r.voters = append(r.voters, newReading(now, p, h.members[p.Name], probes))
 	}
-	next := History{at: now, tracks: map[string]track{}, needsMore: hasSlowRead(probes) && r.span > 4*Interval}
+	next := History{at: now, members: map[string]memberHistory{}, needsMore: hasSlowRead(probes) && r.span > 4*Interval}
 	for _, v := range r.voters {
-		t := h.tracks[v.Name]
+		t := h.members[v.Name]
 		t.judgeService(r, v)
 		t.judgeSpeed(r, v)
 		t.noteDelays(r, v)
-		t.answersLate = r.mayAnswerLate(v)
+		t.respondsLate = r.mayRespondLate(v)
 		if v.Sample != nil {
-			t.last = v.Sample.about(probes)
+			t.last = v.Sample.restrictedTo(probes)
 			t.lastAt = now
 			t.cores = v.cores
 			t.trips = v.trips
 		}
-		next.tracks[v.Name] = t
+		next.members[v.Name] = t
 	}
 	return next
 }
@@ -262,8 +262,8 @@ type reading struct {
 	wasStarved         bool    // its verdict so far is a lack of CPU
 }
 
-func newReading(now time.Time, p Probe, t track, all []Probe) reading {
-	v := reading{Probe: p, wasStarved: t.Slow.IsOfCPU()}
+func newReading(now time.Time, p Probe, t memberHistory, all []Probe) reading {
+	v := reading{Probe: p, wasStarved: t.Slow.IsCPUStarvation()}
 	if !p.Sample.continues(t.last) {
 		return v
 	}
@@ -276,7 +276,7 @@ func newReading(now time.Time, p Probe, t track, all []Probe) reading {
 			continue
 		}
 		v.trips[to.ID] = t.trips[to.ID]
-		trips := work{p.Sample.Trips[to.ID] - v.before.Trips[to.ID], p.Sample.TripTime[to.ID] - v.before.TripTime[to.ID]}
+		trips := operations{p.Sample.Trips[to.ID] - v.before.Trips[to.ID], p.Sample.TripTime[to.ID] - v.before.TripTime[to.ID]}
 		if trips.count > 0 {
 			v.trips[to.ID] = p.RoundTrip(trips.mean())
 		}

@@ -30,7 +30,7 @@ func newCluster() *cluster {
 	c := &cluster{now: time.Unix(1_800_000_000, 0)}
 	for i, v := range []**voter{&c.a, &c.b, &c.c} {
 		*v = &voter{
-			Probe: Probe{Name: string(rune('a' + i)), ID: uint64(i + 1), Serves: true, Answers: true, ReadTook: time.Millisecond},
+			Probe: Probe{Name: string(rune('a' + i)), ID: uint64(i + 1), Serves: true, Responds: true, ReadTook: time.Millisecond},
 			counted: Sample{
 				HasLeader: true, Received: map[uint64]uint64{}, Trips: map[uint64]uint64{}, TripTime: map[uint64]time.Duration{},
 			},
@@ -106,13 +106,13 @@ func TestOnlyEvidenceFromRaftMakesAFailingMemberStuck(t *testing.T) {
 		"its log stands":      {func(c *cluster) { c.b.entries = 0 }, LogStands},
 		"it loses packets":    {func(c *cluster) { c.b.isLate = true }, LosesPackets},
 		"it hangs": {func(c *cluster) {
-			c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard, c.b.Unready, c.b.WasReady = false, true, true, true, true
+			c.b.Responds, c.b.hasNoMetrics, c.b.isUnheard, c.b.Unready, c.b.WasReady = false, true, true, true, true
 		}, Hangs},
 
 		"its database is blocked":      {func(*cluster) {}, ""},
-		"only the operator is cut off": {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics = false, true }, ""},
-		"its node is off":              {func(c *cluster) { c.b.Answers, c.b.hasNoMetrics, c.b.isUnheard = false, true, true }, ""},
-		"it has never served":          {func(c *cluster) { c.b.Answers, c.b.Unready, c.b.counted.HasLeader = false, true, false }, ""},
+		"only the operator is cut off": {func(c *cluster) { c.b.Responds, c.b.hasNoMetrics = false, true }, ""},
+		"its node is off":              {func(c *cluster) { c.b.Responds, c.b.hasNoMetrics, c.b.isUnheard = false, true, true }, ""},
+		"it has never served":          {func(c *cluster) { c.b.Responds, c.b.Unready, c.b.counted.HasLeader = false, true, false }, ""},
 		"it is maintained":             {func(c *cluster) { c.b.counted.Occupied, c.b.entries, c.b.isLate = true, 0, true }, ""},
 		"it catches up": {func(c *cluster) {
 			c.a.counted.Logged += 1e6
@@ -161,7 +161,7 @@ func TestLuckyReadsDoNotHideAMemberThatLosesPackets(t *testing.T) {
 
 func TestAMemberStaysStuckAcrossARestartUntilItServes(t *testing.T) {
 	c := stuckCluster(t)
-	c.b.Answers, c.b.hasNoMetrics = false, true
+	c.b.Responds, c.b.hasNoMetrics = false, true
 	if c.play(10 * time.Minute); c.Of("b").Stuck != NoLeader || c.Of("b").StuckNow {
 		t.Errorf("without a process: %+v", c.Of("b"))
 	}
@@ -170,7 +170,7 @@ func TestAMemberStaysStuckAcrossARestartUntilItServes(t *testing.T) {
 		t.Errorf("with a process that has no leader either: %+v", c.Of("b"))
 	}
 	c.b.Serves, c.b.counted.HasLeader = true, true
-	if c.play(mostEvidence); c.Of("b") != (Verdict{}) || c.IsOpen() {
+	if c.play(maxStuckFor); c.Of("b") != (Verdict{}) || c.IsOpen() {
 		t.Errorf("after it has served: %+v", c.Of("b"))
 	}
 }
@@ -289,10 +289,10 @@ func TestASlowMemberRecoversOnlyAfterItWasMeasuredAsFast(t *testing.T) {
 	c.b.syncTime = time.Second
 	c.play(StaysSlow)
 	c.b.syncTime, c.b.hasNoMetrics = time.Millisecond, true
-	c.play(2 * calmAfter)
+	c.play(2 * recoveredAfter)
 	c.b.hasNoMetrics = false
 	c.b.counted.Started = c.now
-	if c.play(calmAfter); c.Of("b").Slow != SlowDisk || c.Of("b").OutlierFor != 0 {
+	if c.play(recoveredAfter); c.Of("b").Slow != SlowDisk || c.Of("b").OutlierFor != 0 {
 		t.Errorf("got %+v", c.Of("b"))
 	}
 	if c.play(Interval); c.Of("b").Slow != "" {
@@ -330,11 +330,11 @@ func TestAClusterAtRestIsRarelyMeasured(t *testing.T) {
 		want  Urgency
 	}{
 		"at rest":                   {pass, Probe{Serves: true}, NotDue},
-		"after a long time":         {restInterval, Probe{Serves: true}, Routine},
+		"after a long time":         {idleInterval, Probe{Serves: true}, Routine},
 		"a slow read":               {pass, Probe{Serves: true, ReadTook: slowRead}, Routine},
 		"a member starts":           {pass, Probe{Unready: true}, NotDue},
-		"a member fails":            {pass, Probe{Answers: true}, Urgent},
-		"the round has just passed": {time.Second, Probe{Answers: true}, NotDue},
+		"a member fails":            {pass, Probe{Responds: true}, Urgent},
+		"the round has just passed": {time.Second, Probe{Responds: true}, NotDue},
 	} {
 		c := newCluster()
 		if got := c.Due(c.now.Add(tc.after), []Probe{tc.probe}); got != tc.want {

@@ -21,8 +21,8 @@ const (
 	SlowAfter = 20 * time.Second
 	// StaysSlow is how long a member has to be far slower than the others before that counts as lasting.
 	StaysSlow = time.Minute
-	// calmAfter is how long it has to be fast again until the verdict ends.
-	calmAfter = 2 * time.Minute
+	// recoveredAfter is how long it has to be fast again until the verdict ends.
+	recoveredAfter = 2 * time.Minute
 
 	// slowSync is five times what etcd recommends for the slowest writes to the log.
 	slowSync = 50 * time.Millisecond
@@ -32,21 +32,21 @@ const (
 	aboutAsSlow = 2
 )
 
-// work is a number of operations, with their total time.
-type work struct {
+// operations is a number of operations, with their total time.
+type operations struct {
 	count uint64
 	took  time.Duration
 }
 
-func (w work) mean() time.Duration {
+func (w operations) mean() time.Duration {
 	if w.count == 0 || w.count > math.MaxInt32 { // no member does that much: its counter has gone back
 		return 0
 	}
 	return w.took / time.Duration(w.count)
 }
 
-// noticed is the mean, or 0 if it rests on too few operations to be shown.
-func (w work) noticed() time.Duration {
+// significantMean is the mean, or 0 if it rests on too few operations to be shown.
+func (w operations) significantMean() time.Duration {
 	const few = 10
 	if w.count < few && w.took < time.Second {
 		return 0
@@ -57,12 +57,12 @@ func (w work) noticed() time.Duration {
 // hasSlowSyncs needs no more than one sync, because a verdict takes several such rounds in a row.
 func (v reading) hasSlowSyncs() bool { return v.syncs().mean() >= slowSync }
 
-func (v reading) syncs() work {
-	return work{v.Sample.Syncs - v.before.Syncs, v.Sample.SyncTime - v.before.SyncTime}
+func (v reading) syncs() operations {
+	return operations{v.Sample.Syncs - v.before.Syncs, v.Sample.SyncTime - v.before.SyncTime}
 }
 
-func (v reading) commits() work {
-	return work{v.Sample.Commits - v.before.Commits, v.Sample.CommitTime - v.before.CommitTime}
+func (v reading) commits() operations {
+	return operations{v.Sample.Commits - v.before.Commits, v.Sample.CommitTime - v.before.CommitTime}
 }
 
 // roundTrip is the time to the nearest voter and back. Only a member whose own network is slow has no near one.
@@ -86,34 +86,34 @@ func (v reading) isTypical() bool {
 }
 
 // judgeSpeed counts for how long v has been slow, or fast again.
-func (t *track) judgeSpeed(r round, v reading) {
-	t.noteLead(v)
+func (t *memberHistory) judgeSpeed(r round, v reading) {
+	t.noteLeadership(v)
 	t.slowSyncs = t.slowSyncs.next(r, v)
 	cause := t.whySlow(r, v)
 	switch {
 	case cause != "":
 		t.slowFor += r.averageWeight()
-		t.calmFor = 0
+		t.fastFor = 0
 	case v.isTypical():
 		t.slowFor = 0
 		t.outlierFor = 0
-		t.calmFor += r.span
+		t.fastFor += r.span
 	}
 	t.compare(r, v, cause)
 	switch {
 	case cause != "" && t.slowFor >= SlowAfter:
 		t.Slow = cause
-	case t.calmFor >= calmAfter:
+	case t.fastFor >= recoveredAfter:
 		t.Slow = ""
 	}
 }
 
 // compare counts for how long the disk or network of v has been far slower than those of a majority, or like them.
-func (t *track) compare(r round, v reading, cause Cause) {
+func (t *memberHistory) compare(r round, v reading, cause Cause) {
 	isOutlier, isLikeMajority := r.rank(v, cause)
 	t.OutlierFor = 0
 	switch {
-	case cause.IsOfCPU(): // if the disk proves slow too, no time is lost
+	case cause.IsCPUStarvation(): // if the disk proves slow too, no time is lost
 		t.outlierFor = min(t.slowSyncs.span, SlowAfter)
 	case isOutlier:
 		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
@@ -130,15 +130,15 @@ func (t *track) compare(r round, v reading, cause Cause) {
 }
 
 // provenOutlierFor counts at most SlowAfter for a leader: the lead itself may make it slow.
-func (t *track) provenOutlierFor() time.Duration {
+func (t *memberHistory) provenOutlierFor() time.Duration {
 	if t.leads {
 		return min(t.outlierFor, SlowAfter)
 	}
 	return t.outlierFor
 }
 
-// noteLead lets a former leader go on with what was proven.
-func (t *track) noteLead(v reading) {
+// noteLeadership lets a former leader go on with what was proven.
+func (t *memberHistory) noteLeadership(v reading) {
 	if !v.Leads {
 		t.outlierFor = t.provenOutlierFor()
 	}
@@ -146,7 +146,7 @@ func (t *track) noteLead(v reading) {
 }
 
 // whySlow returns why v was slow in this round, or "".
-func (t *track) whySlow(r round, v reading) Cause {
+func (t *memberHistory) whySlow(r round, v reading) Cause {
 	starved := r.whyStarved(v)
 	switch {
 	case !v.isTypical():
@@ -157,7 +157,7 @@ func (t *track) whySlow(r round, v reading) Cause {
 		return starved
 	case v.hasSlowSyncs():
 		return SlowDisk
-	case v.hasSlowTrips() && r.hasTrueTrips(v):
+	case v.hasSlowTrips() && r.hasReliableTrips(v):
 		return SlowNetwork
 	}
 	return ""

@@ -42,14 +42,14 @@ func (c Cause) Advice() string {
 const (
 	// stuckAfter is by how much the rounds that accuse a member have to outweigh the others. An election takes two seconds.
 	stuckAfter = 20 * time.Second
-	// mostEvidence limits that balance. So a member that loses packets stays stuck after a lucky round, and one that recovers does not.
-	mostEvidence = 30 * time.Second
+	// maxStuckFor limits that balance. So a member that loses packets stays stuck after a lucky round, and one that recovers does not.
+	maxStuckFor = 30 * time.Second
 	// promptRead is how fast a majority has to answer before one member is blamed for being late. Otherwise the cluster is only busy.
 	promptRead = 200 * time.Millisecond
 )
 
 // judgeService weighs a round for or against v. A round in which its process is down, or cannot be measured, counts neither way.
-func (t *track) judgeService(r round, v reading) {
+func (t *memberHistory) judgeService(r round, v reading) {
 	var cause Cause
 	if t.isInDoubt(v) {
 		cause = r.whyStuck(v)
@@ -58,7 +58,7 @@ func (t *track) judgeService(r round, v reading) {
 	case t.Stuck == "" && r.isOnlyBusy(v):
 		t.stuckFor = 0
 	case cause != "":
-		t.stuckFor = min(t.stuckFor+r.weight(), mostEvidence)
+		t.stuckFor = min(t.stuckFor+r.weight(), maxStuckFor)
 	case v.Serves || v.before != nil:
 		t.stuckFor = max(t.stuckFor-r.span, 0)
 		if t.stuckFor == 0 {
@@ -73,7 +73,9 @@ func (t *track) judgeService(r round, v reading) {
 	}
 }
 
-func (t *track) isInDoubt(v reading) bool { return v.isSuspect() || (t.Stuck != "" && !v.Serves) }
+func (t *memberHistory) isInDoubt(v reading) bool {
+	return v.isSuspect() || (t.Stuck != "" && !v.Serves)
+}
 
 // whyStuck returns what keeps v from serving, or "" if it may only be busy.
 //

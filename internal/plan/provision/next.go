@@ -79,7 +79,7 @@ func chooseMemberStep(p Objects) Decision {
 	case p.Pod.Orphaned:
 		return Decision{Step: AdoptPod, Message: "the Pod of the member is older than its EtcdMember", RequeueAfter: progress.CacheDelay}
 	case p.RemovalConfirmed:
-		return removeParts(p)
+		return removeObjects(p)
 	}
 	return maintainMember(p)
 }
@@ -91,7 +91,7 @@ func maintainMember(p Objects) Decision {
 		return Decision{Message: "waiting until the Pod of an earlier EtcdMember with this name is gone"}
 	case p.nameConflict() != "":
 		return Decision{Failure: reasons.NameTaken, Message: p.nameConflict()}
-	case p.Volume.Bequeathed:
+	case p.Volume.Reusable:
 		return Decision{Step: TakeOverVolume, Message: "the member keeps its data beside that of an earlier one"}
 	case p.Volume.needsLabels():
 		return Decision{Step: LabelVolume, Message: "the labels or annotations of the PersistentVolumeClaim are out of date"}
@@ -119,9 +119,9 @@ func (p Objects) nameConflict() string {
 	}
 }
 
-// removeParts deletes the Pod first, because the volume must not go while etcd writes to it. On a node that does not respond, the Pod may
+// removeObjects deletes the Pod first, because the volume must not go while etcd writes to it. On a node that does not respond, the Pod may
 // continue to run after a forced deletion. That does no harm: etcd has removed the member, and no other one uses its name or its volume.
-func removeParts(p Objects) Decision {
+func removeObjects(p Objects) Decision {
 	switch {
 	case p.Pod.isOwn() && p.Pod.NodeDown:
 		return Decision{Step: ForceDeletePod, Message: "etcd has removed the member, and its node is down"}
@@ -148,7 +148,7 @@ func pauseMember(p Objects) Decision {
 	case p.Pod.Deleting:
 		return Decision{Message: "waiting for the Pod to stop"}
 	case p.Volume.Deleting:
-		return p.keepLastUser()
+		return p.keepPodOfDeletedPVC()
 	default:
 		return Decision{Step: DeletePod, Message: "the member is paused"}
 	}
@@ -161,8 +161,8 @@ func maintainPod(p Objects) Decision {
 		return Decision{Message: "waiting for the Pod to stop"}
 	case p.isVolumeLost():
 		return p.reportMissingVolume()
-	case p.Pod.Ended:
-		return replaceEndedPod(p)
+	case p.Pod.Terminated:
+		return replaceTerminatedPod(p)
 	case p.Pod.Gated:
 		return handleGatedPod(p)
 	case p.Pod.HasGrant && !p.Pod.UsedGrant:
@@ -189,7 +189,7 @@ func restartOutdatedPod(p Objects) Decision {
 	case p.Memory:
 		return Decision{}
 	case p.Volume.Deleting && (p.PodOutdated || p.retryReason() != ""):
-		return p.keepLastUser()
+		return p.keepPodOfDeletedPVC()
 	case p.PodOutdated && p.MissingMounts != "":
 		return Decision{Message: "not restarting the Pod: waiting until " + p.awaitedObjects(), RequeueAfter: progress.RetryDelay}
 	case p.PodOutdated:
@@ -201,14 +201,14 @@ func restartOutdatedPod(p Objects) Decision {
 	}
 }
 
-// keepLastUser keeps the Pod that uses a deleted PersistentVolumeClaim. Kubernetes deletes the data as soon as that Pod stops (finalizer
+// keepPodOfDeletedPVC keeps the Pod that uses a deleted PersistentVolumeClaim. Kubernetes deletes the data as soon as that Pod stops (finalizer
 // pvc-protection).
-func (p Objects) keepLastUser() Decision {
+func (p Objects) keepPodOfDeletedPVC() Decision {
 	return Decision{Message: "not stopping the Pod: the PersistentVolumeClaim " + p.Volume.Name +
 		" was deleted, and its data is lost as soon as the Pod stops"}
 }
 
-func replaceEndedPod(p Objects) Decision {
+func replaceTerminatedPod(p Objects) Decision {
 	if p.Memory && (p.GrantUsed || p.Recorded) && !p.NeverStarted {
 		return reportMemoryLost()
 	}

@@ -68,9 +68,9 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) Objects {
 			has := func(word string) bool { return slices.Contains(a.Vals, word) }
 			p.Pod = Pod{
 				Name: "a", Exists: true, Ours: !has("foreign") && !has("of-previous") && !has("orphaned"),
-				Orphaned: has("orphaned"), OfPreviousMember: has("of-previous"), Deleting: has("deleting"), Ended: has("ended"),
+				Orphaned: has("orphaned"), OfPreviousMember: has("of-previous"), Deleting: has("deleting"), Terminated: has("ended"),
 				NodeDead: has("node-dead"), NodeDown: has("node-down"), Gated: has("gated"), HasGrant: has("granted"),
-				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"), PrefersInVain: has("prefers-in-vain"),
+				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"), StaleNodePreference: has("prefers-in-vain"),
 			}
 		default:
 			d.Fatalf(t, "unknown word %q", a.Key)
@@ -160,7 +160,7 @@ func everyPod() []Pod {
 	for bits := range 1 << 11 {
 		next := bitsOf(bits)
 		p := Pod{
-			Exists: true, Ours: next(), OfPreviousMember: next(), Deleting: next(), Ended: next(), Gated: next(), HasGrant: next(),
+			Exists: true, Ours: next(), OfPreviousMember: next(), Deleting: next(), Terminated: next(), Gated: next(), HasGrant: next(),
 			UsedGrant: next(), OnVolume: next(), Labelled: next(), NodeDead: next(), NodeDown: next(),
 		}
 		onNode := p.NodeDead || p.NodeDown
@@ -255,13 +255,13 @@ var memberDecisionClaims = []struct {
 		return p.Wanted && !p.Disabled && p.Pod.Ours && p.Pod.NodeDead && r.Step != AbandonPod
 	}},
 	{"a running Pod is stopped only for a reason", func(p Objects, r Decision) bool {
-		idle := p.Pod.Ended || p.Pod.Gated
+		idle := p.Pod.Terminated || p.Pod.Gated
 		second := p.Pod.HasGrant && !p.Pod.UsedGrant && p.GrantUsed // another Pod has used the grant
 		return r.Step == DeletePod && !p.RemovalConfirmed && !idle && !second && !p.ShouldRefetch && (!p.ShouldPause || p.Memory)
 	}},
 	{"a running Pod is not stopped if its volume would then be deleted with the data", func(p Objects, r Decision) bool {
 		second := p.Pod.HasGrant && !p.Pod.UsedGrant
-		return r.Step == DeletePod && p.Volume.Deleting && p.Recorded && !p.RemovalConfirmed && !p.Pod.Ended && !p.Pod.Gated && !second
+		return r.Step == DeletePod && p.Volume.Deleting && p.Recorded && !p.RemovalConfirmed && !p.Pod.Terminated && !p.Pod.Gated && !second
 	}},
 	{"a member that restores a snapshot is checked again, because its Secrets are not watched", func(p Objects, r Decision) bool {
 		return p.Wanted && !p.Disabled && p.Restoring && r.Step == Nothing && r.RequeueAfter == 0

@@ -41,7 +41,7 @@ type Volume struct {
 	Known         bool // it is the volume that the permission to start empty was used for, or the recorded one
 	Lost          bool // its PersistentVolume is gone
 	SetAside      bool // it was taken out of use
-	Bequeathed    bool // it was set aside by an earlier member, and this one has to take it over
+	Reusable      bool // it was set aside by an earlier member, and this one has to take it over
 
 	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
 	NeedsExpansion bool // it is smaller than the wanted size and does not ask for that size yet
@@ -49,20 +49,20 @@ type Volume struct {
 
 // Pod is the Pod of a member. The zero value means that it does not exist.
 type Pod struct {
-	Name             string
-	Exists           bool
-	Ours             bool // the EtcdMember owns it
-	OfPreviousMember bool // an earlier EtcdMember with the same name owned it
-	Orphaned         bool // an earlier EtcdMember or a recovery has left it, and it matches the Pod that this EtcdMember would get
-	Deleting         bool // it is being deleted
-	Ended            bool // it has failed or succeeded: none of its containers will run again
-	Gated            bool // it has a scheduling gate, and was never scheduled
-	HasGrant         bool // it may start on an empty volume
-	UsedGrant        bool // the status records that this Pod used the permission
-	OnVolume         bool // it was created for the current volume
-	HasOldList       bool // it has no node yet, and the list of members to join has changed since it was created
-	Labelled         bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
-	PrefersInVain    bool // no node takes it, and it prefers a node that the next Pod will not prefer
-	NodeDead         bool // its node is gone or known to be shut down: nothing can be running there
-	NodeDown         bool // its node does not respond, and the Pod may still be running
+	Name                string
+	Exists              bool
+	Ours                bool // the EtcdMember owns it
+	OfPreviousMember    bool // an earlier EtcdMember with the same name owned it
+	Orphaned            bool // an earlier EtcdMember or a recovery has left it, and it matches the Pod that this EtcdMember would get
+	Deleting            bool // it is being deleted
+	Terminated          bool // it has failed or succeeded: none of its containers will run again
+	Gated               bool // it has a scheduling gate, and was never scheduled
+	HasGrant            bool // it may start on an empty volume
+	UsedGrant           bool // the status records that this Pod used the permission
+	OnVolume            bool // it was created for the current volume
+	HasOldList          bool // it has no node yet, and the list of members to join has changed since it was created
+	Labelled            bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
+	StaleNodePreference bool // no node takes it, and it prefers a node that the next Pod will not prefer
+	NodeDead            bool // its node is gone or known to be shut down: nothing can be running there
+	NodeDown            bool // its node does not respond, and the Pod may still be running
 }

@@ -37,7 +37,7 @@ func (p Objects) retryReason() string {
 		return ""
 	case p.NeedsAnotherRun, p.BackOff.isRetryDue(VolumeRepair):
 		return "etcd has crashed; a new Pod shows at once, without the kubelet's back-off, whether etcd can use the data"
-	case p.Pod.PrefersInVain:
+	case p.Pod.StaleNodePreference:
 		return "no node takes the Pod, and some autoscalers add none for a Pod that prefers its last node"
 	}
 	return ""
@@ -53,10 +53,10 @@ func retryPod(p Objects) Decision {
 
 // LastNode describes the node on which a member has run before.
 type LastNode struct {
-	TakesPods bool // it is up, and not cordoned
-	Shared    bool // another member of the cluster is there
-	DiskMoves bool // other nodes can attach the member's volume too
+	Schedulable bool // it is up, and not cordoned
+	Shared      bool // another member of the cluster is there
+	DiskMoves   bool // other nodes can attach the member's volume too
 }
 
 // IsPreferred reports whether the next Pod should go to this node. Moving a disk can take minutes, but spreading the members matters more.
-func (n LastNode) IsPreferred() bool { return n.TakesPods && n.DiskMoves && !n.Shared }
+func (n LastNode) IsPreferred() bool { return n.Schedulable && n.DiskMoves && !n.Shared }

@@ -38,7 +38,7 @@ func (l memberHistory) observe() Objects {
 		},
 		Pod: Pod{
 			Exists: l.pod != 0, Ours: l.podOf == l.adoptions, OfPreviousMember: l.podOf != l.adoptions && !l.podOrphaned,
-			Orphaned: l.podOrphaned && l.started && !l.ended && l.onVolume == l.volume, Ended: l.ended, Gated: l.gated,
+			Orphaned: l.podOrphaned && l.started && !l.ended && l.onVolume == l.volume, Terminated: l.ended, Gated: l.gated,
 			HasGrant: l.granted, Labelled: true,
 			UsedGrant: l.grantUsed && l.pod == l.grantPod, OnVolume: l.memory || l.onVolume == l.volume,
 		},

@@ -47,25 +47,25 @@ type Leaf struct {
 
 func (l Leaf) exists() bool { return l.Serial != "" }
 
-// Holding is the CA bundle and the certificate that a member has, or that it was given.
-type Holding struct {
+// Credentials is the CA bundle and the certificate that a member has, or that it was given.
+type Credentials struct {
 	Bundle TrustedCAs
 	Leaf   Leaf
 }
 
 // Member is a member on this plane.
 type Member struct {
-	Name    string
-	InUse   bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
-	Answers bool // a handshake with it succeeded in this reconcile
-	Spare   bool // it has no vote, and nothing waits for it while it is silent
-	Memory  bool // its data is in memory, so it is replaced instead of restarted
+	Name     string
+	InUse    bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
+	Responds bool // a handshake with it succeeded in this reconcile
+	Spare    bool // it has no vote, and nothing waits for it while it is silent
+	Memory   bool // its data is in memory, so it is replaced instead of restarted
 	// Successor means that it forms the cluster again in a recovery. It never connects to the present members, so they need not accept it.
 	Successor bool
 	// Has is the bundle that its process started with, and the certificate that it presented last. The bundle is known only if it
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
-	Has   Holding
-	Given Holding // on record for it: the bundle for its next start, and the certificate that it should present
+	Has   Credentials
+	Given Credentials // on record for it: the bundle for its next start, and the certificate that it should present
 	// FollowsSource means that its Pod mounts the source's Secret, as Pods of operator version 0.5 do. Given.Leaf applies from its next start.
 	FollowsSource bool
 	// SecretLost means that it has no certificate for its next start, because the Secret was deleted or the member is new.
@@ -169,7 +169,7 @@ func Next(t Plane) Decision {
 // when no certificate of it is in use any more.
 func (t Plane) nextBundle() TrustedCAs {
 	all := t.Want.with(t.ClientCAs)
-	for _, l := range t.shownLeaves() {
+	for _, l := range t.leavesInUse() {
 		if !t.Want.accepts(l) {
 			all = all.with(l.TrustedBy)
 		}
@@ -182,19 +182,19 @@ func (t Plane) nextBundle() TrustedCAs {
 	return all
 }
 
-// shownLeaves returns the certificates that may be in use and are still valid.
-func (t Plane) shownLeaves() (leaves []Leaf) {
+// leavesInUse returns the certificates that may be in use and are still valid.
+func (t Plane) leavesInUse() (leaves []Leaf) {
 	for _, m := range t.Members {
 		leaves = append(leaves, m.Given.Leaf, m.Has.Leaf)
 	}
 	for _, c := range t.Clients {
 		leaves = append(leaves, c.Given)
 	}
-	return slices.DeleteFunc(leaves, func(l Leaf) bool { return !t.isAccepted(l) })
+	return slices.DeleteFunc(leaves, func(l Leaf) bool { return !t.isValid(l) })
 }
 
-// isAccepted reports whether l exists and is valid: it has not expired, and at least one of its CAs is still valid.
-func (t Plane) isAccepted(l Leaf) bool {
+// isValid reports whether l exists and is valid: it has not expired, and at least one of its CAs is still valid.
+func (t Plane) isValid(l Leaf) bool {
 	return l.exists() && t.Now.Before(l.Expires) && len(l.TrustedBy) > 0
 }
 
@@ -207,10 +207,10 @@ func (t Plane) clientInGracePeriod() (Client, bool) {
 	return t.Clients[i], true
 }
 
-// showsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
+// presentsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
 // is no exception: a Pod with the previous certificate may have been created a moment ago.
-func (m Member) showsGiven() bool {
-	return m.FollowsSource || (m.Spare && !m.Answers) || m.Has.Leaf.Serial == m.Given.Leaf.Serial
+func (m Member) presentsGiven() bool {
+	return m.FollowsSource || (m.Spare && !m.Responds) || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
 
 // isTrustedByAll reports whether every member accepts l: with the bundle that it runs with, with the one of its next start, and
@@ -223,7 +223,7 @@ func (t Plane) isTrustedByAll(l Leaf) bool {
 
 // isTrustedByClients reports whether clients that accept a member now also accept it with l.
 func (t Plane) isTrustedByClients(l Leaf) bool {
-	shown := slices.DeleteFunc(slices.Clone(t.Members), func(m Member) bool { return !t.isAccepted(m.Given.Leaf) })
+	shown := slices.DeleteFunc(slices.Clone(t.Members), func(m Member) bool { return !t.isValid(m.Given.Leaf) })
 	return t.Peers || len(shown) == 0 || t.knownToClients().accepts(l) ||
 		slices.ContainsFunc(shown, func(m Member) bool { return t.isRenewalOf(m.Given.Leaf, l) })
 }
@@ -240,7 +240,7 @@ func (t Plane) knownToClients() (all TrustedCAs) {
 
 // isRenewalOf reports whether every process that accepts the certificate old also accepts l, so that l can replace it at once.
 func (t Plane) isRenewalOf(old, l Leaf) bool {
-	return t.isAccepted(old) && !slices.ContainsFunc(old.TrustedBy, func(v string) bool { return !slices.Contains(l.TrustedBy, v) })
+	return t.isValid(old) && !slices.ContainsFunc(old.TrustedBy, func(v string) bool { return !slices.Contains(l.TrustedBy, v) })
 }
 
 // isUsable reports whether an offer has a valid CA and, if it is issued already, has not expired.
@@ -251,14 +251,14 @@ func (t Plane) isUsable(l Leaf) bool {
 // chooseOffer returns the index of the best offer that m may get now, -1 if there is none. A member without a valid certificate
 // gets one that works at once, or else the first usable one, because that cannot make things worse.
 func (t Plane) chooseOffer(m Member) int {
-	if i := slices.IndexFunc(m.Offers, t.worksAtOnce); i >= 0 && !t.isAccepted(m.Given.Leaf) {
+	if i := slices.IndexFunc(m.Offers, t.worksAtOnce); i >= 0 && !t.isValid(m.Given.Leaf) {
 		return i
 	}
 	for i, l := range m.Offers {
 		if !t.isUsable(l) {
 			continue
 		}
-		if t.isRenewalOf(m.Given.Leaf, l) || (m.showsGiven() && t.isTrustedByAll(l) && t.isTrustedByClients(l)) || t.canReplaceLost(m, l) {
+		if t.isRenewalOf(m.Given.Leaf, l) || (m.presentsGiven() && t.isTrustedByAll(l) && t.isTrustedByClients(l)) || t.canReplaceLost(m, l) {
 			return i
 		}
 	}
@@ -275,7 +275,7 @@ func (t Plane) worksAtOnce(l Leaf) bool {
 
 // hasInvalidLeaf counts a missing certificate only for the successor of a recovery, which need not be accepted by the previous members.
 func (t Plane) hasInvalidLeaf(m Member) bool {
-	return !t.isAccepted(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
+	return !t.isValid(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
 }
 
 // canReplaceLost reports whether m may get l in place of a certificate that was deleted. m itself does not have to accept l, because it
@@ -302,7 +302,7 @@ func (t Plane) chooseClientOffer(c Client) int {
 	best := slices.IndexFunc(c.Offers, func(l Leaf) bool {
 		return t.isUsable(l) && (t.isTrustedByAll(l) || t.isRenewalOf(c.Given, l))
 	})
-	isLockedOut := !t.isAccepted(c.Given) && (c.Given.exists() || c.Operator)
+	isLockedOut := !t.isValid(c.Given) && (c.Given.exists() || c.Operator)
 	if best < 0 && isLockedOut {
 		return slices.IndexFunc(c.Offers, t.isUsable)
 	}
@@ -315,7 +315,7 @@ func (t Plane) chooseClientOffer(c Client) int {
 func (t Plane) isOfferDue(given Leaf, offers []Leaf, i int) bool {
 	offer := offers[i]
 	switch {
-	case !t.isAccepted(given):
+	case !t.isValid(given):
 		return true
 	case offer.exists():
 		return i == 0 && offer.Serial != given.Serial
@@ -336,7 +336,7 @@ func (t Plane) leavesToGive() (give []GivenLeaf) {
 	for _, m := range t.Members {
 		switch i := t.chooseOffer(m); {
 		case i < 0 || !t.isOfferDue(m.Given.Leaf, m.Offers, i):
-		case !t.isAccepted(m.Given.Leaf):
+		case !t.isValid(m.Given.Leaf):
 			give = append(give, GivenLeaf{m.Name, i})
 		default:
 			next = append(next, m)
@@ -347,7 +347,7 @@ func (t Plane) leavesToGive() (give []GivenLeaf) {
 			give = append(give, GivenLeaf{c.Name, i})
 		}
 	}
-	slices.SortStableFunc(next, func(a, b Member) int { return boolRank(!a.Answers) - boolRank(!b.Answers) })
+	slices.SortStableFunc(next, func(a, b Member) int { return boolRank(!a.Responds) - boolRank(!b.Responds) })
 	others := t.awaitedMembers()
 	for _, m := range next {
 		waited := slices.ContainsFunc(others, func(o Member) bool { return o.Name != m.Name })
@@ -367,5 +367,5 @@ func boolRank(b bool) int {
 
 // awaitedMembers returns the members that were not yet seen to present the certificate that they were given.
 func (t Plane) awaitedMembers() []Member {
-	return slices.DeleteFunc(slices.Clone(t.Members), Member.showsGiven)
+	return slices.DeleteFunc(slices.Clone(t.Members), Member.presentsGiven)
 }

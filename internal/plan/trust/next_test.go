@@ -93,7 +93,7 @@ func parseTrust(t *testing.T, d *datadriven.TestData) Plane {
 // "given=" is what the operator has recorded for it, in the same notation; by default, that is the same as "has=".
 func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers []Leaf) Member {
 	t.Helper()
-	m := Member{Name: f[0], InUse: true, Answers: true, Offers: offers}
+	m := Member{Name: f[0], InUse: true, Responds: true, Offers: offers}
 	given := false
 	for _, w := range f[1:] {
 		key, value, _ := strings.Cut(w, "=")
@@ -104,7 +104,7 @@ func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers [
 		case "given":
 			m.Given, given = parseHolding(bundle, leaf), true
 		case "silent":
-			m.Answers = false
+			m.Responds = false
 		case "follows":
 			m.FollowsSource = true
 		case "spare":
@@ -114,7 +114,7 @@ func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers [
 		case "lost":
 			m.SecretLost = true
 		case "absent":
-			m.InUse, m.Answers = false, false
+			m.InUse, m.Responds = false, false
 		default:
 			d.Fatalf(t, "unknown word %q", w)
 		}
@@ -125,8 +125,8 @@ func parseTrustMember(t *testing.T, d *datadriven.TestData, f []string, offers [
 	return m
 }
 
-func parseHolding(bundle, leaf string) Holding {
-	h := Holding{Leaf: parseLeaf(leaf)}
+func parseHolding(bundle, leaf string) Credentials {
+	h := Credentials{Leaf: parseLeaf(leaf)}
 	if bundle != "" {
 		h.Bundle = strings.Split(bundle, "+")
 	}

@@ -56,7 +56,7 @@ func (t Plane) rejectsRestartedMember() bool {
 	return t.Peers && slices.ContainsFunc(t.Members, func(m Member) bool {
 		return m.InUse && len(m.Has.Bundle) > 0 && slices.ContainsFunc(t.Members, func(o Member) bool {
 			l := o.Given.Leaf
-			return o.InUse && o.Name != m.Name && o.Has.Bundle.equal(bundle) && t.isAccepted(l) && bundle.accepts(l) && !m.Has.Bundle.accepts(l)
+			return o.InUse && o.Name != m.Name && o.Has.Bundle.equal(bundle) && t.isValid(l) && bundle.accepts(l) && !m.Has.Bundle.accepts(l)
 		})
 	})
 }
@@ -78,10 +78,10 @@ func (t Plane) canFormQuorum(in, candidates []Member, size int) bool {
 // accepts reports whether the running process of m accepts the certificate of other. An unknown bundle counts as accepting it.
 func (t Plane) accepts(m, other Member) bool {
 	l := other.Given.Leaf
-	if !t.isAccepted(l) || (other.FollowsSource && other.Has.Leaf.exists()) {
+	if !t.isValid(l) || (other.FollowsSource && other.Has.Leaf.exists()) {
 		l = other.Has.Leaf
 	}
-	return len(m.Has.Bundle) == 0 || (t.isAccepted(l) && m.Has.Bundle.accepts(l))
+	return len(m.Has.Bundle) == 0 || (t.isValid(l) && m.Has.Bundle.accepts(l))
 }
 
 // isOperatorRejected reports whether all running members reject the operator's certificate although it is the right one for the published
@@ -93,7 +93,7 @@ func (t Plane) isOperatorRejected(d Decision) bool {
 	}
 	given := t.Clients[i].Given
 	running, need := t.runningVoters()
-	return t.isAccepted(given) && d.Bundle.accepts(given) && len(running) >= need &&
+	return t.isValid(given) && d.Bundle.accepts(given) && len(running) >= need &&
 		!slices.ContainsFunc(running, func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) })
 }
 

@@ -49,7 +49,7 @@ func (t Plane) explain(d *Decision) {
 func (t Plane) allExpired() bool {
 	ever := false
 	for _, m := range t.Members {
-		if t.isAccepted(m.Given.Leaf) || (m.InUse && t.isAccepted(m.Has.Leaf)) {
+		if t.isValid(m.Given.Leaf) || (m.InUse && t.isValid(m.Has.Leaf)) {
 			return false
 		}
 		ever = ever || m.Given.Leaf.exists()
@@ -60,21 +60,21 @@ func (t Plane) allExpired() bool {
 func (t Plane) explainExpired(d *Decision) {
 	d.Phase = PhaseExpired
 	d.Reason = reasons.CertificatesExpired
-	var helpless []string
+	var withoutOffer []string
 	for _, m := range t.Members {
-		if !t.isAccepted(m.Given.Leaf) && t.chooseOffer(m) < 0 {
-			helpless = append(helpless, m.Name)
+		if !t.isValid(m.Given.Leaf) && t.chooseOffer(m) < 0 {
+			withoutOffer = append(withoutOffer, m.Name)
 		}
 	}
 	switch {
 	case d.RestartTogether && !t.allExpired():
 		d.Message = fmt.Sprintf("no quorum of the %d members accepts each other's certificates: restarting %s together",
 			len(t.Members), progress.JoinNames(d.Restart))
-	case len(helpless) > 0:
+	case len(withoutOffer) > 0:
 		d.Status = progress.Stalled
 		d.RequeueAfter = progress.RepairDelay
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired, and there is no valid one for %s",
-			len(t.Members), progress.JoinNames(helpless))
+			len(t.Members), progress.JoinNames(withoutOffer))
 	case len(d.Give) > 0:
 		d.Message = fmt.Sprintf("the certificates of all %d members have expired: replacing those of %s at once", len(t.Members), d.recipients())
 	case d.RestartTogether:
@@ -130,7 +130,7 @@ func (t Plane) explainRejectedOperator() string {
 // a restart: their Pods mount the Secret of the previous source of certificates directly (see Member.FollowsSource).
 func (t Plane) membersOfFormerSource() (names []string) {
 	for _, m := range t.Members {
-		if m.FollowsSource && t.isAccepted(m.Has.Leaf) && !t.Want.accepts(m.Has.Leaf) {
+		if m.FollowsSource && t.isValid(m.Has.Leaf) && !t.Want.accepts(m.Has.Leaf) {
 			names = append(names, m.Name)
 		}
 	}
@@ -140,7 +140,7 @@ func (t Plane) membersOfFormerSource() (names []string) {
 // clientsOfFormerCAs returns the clients that need a CA that is no longer wanted, because there is no other certificate for them.
 func (t Plane) clientsOfFormerCAs() (names []string) {
 	for _, c := range t.Clients {
-		if t.isAccepted(c.Given) && !t.Want.accepts(c.Given) && t.chooseClientOffer(c) < 0 {
+		if t.isValid(c.Given) && !t.Want.accepts(c.Given) && t.chooseClientOffer(c) < 0 {
 			names = append(names, "client "+c.Name)
 		}
 	}
@@ -163,7 +163,7 @@ func (t Plane) certificatesMessage(d *Decision) string {
 	done := 0
 	behind := slices.Concat(t.membersLacking(), t.membersOfFormerSource())
 	for _, m := range t.Members {
-		if m.showsGiven() && t.isAccepted(m.Given.Leaf) && t.Want.accepts(m.Given.Leaf) && !slices.Contains(behind, m.Name) {
+		if m.presentsGiven() && t.isValid(m.Given.Leaf) && t.Want.accepts(m.Given.Leaf) && !slices.Contains(behind, m.Name) {
 			done++
 		}
 	}
@@ -183,7 +183,7 @@ func (t Plane) certificatesMessage(d *Decision) string {
 // membersLacking returns the members that need another certificate: theirs is invalid, or a better one is due.
 func (t Plane) membersLacking() (names []string) {
 	for _, m := range t.Members {
-		if !t.isAccepted(m.Given.Leaf) || (len(m.Offers) > 0 && t.isOfferDue(m.Given.Leaf, m.Offers, 0)) {
+		if !t.isValid(m.Given.Leaf) || (len(m.Offers) > 0 && t.isOfferDue(m.Given.Leaf, m.Offers, 0)) {
 			names = append(names, m.Name)
 		}
 	}
@@ -195,7 +195,7 @@ func (t Plane) awaitedMessage() string {
 	var s []string
 	for _, m := range t.awaitedMembers() {
 		shows := "it does not answer"
-		if m.Answers {
+		if m.Responds {
 			shows = "it presents " + shortID(m.Has.Leaf.Serial)
 		}
 		s = append(s, fmt.Sprintf("%s to present certificate %s (%s)", m.Name, shortID(m.Given.Leaf.Serial), shows))

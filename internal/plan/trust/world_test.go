@@ -121,8 +121,8 @@ func (w *trustWorld) observe() Plane {
 			m.seen = m.shown
 		}
 		t.Members = append(t.Members, Member{
-			Name: string(rune('a' + i)), InUse: m.running, Answers: m.running && !m.unreachable, Offers: w.offered(m.givenLeaf),
-			Has: Holding{m.bundle.bundle(), w.leafOf(m.seen)}, Given: Holding{m.givenBundle.bundle(), w.leafOf(m.givenLeaf)},
+			Name: string(rune('a' + i)), InUse: m.running, Responds: m.running && !m.unreachable, Offers: w.offered(m.givenLeaf),
+			Has: Credentials{m.bundle.bundle(), w.leafOf(m.seen)}, Given: Credentials{m.givenBundle.bundle(), w.leafOf(m.givenLeaf)},
 		})
 	}
 	if w.clients {

@@ -143,7 +143,7 @@ func (l ReportList) Text(p ui.Page) string {
 		for _, f := range d.Findings {
 			colour := map[doctor.Severity]ui.Paint{doctor.Problem: ui.Red, doctor.Warning: ui.Yellow}[f.Severity]
 			b.WriteString(p.Field(string(f.Severity), f.Check+": "+f.Evidence, colour))
-			b.WriteString(p.Field("", strings.ReplaceAll(f.Remedy, "`", ""), ui.Plain))
+			b.WriteString(p.Field("", strings.ReplaceAll(f.Remediation, "`", ""), ui.Plain))
 		}
 		switch {
 		case len(d.Findings)+len(d.Notes)+len(l.Note) == 0:

@@ -71,7 +71,7 @@ func (a Answer) followsFromMeasurements() bool {
 func measurementNotes(c plan.Cluster) (notes []string) {
 	if slow := plan.MembersSlow(c); slow.Holds && c.Want > 0 {
 		note := slow.Message
-		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsOfCPU() {
+		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsCPUStarvation() {
 			note += ". A member that stays far slower than a majority loses the lead and its clients. The decision above leaves that out, " +
 				"because only the operator measures"
 		}
