@@ -102,9 +102,9 @@ func TestControllersDoNotImportEachOther(t *testing.T) {
 	checkApart(t, "internal/controller", nil)
 }
 
-// TestEveryControllerStaysInItsShard exempts only the two controllers that do not work for a single cluster's owner.
-func TestEveryControllerStaysInItsShard(t *testing.T) {
-	exempt := []string{"internal/controller/crdprotection", "internal/runtime/shard"}
+// TestOnlyTheOperatorCompletesControllers keeps controllers from bypassing the reconciler chain, and with it the guard of their shard.
+func TestOnlyTheOperatorCompletesControllers(t *testing.T) {
+	completes := regexp.MustCompile(`\.\s*(Complete|Build)\(`)
 	eachFile(t, func(path string) {
 		if !isBelow(path, "internal") || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 			return
@@ -113,9 +113,10 @@ func TestEveryControllerStaysInItsShard(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		built, guarded := strings.Count(string(text), "ControllerManagedBy("), strings.Count(string(text), "shard.Complete(")
-		if built != guarded && !slices.Contains(exempt, filepath.Dir(path)) {
-			t.Errorf("%s builds %d controllers, and %d of them with shard.Complete", path, built, guarded)
+		built := strings.Count(string(text), "ControllerManagedBy(")
+		returned := strings.Count(string(text), ") *ctrl.Builder {")
+		if built > 0 && (built != returned || completes.Match(text)) {
+			t.Errorf("%s must return the builder of each controller to internal/operator, without completing it", path)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"fmt"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -12,72 +13,105 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
-// Controller is a reconciler as a manager runs it.
-type Controller struct {
-	Name string
-	// Kind is an empty object of the kind that requests name.
-	Kind client.Object
-	reconcile.Reconciler
-	setup setup
+// controllerSpec describes a controller before it is wrapped and built.
+type controllerSpec struct {
+	name       string
+	kind       client.Object // an empty object of the reconciled kind
+	reconciler reconcile.Reconciler
+	builder    builderFunc
 }
 
-type setup func(mgr ctrl.Manager, workers int) error
+// builderFunc sets up the watches and options of a controller.
+type builderFunc func(mgr ctrl.Manager, workers int) *ctrl.Builder
 
-// Controllers lists all controllers that the settings turn on. Register uses this list, so a test that runs it misses none.
-func (o *Operator) Controllers() []Controller {
+// controllerSpecs lists all controllers that the settings enable.
+func (o *Operator) controllerSpecs() []controllerSpec {
 	p := o.deps.process
 	clusters := &v1alpha2.EtcdCluster{}
 	schedules := &v1alpha2.EtcdSnapshotSchedule{}
-	all := []Controller{
-		{"cluster", clusters, o.Cluster, o.Cluster.SetupWithManager},
-		{"member", &v1alpha2.EtcdMember{}, o.Member, o.Member.SetupWithManager},
-		{"consistency", clusters, o.Consistency.AwaitingTakeOver(), o.Consistency.SetupWithManager},
-		{"defrag", &v1alpha2.EtcdDefrag{}, o.Defrag, o.Defrag.SetupWithManager},
-		{"defrag-policy", &v1alpha2.EtcdDefragPolicy{}, o.DefragPolicy, o.DefragPolicy.SetupWithManager},
-		{"certificate", clusters, o.Certificate.AwaitingTakeOver(), watching(p.SecretNames, o.Certificate.SetupWithManager)},
-		{"authentication", clusters, o.Authentication.AwaitingTakeOver(), watching(p.SecretNames, o.Authentication.SetupWithManager)},
-		{"tokenkey", clusters, o.TokenKey, o.TokenKey.SetupWithManager},
-		{"connection", clusters, o.Connection.AwaitingTakeOver(), o.Connection.SetupWithManager},
-		{"leftover", clusters, o.Leftover, o.Leftover.SetupWithManager},
-		{"network", clusters, o.Network, watching(p.Policies, o.Network.SetupWithManager)},
-		{"snapshot", &v1alpha2.EtcdSnapshot{}, o.Snapshot, o.Snapshot.SetupWithManager},
-		{"last-snapshot", clusters, o.LastSnapshot, o.LastSnapshot.SetupWithManager},
-		{"schedule", schedules, o.Schedule, o.Schedule.SetupWithManager},
-		{"archive", schedules, o.Archive, watching(o.deps.archivers, o.Archive.SetupWithManager)},
-		{"lookout", clusters, o.SplitBrainDetector, o.SplitBrainDetector.SetupWithManager},
+	all := []controllerSpec{
+		{"cluster", clusters, o.Cluster, o.Cluster.Builder},
+		{"member", &v1alpha2.EtcdMember{}, o.Member, o.Member.Builder},
+		{"consistency", clusters, o.Consistency, o.Consistency.Builder},
+		{"defrag", &v1alpha2.EtcdDefrag{}, o.Defrag, o.Defrag.Builder},
+		{"defrag-policy", &v1alpha2.EtcdDefragPolicy{}, o.DefragPolicy, o.DefragPolicy.Builder},
+		{"certificate", clusters, o.Certificate, watching(p.SecretNames, o.Certificate.Builder)},
+		{"authentication", clusters, o.Authentication, watching(p.SecretNames, o.Authentication.Builder)},
+		{"tokenkey", clusters, o.TokenKey, o.TokenKey.Builder},
+		{"connection", clusters, o.Connection, o.Connection.Builder},
+		{"leftover", clusters, o.Leftover, o.Leftover.Builder},
+		{"network", clusters, o.Network, watching(p.Policies, o.Network.Builder)},
+		{"snapshot", &v1alpha2.EtcdSnapshot{}, o.Snapshot, o.Snapshot.Builder},
+		{"last-snapshot", clusters, o.LastSnapshot, o.LastSnapshot.Builder},
+		{"schedule", schedules, o.Schedule, o.Schedule.Builder},
+		{"archive", schedules, o.Archive, watching(o.deps.archivers, o.Archive.Builder)},
+		{"lookout", clusters, o.SplitBrainDetector, o.SplitBrainDetector.Builder},
 	}
 	if o.settings.ProtectDefinitions {
-		oneWorker := func(mgr ctrl.Manager, _ int) error { return o.Definition.SetupWithManager(mgr) }
-		all = append(all, Controller{"definition", clusters, o.Definition, oneWorker})
+		oneWorker := func(mgr ctrl.Manager, _ int) *ctrl.Builder { return o.Definition.Builder(mgr) }
+		all = append(all, controllerSpec{"definition", clusters, o.Definition, oneWorker})
 	}
-	for i, c := range all {
-		all[i].Reconciler = o.unlessDisabled(c)
+	if p.Shard != nil {
+		all = append(all, controllerSpec{"shard", clusters, p.Shard, p.Shard.Builder})
 	}
 	return all
 }
 
 // watching gives a controller a source of events that the manager's cache lacks.
-func watching[S any](source S, with func(ctrl.Manager, int, S) error) setup {
-	return func(mgr ctrl.Manager, workers int) error { return with(mgr, workers, source) }
+func watching[S any](source S, with func(ctrl.Manager, int, S) *ctrl.Builder) builderFunc {
+	return func(mgr ctrl.Manager, workers int) *ctrl.Builder { return with(mgr, workers, source) }
 }
 
-// Register adds the controllers to the manager. The surroundings must come from a Process.
+// Controller is a reconciler for tests that run without a manager. It has the wrappers that need no work queue.
+type Controller struct {
+	Name string
+	// Kind is an empty object of the reconciled kind.
+	Kind client.Object
+	reconcile.Reconciler
+}
+
+// Controllers returns the same controllers that Register adds to a manager, so a test that runs them misses none.
+func (o *Operator) Controllers() (all []Controller) {
+	for _, c := range o.controllerSpecs() {
+		all = append(all, Controller{c.name, c.kind, o.newChain(c).inner})
+	}
+	return all
+}
+
+// Register adds the controllers to the manager. The Dependencies must come from a Process.
 func (o *Operator) Register(ctx context.Context) error {
 	mgr := o.deps.process.Manager
 	canDefrag, err := defrag.IsInstalled(ctx, mgr, o.settings.WatchNamespaces)
 	if err != nil {
 		return err
 	}
-	for _, c := range o.Controllers() {
-		switch c.Kind.(type) {
+	for _, c := range o.controllerSpecs() {
+		switch c.kind.(type) {
 		case *v1alpha2.EtcdDefrag, *v1alpha2.EtcdDefragPolicy:
 			if !canDefrag {
 				continue
 			}
 		}
-		if err := c.setup(shard.Through(mgr, c.Reconciler), o.settings.Workers); err != nil {
-			return err
+		if err := o.register(mgr, c); err != nil {
+			return fmt.Errorf("set up %s controller: %w", c.name, err)
 		}
 	}
 	return nil
+}
+
+func (o *Operator) register(mgr ctrl.Manager, c controllerSpec) error {
+	if _, known := shard.ClusterOf(c.kind); !known {
+		return fmt.Errorf("find the cluster of a %T: the kind is unknown", c.kind)
+	}
+	wrapped := o.newChain(c)
+	if wrapped.runnable != nil {
+		if err := mgr.Add(wrapped.runnable); err != nil {
+			return err
+		}
+	}
+	b := c.builder(mgr, o.settings.Workers)
+	for _, s := range wrapped.sources {
+		b = b.WatchesRawSource(s)
+	}
+	return b.Complete(wrapped.outer)
 }

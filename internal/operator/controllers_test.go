@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"k8s.io/utils/clock"
 )
 
 func TestEveryControllerInTheSourceIsListed(t *testing.T) {
@@ -18,7 +17,7 @@ func TestEveryControllerInTheSourceIsListed(t *testing.T) {
 	}
 	builder := regexp.MustCompile(`ControllerManagedBy\(mgr\)\.\s*Named\("([^"]+)"\)`)
 	var written []string
-	for _, file := range files {
+	for _, file := range append(files, "../runtime/shard/reconciler.go") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -27,8 +26,8 @@ func TestEveryControllerInTheSourceIsListed(t *testing.T) {
 			written = append(written, string(match[1]))
 		}
 	}
-	listed := []string{"shard"} // the manager's own
-	for _, c := range New(Settings{ProtectDefinitions: true}, Dependencies{Clock: clock.RealClock{}}).Controllers() {
+	var listed []string
+	for _, c := range operatorSeeing("", "").Controllers() {
 		listed = append(listed, c.Name)
 	}
 	slices.Sort(written)

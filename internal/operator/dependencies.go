@@ -21,6 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -32,7 +33,7 @@ const (
 	dialTimeout = 2 * time.Second
 )
 
-// Dependencies are all the ways in which the controllers reach the world.
+// Dependencies are all that the controllers use for I/O. Tests replace them with fakes.
 type Dependencies struct {
 	Client      client.Client // reads from the cache, and writes to the API server
 	Cache       client.Reader // the bare cache, which also returns objects that cannot be decoded
@@ -47,29 +48,30 @@ type Dependencies struct {
 	Dialer       etcd.Dialer
 	Peers        etcd.PeerReader
 	Certificates etcd.CertificateReader
-	// Locator says, for one observation, where a cluster in a namespace may reach the etcd that it joins.
+	// Locator applies the egress allowlist of a namespace to the external members of a join. Each observation gets a new one.
 	Locator func(namespace string) egress.Locator
 
-	// ReadProgress and ReadFetch ask the agent in a Pod. If they are nil, nobody asks.
+	// ReadProgress and ReadFetch query the agent in a Pod. If they are nil, agents are not queried.
 	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 	ReadFetch    func(ctx context.Context, ip string) (task.FetchState, error)
-	// HearArchivers returns the last answers of the archivers of a schedule, by Pod.
+	// HearArchivers returns the latest responses of a schedule's archivers, by Pod name.
 	HearArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Heard
 
-	process   Process       // only for Register
+	process   Process       // empty in the simulation
 	archivers source.Source // only for Register
 }
 
-// Process is what a running program gives the controllers.
+// Process holds the parts of a running operator that the real Dependencies are built from.
 type Process struct {
 	Manager     ctrl.Manager
+	Shard       *shard.Keeper  // nil only in tests, which then own all clusters
 	SecretNames cache.Cache    // has the metadata of all Secrets
 	Policies    cache.Informer // reports changes of NetworkPolicies; may be nil
 	Metrics     *metrics.Metrics
 	JoinRules   []egress.Rule
 }
 
-// Dependencies returns the real ones: Kubernetes through the manager, and members and agents through the network.
+// Dependencies returns the real dependencies. They reach Kubernetes through the manager, and members and agents over the network.
 func (p Process) Dependencies() Dependencies {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}

@@ -14,39 +14,41 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
-// runsWhileDisabled lists the controllers that get passes for a cluster with the annotation reconcile=disabled, and what they do then.
-// Their planners get the fact from resource.IsDisabled. All others, and so each new one, get no reconcile.
+// runsWhileDisabled lists the controllers that still reconcile a cluster with the annotation reconcile=disabled, and what they do then.
+// They check resource.IsDisabled themselves. All other controllers skip such a cluster, so a new controller is safe by default.
 var runsWhileDisabled = map[string]string{
 	"cluster":       "updates the status",
-	"member":        "updates the status, and lets a deleted member go",
+	"member":        "updates the status, and finishes the deletion of a member",
 	"certificate":   "updates the status, and warns before certificates expire",
 	"network":       "updates the status",
 	"consistency":   "keeps the metrics of the last comparison",
-	"defrag":        "says why the request waits",
-	"defrag-policy": "keeps its timetable; its requests wait",
-	"snapshot":      "saves, verifies and deletes snapshots as asked",
+	"defrag":        "reports why the request waits",
+	"defrag-policy": "follows its schedule; its EtcdDefrags wait",
+	"snapshot":      "saves, verifies and deletes snapshots on request",
 	"last-snapshot": "updates the status",
 	"schedule":      "creates snapshots, but lets none expire",
 	"archive":       "archives changes, but prunes none",
-	"lookout":       "reports two primaries",
-	"definition":    "protects the CustomResourceDefinitions",
+	"lookout":       "reports a split brain",
+	"definition":    "protects the CRDs",
+	"shard":         "acquires and releases the cluster",
 }
 
 var errDisabled = errors.New("an annotation disables the operator for this cluster")
 
-// stopsIfDisabled marks the context of a reconcile that must leave a disabled cluster alone.
+// stopsIfDisabled is a context key. It marks a reconcile that must not act on a disabled cluster.
 type stopsIfDisabled struct{}
 
-// unlessDisabled returns the reconciler of c without the reconciles for disabled clusters, unless runsWhileDisabled lists it.
-func (o *Operator) unlessDisabled(c Controller) reconcile.Reconciler {
-	if runsWhileDisabled[c.Name] != "" {
-		return c.Reconciler
+// unlessDisabled wraps next so that it skips disabled clusters, unless runsWhileDisabled lists its controller. It checks twice:
+// in the cache before the reconcile, and through disablingReader whenever the reconcile reads the cluster from the API server.
+func (o *Operator) unlessDisabled(name string, kind client.Object, next reconcile.Reconciler) reconcile.Reconciler {
+	if runsWhileDisabled[name] != "" {
+		return next
 	}
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (result reconcile.Result, err error) {
 		ctx = context.WithValue(ctx, stopsIfDisabled{}, true)
-		err = o.checkEnabled(ctx, c.Kind, req.NamespacedName)
+		err = o.checkEnabled(ctx, kind, req.NamespacedName)
 		if err == nil {
-			result, err = c.Reconcile(ctx, req)
+			result, err = next.Reconcile(ctx, req)
 		}
 		if errors.Is(err, errDisabled) {
 			return reconcile.Result{RequeueAfter: progress.IdleDelay}, nil // the controller may not watch the annotation
@@ -55,7 +57,7 @@ func (o *Operator) unlessDisabled(c Controller) reconcile.Reconciler {
 	})
 }
 
-// checkEnabled asks the cache about the cluster of an object. The controller itself handles objects that are gone.
+// checkEnabled returns errDisabled if the cache shows the object's cluster as disabled. The controller itself handles missing objects.
 func (o *Operator) checkEnabled(ctx context.Context, kind client.Object, key client.ObjectKey) error {
 	cached := &disablingReader{o.deps.Client}
 	object := kind.DeepCopyObject().(client.Object)
@@ -70,14 +72,18 @@ func (o *Operator) checkEnabled(ctx context.Context, kind client.Object, key cli
 	return nil
 }
 
-// disablingReader ends a reconcile as soon as it reads a disabled cluster. Controllers read theirs past the cache before they act, so the
-// annotation counts even before the cache shows it.
+// disablingReader returns errDisabled in place of a disabled EtcdCluster, if the context has the key stopsIfDisabled. The controller
+// returns that error like any failed read, and unlessDisabled catches it. Controllers read the cluster from the API server before
+// they act, so the annotation takes effect even while the cache is stale.
 type disablingReader struct{ client.Reader }
 
 func (r *disablingReader) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	err := r.Reader.Get(ctx, key, o, opts...)
-	if c, ok := o.(*v1alpha2.EtcdCluster); ok && err == nil && resource.IsDisabled(c) && ctx.Value(stopsIfDisabled{}) != nil {
+	if err := r.Reader.Get(ctx, key, o, opts...); err != nil {
+		return err
+	}
+	c, isCluster := o.(*v1alpha2.EtcdCluster)
+	if isCluster && resource.IsDisabled(c) && ctx.Value(stopsIfDisabled{}) != nil {
 		return errDisabled
 	}
-	return err
+	return nil
 }

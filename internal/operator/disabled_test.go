@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 func requestFor(name string) reconcile.Request {
@@ -27,12 +28,15 @@ func operatorSeeing(cached, live string) *Operator {
 		m.Spec.ClusterName = c.Name
 		return kubetest.NewClientBuilder().WithObjects(c, m).Build()
 	}
-	return New(Settings{ProtectDefinitions: true}, Dependencies{Client: store(cached), APIReader: store(live), Clock: clock.RealClock{}})
+	return New(Settings{ProtectDefinitions: true}, Dependencies{
+		Client: store(cached), APIReader: store(live), Clock: clock.RealClock{},
+		process: Process{Shard: &shard.Keeper{Client: store(cached)}},
+	})
 }
 
 func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
 	const off = v1alpha2.ReconcileDisabled
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		controller, cached, live string
 		acts                     bool
 	}{
@@ -49,16 +53,15 @@ func TestNewControllerLeavesADisabledClusterAlone(t *testing.T) {
 				acts = err == nil
 				return reconcile.Result{}, err
 			})
-			c := Controller{Name: tc.controller, Kind: kind, Reconciler: unaware}
-			result, err := o.unlessDisabled(c).Reconcile(t.Context(), requestFor(name))
+			result, err := o.unlessDisabled(tc.controller, kind, unaware).Reconcile(t.Context(), requestFor(name))
 			if err != nil || acts != tc.acts || result.IsZero() != tc.acts {
-				t.Errorf("%s, %T: acts: %t, %+v, %v", pvc, kind, acts, result, err)
+				t.Errorf("%s, %T: acts: %t, %+v, %v", claim, kind, acts, result, err)
 			}
 		}
 	}
 }
 
-func TestOnlyListedControllersGetPassesForADisabledCluster(t *testing.T) {
+func TestOnlyListedControllersReconcileADisabledCluster(t *testing.T) {
 	listed := 0
 	for _, c := range operatorSeeing(v1alpha2.ReconcileDisabled, "").Controllers() {
 		if runsWhileDisabled[c.Name] != "" {

@@ -15,14 +15,14 @@ const maxNoteBytes = 1024
 
 // NewRecorder returns the recorder of the operator's Events.
 func NewRecorder(mgr ctrl.Manager) events.EventRecorder {
-	return shortNotes{mgr.GetEventRecorder("etcd-operator")}
+	return truncatingRecorder{mgr.GetEventRecorder("etcd-operator")}
 }
 
-// shortNotes cuts notes that are too long. The API server would reject the whole Event.
-type shortNotes struct{ events.EventRecorder }
+// truncatingRecorder truncates notes that are too long. The API server would reject the whole Event.
+type truncatingRecorder struct{ events.EventRecorder }
 
 // Eventf implements events.EventRecorder.
-func (r shortNotes) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
+func (r truncatingRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
 	r.EventRecorder.Eventf(regarding, related, kind, reason, action, "%s", shorten(fmt.Sprintf(note, args...)))
 }
 

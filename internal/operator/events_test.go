@@ -23,7 +23,7 @@ func TestNotesOfEventsAreCutTo1024Bytes(t *testing.T) {
 	for _, note := range []string{
 		"100 % of them", strings.Repeat("x", 1024), strings.Repeat("ä", 512), strings.Repeat("y", 1025), "z" + strings.Repeat("ä", 2000),
 	} {
-		shortNotes{&got}.Eventf(nil, nil, "", "", "", "%s", note)
+		truncatingRecorder{&got}.Eventf(nil, nil, "", "", "", "%s", note)
 		switch text, cut := strings.CutSuffix(string(got), "…"); {
 		case len(note) <= 1024 && string(got) != note:
 			t.Errorf("a note of %d bytes was changed", len(note))

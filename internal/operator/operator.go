@@ -1,5 +1,5 @@
 // Package operator wires the controllers. The manager, the simulation and the robustness suite all call New, so tests run the
-// operator that ships. Only the choice of a shard's clusters is left to the manager, because it depends on the Lease.
+// operator that ships. reconciler_chain.go has all wrappers around Reconcile, and client_chain.go all wrappers around the clients.
 package operator
 
 import (
@@ -57,87 +57,87 @@ type Operator struct {
 	deps     Dependencies
 }
 
-// New returns an operator that remembers nothing. It makes no call and starts no goroutine.
-func New(s Settings, a Dependencies) *Operator {
-	a.APIReader = &disablingReader{a.APIReader}
-	o := &Operator{Observer: newObserver(s, a), settings: s, deps: a}
-	o.wireMembers(s, a)
-	o.wireAccess(s, a)
-	o.wireBackups(s, a)
+// New returns an operator with empty in-memory state. It does no I/O and starts no goroutine.
+func New(s Settings, d Dependencies) *Operator {
+	d = d.withClientChain()
+	o := &Operator{Observer: newObserver(s, d), settings: s, deps: d}
+	o.wireMembers(s, d)
+	o.wireAccess(s, d)
+	o.wireBackups(s, d)
 	return o
 }
 
-func newObserver(s Settings, a Dependencies) *observe.Observer {
+func newObserver(s Settings, d Dependencies) *observe.Observer {
 	observer := &observe.Observer{
-		Cached: a.Client, APIReader: a.APIReader, Recent: utilcache.NewExpiringWithClock(a.Clock), Now: a.Clock.Now,
-		Dialer: a.Dialer, Peers: a.Peers, Certificates: a.Certificates, Locator: a.Locator, ReadFetch: a.ReadFetch,
-		Histories: observe.NewHistories(a.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
+		Cached: d.Client, APIReader: d.APIReader, Recent: utilcache.NewExpiringWithClock(d.Clock), Now: d.Clock.Now,
+		Dialer: d.Dialer, Peers: d.Peers, Certificates: d.Certificates, Locator: d.Locator, ReadFetch: d.ReadFetch,
+		Histories: observe.NewHistories(d.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
 	}
 	if s.CanWatchNodes() {
-		observer.Global = a.Client
+		observer.Global = d.Client
 	}
 	return observer
 }
 
-func (o *Operator) wireMembers(s Settings, a Dependencies) {
+func (o *Operator) wireMembers(s Settings, d Dependencies) {
 	o.Cluster = &cluster.Reconciler{
-		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now,
+		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
-		Replacements: o.newLine(s.Limits.Replacements, cluster.RunningReplacements),
-		Rollouts:     o.newLine(s.Limits.Rollouts, cluster.RunningRollouts),
-		Moves:        o.newLine(plan.MaxMoves, cluster.RunningMoves),
+		Replacements: o.newLimiter(s.Limits.Replacements, cluster.RunningReplacements),
+		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
+		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
 	}
 	o.Member = &member.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now,
+		Client: d.Client, APIReader: d.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
-		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: a.ReadProgress,
+		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: d.ReadProgress,
 	}
 	o.Consistency = &consistency.Reconciler{
-		Client: a.Client, Observer: o.Observer, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Period: s.ConsistencyInterval,
+		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Period: s.ConsistencyInterval,
 	}
-	o.Defrag = &defrag.Reconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: a.Recorder, Now: a.Clock.Now}
-	o.DefragPolicy = &defrag.PolicyReconciler{Client: a.Client, ObserveCluster: o.Observer.ObserveCluster, Now: a.Clock.Now}
-	o.Definition = &crdprotection.Reconciler{Client: a.Client}
+	o.Defrag = &defrag.Reconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
+	o.DefragPolicy = &defrag.PolicyReconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Now: d.Clock.Now}
+	o.Definition = &crdprotection.Reconciler{Client: d.Client}
 }
 
-func (o *Operator) wireAccess(s Settings, a Dependencies) {
+func (o *Operator) wireAccess(s Settings, d Dependencies) {
 	o.Certificate = &certificate.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Certificates: a.Certificates,
-		Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Random: a.Random,
+		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Certificates: d.Certificates,
+		Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Random: d.Random,
 		ClientURL: observe.ClientURL, ClusterDomain: strings.Trim(s.ClusterDomain, "."), Grace: certificate.DefaultGrace,
 	}
 	o.Authentication = &authentication.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Observer: o.Observer, Dialer: a.Dialer,
-		Recorder: a.Recorder, Now: a.Clock.Now, Random: a.Random,
+		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Observer: o.Observer, Dialer: d.Dialer,
+		Recorder: d.Recorder, Now: d.Clock.Now, Random: d.Random,
 	}
-	o.TokenKey = &tokenkey.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder}
-	o.Connection = &connection.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder}
-	o.Leftover = &leftover.Reconciler{Client: a.Client, APIReader: a.APIReader}
-	o.Network = &network.Reconciler{Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Now: a.Clock.Now, Operator: s.OperatorPods}
+	o.TokenKey = &tokenkey.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder}
+	o.Connection = &connection.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder}
+	o.Leftover = &leftover.Reconciler{Client: d.Client, APIReader: d.APIReader}
+	o.Network = &network.Reconciler{Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder, Now: d.Clock.Now, Operator: s.OperatorPods}
 }
 
-func (o *Operator) wireBackups(s Settings, a Dependencies) {
+func (o *Operator) wireBackups(s Settings, d Dependencies) {
 	o.Snapshot = &snapshot.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Progress: a.ReadProgress,
+		Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Progress: d.ReadProgress,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
-		Agents: o.newLine(s.Limits.Snapshots, snapshot.RunningAgents),
+		Agents: o.newLimiter(s.Limits.Snapshots, snapshot.RunningAgents),
 	}
-	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: a.Client, APIReader: a.APIReader, Metrics: a.Metrics}
+	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: d.Client, APIReader: d.APIReader, Metrics: d.Metrics}
 	o.Schedule = &schedule.Reconciler{
-		Client: a.Client, APIReader: a.APIReader, Names: a.SecretNames, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now,
+		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 	}
 	o.Archive = &schedule.ArchiveReconciler{
-		Reconciler: o.Schedule, Hear: a.HearArchivers,
+		Reconciler: o.Schedule, Hear: d.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
 	o.SplitBrainDetector = &splitbrain.Reconciler{
-		Client: a.Client, Recorder: a.Recorder, Metrics: a.Metrics, Now: a.Clock.Now, Ask: a.ReadFetch, Agent: o.Archive.Agent,
+		Client: d.Client, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Ask: d.ReadFetch, Agent: o.Archive.Agent,
 	}
 }
 
-func (o *Operator) newLine(places int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
+func (o *Operator) newLimiter(slots int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
 	return &slot.Limiter{
-		MaxConcurrent: places, MaxSlot: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
+		MaxConcurrent: slots, MaxSlot: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
 		Running: func(ctx context.Context) (slot.Work, error) {
 			return running(ctx, o.deps.Cache, o.settings.ShardName)
 		},

@@ -23,7 +23,7 @@ type podDialer struct {
 	tcp  net.Dialer
 }
 
-// connectPod connects to a port of a Pod. After a Pod has ended, another one may have its address.
+// connectPod connects to a port of a Pod. It refuses a terminated Pod, whose IP address may already belong to another one.
 func (d *podDialer) connectPod(ctx context.Context, name etcd.Pod, port string) (net.Conn, error) {
 	key, pod := client.ObjectKey(name), &corev1.Pod{}
 	if err := d.pods.Get(ctx, key, pod, client.UnsafeDisableDeepCopy); err != nil {
@@ -35,7 +35,8 @@ func (d *podDialer) connectPod(ctx context.Context, name etcd.Pod, port string) 
 	return d.tcp.DialContext(ctx, "tcp", net.JoinHostPort(pod.Status.PodIP, port))
 }
 
-// connectAddress connects to an IP address and port that package consent has allowed. It refuses names, which could lead anywhere.
+// connectAddress connects to an IP address and port that package egress has allowed. It refuses host names, which could resolve to
+// anything.
 func (d *podDialer) connectAddress(ctx context.Context, address string) (net.Conn, error) {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("connect to %q, which is neither a Pod nor an IP address: %w", address, err)

@@ -10,7 +10,7 @@ import (
 
 // Settings are what an administrator chooses for the controllers.
 type Settings struct {
-	// OperatorImage is the operator's image. The Pods of members copy the launcher from it, the program that starts etcd.
+	// OperatorImage is the operator's image. Member Pods copy the etcd launcher from it.
 	OperatorImage string
 	// EtcdImageRepository is the etcd image without its tag. The tag comes from a cluster's version, for example v3.6.16.
 	EtcdImageRepository string
@@ -34,19 +34,19 @@ type Settings struct {
 	OperatorPods *v1alpha2.NetworkPeer
 	// ShardName names this installation.
 	ShardName string
-	// Limits are for all of its clusters together.
+	// Limits apply across all clusters of this installation.
 	Limits Limits
 }
 
 // Limits keep many clusters from doing the same work at once. A count of 0 means no limit.
 type Limits struct {
-	// StartRate is how many clusters at rest get their first reconcile in a second.
+	// StartRate is how many healthy clusters per second get their first reconcile after startup.
 	StartRate int
 	// Replacements is how many clusters replace a member at once, and Snapshots how many snapshots are saved or verified.
 	Replacements, Snapshots int
-	// Rollouts is how many clusters roll out settings at once.
+	// Rollouts is how many clusters run a rollout at once.
 	Rollouts int
-	// MaxTurn is how long one replacement, rollout or snapshot counts towards its limit.
+	// MaxTurn is how long one replacement, rollout or snapshot may occupy a concurrency slot.
 	MaxTurn time.Duration
 }
 

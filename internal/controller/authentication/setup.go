@@ -2,7 +2,6 @@ package authentication
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,24 +15,18 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
-	"github.com/cozystack/etcd-operator/internal/runtime/takeover"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
+// Builder watches EtcdClusters, whose status says when members are healthy, and the operator's own Secrets. The Secrets that specs
 // name belong to users, so only their metadata is cached and watched.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, metadata cache.Cache) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, metadata cache.Cache) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("authentication").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))).
 		WatchesRawSource(source.Kind(metadata, secretMetadata(), handler.TypedEnqueueRequestsFromMapFunc(r.clustersReferencing))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r.AwaitingTakeOver()); err != nil {
-		return fmt.Errorf("set up authentication controller: %w", err)
-	}
-	return nil
 }
 
 func secretMetadata() *metav1.PartialObjectMetadata {
@@ -48,9 +41,4 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 // inputSecrets returns the names of all Secrets that the next step depends on.
 func inputSecrets(c *v1alpha2.EtcdCluster) []string {
 	return append(resource.PasswordSecrets(c), resource.OperatorRootName(c.Name))
-}
-
-// AwaitingTakeOver returns the reconciler as it runs: it skips a cluster whose take-over has not come far enough.
-func (r *Reconciler) AwaitingTakeOver() reconcile.Reconciler {
-	return takeover.Await(r.Client, takeover.Settling, r)
 }

@@ -2,7 +2,6 @@ package certificate
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,14 +16,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
-	"github.com/cozystack/etcd-operator/internal/runtime/takeover"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches all objects with the label of a cluster. It also watches the metadata of all other Secrets, because specs may
+// Builder watches all objects with the label of a cluster. It also watches the metadata of all other Secrets, because specs may
 // name them. That needs the separate cache allSecrets: the cache of the manager contains only objects of the operator.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets cache.Cache) error {
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, allSecrets cache.Cache) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("certificate").
 		For(&v1alpha2.EtcdCluster{}).
@@ -35,10 +32,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, allSecrets 
 	} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster)))
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r.AwaitingTakeOver()); err != nil {
-		return fmt.Errorf("set up certificate controller: %w", err)
-	}
-	return nil
+	return b
 }
 
 // SecretMetadata returns the type for watching only the metadata of Secrets.
@@ -52,9 +46,4 @@ func (r *Reconciler) clustersReferencing(ctx context.Context, secret *metav1.Par
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: secret.Namespace, Name: name}})
 	}
 	return append(requests, watch.ByReference(ctx, r.Client, secret, "certificates", referencedSecrets)...)
-}
-
-// AwaitingTakeOver returns the reconciler as it runs: it skips a cluster whose take-over has not come far enough.
-func (r *Reconciler) AwaitingTakeOver() reconcile.Reconciler {
-	return takeover.Await(r.Client, takeover.Securing, r)
 }

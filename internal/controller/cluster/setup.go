@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"fmt"
-
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,13 +12,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches EtcdClusters and all objects that carry their label or belong to them. It reconciles up to workers clusters
+// Builder watches EtcdClusters and all objects that carry their label or belong to them. It reconciles up to workers clusters
 // at the same time, damaged ones first.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("cluster").
 		For(&v1alpha2.EtcdCluster{}).
@@ -35,10 +32,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.Observer.Global != nil { // the operator may read Nodes
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.clustersOnNode), builder.WithPredicates(cordonChanged()))
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up cluster controller: %w", err)
-	}
-	return nil
+	return b
 }
 
 // isDamaged reports whether the status shows a failure of a member, or that a formed cluster is not known to have all its voters.

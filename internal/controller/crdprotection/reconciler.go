@@ -36,13 +36,13 @@ import (
 // Name is the name of the policy and of its binding.
 const Name = "etcd-operator-definitions"
 
-// recheckInterval is the time after which a deleted policy is created again.
-const recheckInterval = time.Hour
+// resyncInterval is how often the policy is applied again, in case someone has deleted it.
+const resyncInterval = time.Hour
 
-// definitions are the protected CustomResourceDefinitions, without their group.
-var definitions = []string{"etcdclusters", "etcdmembers", "etcdsnapshots", "etcdsnapshotschedules", "etcddefrags", "etcddefragpolicies"}
+// protectedCRDs are the names of the CRDs, without their group.
+var protectedCRDs = []string{"etcdclusters", "etcdmembers", "etcdsnapshots", "etcdsnapshotschedules", "etcddefrags", "etcddefragpolicies"}
 
-// Reconciler keeps the policy while the deletion of the definitions would delete data.
+// Reconciler keeps the policy in place while deleting the CRDs would delete data.
 type Reconciler struct {
 	Client client.Client
 }
@@ -51,26 +51,21 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingadmissionpolicies;validatingadmissionpolicybindings,verbs=create
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingadmissionpolicies;validatingadmissionpolicybindings,resourceNames=etcd-operator-definitions,verbs=patch;delete
 
-// SetupWithManager runs the controller once at the start, and whenever a cluster or a snapshot is created or deleted.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager) error {
+// Builder triggers the controller once at the start, and whenever a cluster or a snapshot is created or deleted.
+func (r *Reconciler) Builder(mgr ctrl.Manager) *ctrl.Builder {
 	all := reconcile.Request{}
 	all.Name = Name
 	enqueue := handler.EnqueueRequestsFromMapFunc(func(context.Context, client.Object) []reconcile.Request { return []reconcile.Request{all} })
 	start := make(chan event.GenericEvent, 1)
 	start <- event.GenericEvent{Object: &v1alpha2.EtcdCluster{}}
-	err := ctrl.NewControllerManagedBy(mgr).
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("definition").
 		Watches(&v1alpha2.EtcdCluster{}, enqueue, builder.WithPredicates(predicate.Funcs{
 			UpdateFunc: func(event.UpdateEvent) bool { return false },
 		})).
 		Watches(&v1alpha2.EtcdSnapshot{}, enqueue, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WatchesRawSource(source.Channel(start, enqueue)).
-		WithOptions(controller.Options{RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(r))
-	if err != nil {
-		return fmt.Errorf("set up the controller that protects the CustomResourceDefinitions: %w", err)
-	}
-	return nil
+		WithOptions(controller.Options{RateLimiter: requeue.RateLimiter()})
 }
 
 // Reconcile creates the policy, or deletes it if there is nothing to protect.
@@ -92,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 			return reconcile.Result{}, fmt.Errorf("protect the CustomResourceDefinitions: %w", err)
 		}
 	}
-	return reconcile.Result{RequeueAfter: recheckInterval}, nil
+	return reconcile.Result{RequeueAfter: resyncInterval}, nil
 }
 
 func (r *Reconciler) deletePolicy(ctx context.Context) error {
@@ -109,11 +104,11 @@ func buildPolicy() *applyv1.ValidatingAdmissionPolicyApplyConfiguration {
 		WithAPIGroups("apiextensions.k8s.io").WithAPIVersions("*").WithResources("customresourcedefinitions").
 		WithOperations(admissionv1.Delete)
 	// A condition selects the names, not resourceNames: those match nothing if a request deletes a collection.
-	ours := `oldObject.metadata.name in ["` + strings.Join(definitions, group+`", "`) + group + `"]`
+	ours := `oldObject.metadata.name in ["` + strings.Join(protectedCRDs, group+`", "`) + group + `"]`
 	allowed := `oldObject.metadata.?annotations["` + v1alpha2.AnnotationAllowDeletion + `"].orValue("") == "true"`
 	message := "deleting the CustomResourceDefinitions of the operator would delete all etcd clusters and all their data, and stored " +
-		"snapshots. To remove only the operator, keep the definitions and delete the rest of the installation. " +
-		"To delete this definition anyway, first annotate it with " + v1alpha2.AnnotationAllowDeletion + "=true."
+		"snapshots. To remove only the operator, keep the CRDs and delete the rest of the installation. " +
+		"To delete this CRD anyway, first annotate it with " + v1alpha2.AnnotationAllowDeletion + "=true."
 	return applyv1.ValidatingAdmissionPolicy(Name).WithSpec(applyv1.ValidatingAdmissionPolicySpec().
 		WithFailurePolicy(admissionv1.Fail).
 		WithMatchConstraints(applyv1.MatchResources().WithResourceRules(deletions)).

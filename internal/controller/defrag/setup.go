@@ -14,7 +14,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
 // IsInstalled reports whether the controllers of this package can run. Users may upgrade the operator before its
@@ -35,31 +34,23 @@ func IsInstalled(ctx context.Context, mgr ctrl.Manager, namespaces []string) (bo
 	return true, nil
 }
 
-// SetupWithManager watches EtcdDefrags and the members that they wait for.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+// Builder watches EtcdDefrags and the members that they wait for.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("defrag").
 		For(&v1alpha2.EtcdDefrag{}).
 		Watches(&v1alpha2.EtcdDefrag{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
 		Watches(&v1alpha2.EtcdMember{}, handler.EnqueueRequestsFromMapFunc(r.unfinishedDefrags)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdDefrag{}, r); err != nil {
-		return fmt.Errorf("set up defrag controller: %w", err)
-	}
-	return nil
 }
 
-// SetupWithManager watches EtcdDefragPolicies and their EtcdDefrags.
-func (r *PolicyReconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+// Builder watches EtcdDefragPolicies and their EtcdDefrags.
+func (r *PolicyReconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("defrag-policy").
 		For(&v1alpha2.EtcdDefragPolicy{}).
 		Owns(&v1alpha2.EtcdDefrag{}).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdDefragPolicy{}, r); err != nil {
-		return fmt.Errorf("set up defrag-policy controller: %w", err)
-	}
-	return nil
 }
 
 // unfinishedDefrags returns all unfinished EtcdDefrags in the namespace of the changed object, because they may be waiting for it.

@@ -26,7 +26,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
@@ -39,12 +38,12 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=configmaps;pods;secrets,verbs=list;watch;delete
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=list;watch;delete
 
-// SetupWithManager watches objects without an owner: a backup tool may restore them before or after the EtcdCluster.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+// Builder watches objects without an owner: a backup tool may restore them before or after the EtcdCluster.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	ownerless := builder.WithPredicates(predicate.NewPredicateFuncs(func(o client.Object) bool { return len(o.GetOwnerReferences()) == 0 }))
 	byCluster := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))
 	bySource := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSnapshotOf))
-	b := ctrl.NewControllerManagedBy(mgr).
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("leftover").
 		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(predicate.AnnotationChangedPredicate{})).
 		Watches(&corev1.ConfigMap{}, byCluster, ownerless).
@@ -52,10 +51,6 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 		Watches(&corev1.Pod{}, bySource, ownerless).
 		Watches(&batchv1.Job{}, bySource, ownerless).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up leftover controller: %w", err)
-	}
-	return nil
 }
 
 // Reconcile asks the API server only if the cache shows a leftover.

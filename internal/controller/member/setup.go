@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -23,13 +22,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches EtcdMembers, their Pods, volumes, certificates and nodes, and the annotation that disables
+// Builder watches EtcdMembers, their Pods, volumes, certificates and nodes, and the annotation that disables
 // reconciling of their cluster. It reconciles up to workers members at the same time.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("member").
 		For(&v1alpha2.EtcdMember{}).
@@ -43,10 +41,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	if r.WatchNodes {
 		b = b.Watches(&corev1.Node{}, handler.EnqueueRequestsFromMapFunc(r.membersOnNode), builder.WithPredicates(nodeChanged()))
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdMember{}, r); err != nil {
-		return fmt.Errorf("set up member controller: %w", err)
-	}
-	return nil
+	return b
 }
 
 // promoted selects the update that promotes a standby.

@@ -1,8 +1,6 @@
 package network
 
 import (
-	"fmt"
-
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
@@ -11,13 +9,12 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a take-over,
+// Builder watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a take-over,
 // because the operator may need the policies to reach the members.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, policies cache.Informer) error {
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, policies cache.Informer) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("network").
 		For(&v1alpha2.EtcdCluster{}).
@@ -26,8 +23,5 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int, policies ca
 		toCluster := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelCluster))
 		b = b.WatchesRawSource(&source.Informer{Informer: policies, Handler: toCluster})
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up network controller: %w", err)
-	}
-	return nil
+	return b
 }

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -17,29 +16,24 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// SetupWithManager watches schedules, their snapshots, and the specs of their clusters.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+// Builder watches schedules, their snapshots, and the specs of their clusters.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("schedule").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))).
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf),
 			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshotSchedule{}, r); err != nil {
-		return fmt.Errorf("set up schedule controller: %w", err)
-	}
-	return nil
 }
 
-// SetupWithManager watches schedules, their snapshots, Pods and clusters, and the answers of their archivers.
-func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, monitor source.Source) error {
+// Builder watches schedules, their snapshots, Pods and clusters, and the answers of their archivers.
+func (r *ArchiveReconciler) Builder(mgr ctrl.Manager, workers int, monitor source.Source) *ctrl.Builder {
 	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
-	b := ctrl.NewControllerManagedBy(mgr).
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("archive").
 		For(&v1alpha2.EtcdSnapshotSchedule{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, bySchedule).
@@ -47,10 +41,6 @@ func (r *ArchiveReconciler) SetupWithManager(mgr ctrl.Manager, workers int, moni
 		Watches(&v1alpha2.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.schedulesOf)).
 		WatchesRawSource(monitor).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshotSchedule{}, r); err != nil {
-		return fmt.Errorf("set up archive controller: %w", err)
-	}
-	return nil
 }
 
 // schedulesOf returns the schedules of a cluster.

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"fmt"
 
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -16,35 +15,26 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 )
 
-// SetupWithManager watches EtcdSnapshots and their Jobs.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+// Builder watches EtcdSnapshots and their Jobs.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("snapshot").
 		For(&v1alpha2.EtcdSnapshot{}).
 		Owns(&batchv1.Job{}).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdSnapshot{}, r); err != nil {
-		return fmt.Errorf("set up snapshot controller: %w", err)
-	}
-	return nil
 }
 
-// SetupWithManager watches EtcdClusters, their EtcdSnapshots, and the specs of their schedules.
-func (r *LastSnapshotReconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
-	b := ctrl.NewControllerManagedBy(mgr).
+// Builder watches EtcdClusters, their EtcdSnapshots, and the specs of their schedules.
+func (r *LastSnapshotReconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("last-snapshot").
 		For(&v1alpha2.EtcdCluster{}).
 		Watches(&v1alpha2.EtcdSnapshot{}, handler.EnqueueRequestsFromMapFunc(clusterRequest)).
 		Watches(&v1alpha2.EtcdSnapshotSchedule{}, handler.EnqueueRequestsFromMapFunc(clusterRequest),
 			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up last-snapshot controller: %w", err)
-	}
-	return nil
 }
 
 func clusterRequest(_ context.Context, o client.Object) []reconcile.Request {

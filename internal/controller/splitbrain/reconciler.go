@@ -31,7 +31,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -54,20 +53,16 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch;create;delete
 
-// SetupWithManager watches the EtcdClusters that were promoted.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+// Builder watches the EtcdClusters that were promoted.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	promoted := predicate.NewPredicateFuncs(func(o client.Object) bool {
 		c, isCluster := o.(*v1alpha2.EtcdCluster)
 		return isCluster && c.Status.Promotion != nil
 	})
-	b := ctrl.NewControllerManagedBy(mgr).
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("lookout").
 		For(&v1alpha2.EtcdCluster{}, builder.WithPredicates(promoted)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up lookout controller: %w", err)
-	}
-	return nil
 }
 
 // Reconcile writes the Pod if it differs, and then publishes what it says.

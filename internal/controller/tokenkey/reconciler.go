@@ -24,7 +24,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
@@ -38,8 +37,8 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch;patch
 
-// SetupWithManager watches the Secrets, and the objects that name them.
-func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
+// Builder watches the Secrets, and the objects that name them.
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("tokenkey").
 		For(&v1alpha2.EtcdCluster{}).
@@ -47,10 +46,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, workers int) error {
 	for _, o := range []client.Object{&v1alpha2.EtcdMember{}, &corev1.Pod{}, &corev1.Secret{}} {
 		b = b.Watches(o, handler.EnqueueRequestsFromMapFunc(watch.ByCluster))
 	}
-	if err := shard.Complete(mgr, b, &v1alpha2.EtcdCluster{}, r); err != nil {
-		return fmt.Errorf("set up token key controller: %w", err)
-	}
-	return nil
+	return b
 }
 
 // Reconcile takes the first step that succeeds, so that a quota that rejects a new key does not hold up the repair of another.

@@ -27,8 +27,8 @@ func labelSelector(label string) (labels.Selector, error) {
 	return labels.NewSelector().Add(*has), nil
 }
 
-// cacheOptions saves memory: Pods, Secrets and other built-in kinds are cached only if they have the operator's label of a cluster or a
-// snapshot. All Nodes are cached, but with few fields. Managed fields are dropped. Without namespaces, the cache covers all.
+// cacheOptions saves memory: Pods, Secrets and other built-in kinds are cached only if they have the cluster label or the snapshot
+// label. All Nodes are cached, but with few fields. Managed fields are dropped. An empty list of namespaces means all.
 func cacheOptions(namespaces []string) (cache.Options, error) {
 	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
 	ofSnapshots, errJobs := labelSelector(v1alpha2.LabelSnapshot)
@@ -121,7 +121,7 @@ func addSecretNameCache(mgr ctrl.Manager, namespaces []string) (cache.Cache, err
 	return names, mgr.Add(everyReplica(names.Start)) // the controllers of a standby replica wait for it too
 }
 
-// trimNode keeps only the fields of a Node that show whether it is up, which Pods it takes, and which volumes it can reach.
+// trimNode keeps only the fields of a Node that show whether it is up, which Pods it accepts, and which volumes it can reach.
 func trimNode(in any) (any, error) {
 	node, ok := in.(*corev1.Node)
 	if !ok {

@@ -27,8 +27,8 @@ var indexedLabels = []string{
 	v1alpha2.LabelClientCertificateOf,
 }
 
-// indexedCache answers lists by indexedLabels or with a kube.Lookup from indexes, which it builds at their first use. A plain cache goes
-// through the whole namespace, so the cost of each cluster would grow with the number of its neighbors.
+// indexedCache serves a List from an index if it selects by one of indexedLabels or has a kube.Lookup. Indexes are built on first use.
+// A plain cache scans the whole namespace, so the cost of each cluster would grow with the number of its neighbors.
 type indexedCache struct {
 	cache.Cache
 	scheme  *runtime.Scheme
@@ -46,7 +46,8 @@ func newIndexedCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	return &indexedCache{Cache: plain, scheme: o.Scheme}, err
 }
 
-// List implements client.Reader.
+// List implements client.Reader. A selector such as "label in (a, b)" needs one lookup for each value. If any lookup but the last
+// finds objects, or an index is unavailable, List falls back to a scan.
 func (c *indexedCache) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
 	lookups := lookupsOf(opts)
 	for i, l := range lookups {
@@ -67,7 +68,7 @@ func (c *indexedCache) List(ctx context.Context, list client.ObjectList, opts ..
 	return c.Cache.List(ctx, list, opts...)
 }
 
-// lookupsOf returns lookups that together find all objects of a list, or nil.
+// lookupsOf returns index lookups that together cover a List with these options, or nil if no index applies.
 func lookupsOf(opts []client.ListOption) (lookups []kube.Lookup) {
 	all := new(client.ListOptions).ApplyOptions(opts)
 	for _, o := range opts {
@@ -112,7 +113,7 @@ func (c *indexedCache) ensureIndex(ctx context.Context, list client.ObjectList, 
 		if err != nil {
 			return err
 		}
-		if _, err := c.GetInformer(ctx, item); err != nil { // this may fail for a while, unlike what follows
+		if _, err := c.GetInformer(ctx, item); err != nil { // may fail temporarily, so it must stay outside of OnceValue
 			return err
 		}
 		build, _ = c.indexes.LoadOrStore(name, sync.OnceValue(func() error { return c.IndexField(ctx, item, l.Index, l.Keys) }))

@@ -7,8 +7,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// sharer saves memory in the cache. Objects of one kind are mostly alike, so each one shares its equal strings, maps, slices and pointers
-// with the one before it. That is safe because nothing changes a cached object. Only the managed fields are lost.
+// sharer deduplicates memory in the cache. Objects of one kind are mostly alike, so each one reuses the equal strings, maps, slices and
+// pointers of the previous one. That is safe because cached objects are never modified. Only the managed fields are dropped.
 type sharer struct {
 	last sync.Map // by type
 }
@@ -18,7 +18,7 @@ func (s *sharer) transform(in any) (any, error) {
 	if !ok {
 		return in, nil
 	}
-	// The copy has no spare capacity in its slices. Also, an object may come here twice, and then has parts that others are reading.
+	// The copy has no spare capacity in its slices. Also, an object may be transformed twice, while other goroutines already read it.
 	o = o.DeepCopyObject().(client.Object)
 	o.SetManagedFields(nil)
 	if model, found := s.last.Load(reflect.TypeOf(o)); found {
@@ -28,7 +28,7 @@ func (s *sharer) transform(in any) (any, error) {
 	return o, nil
 }
 
-// share replaces the parts of v that are equal to those of model with these. It reports whether all of v is equal.
+// share makes each part of v that equals the same part of model point to model's memory. It reports whether all of v is equal.
 func share(v, model reflect.Value) (equal bool) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -74,7 +74,7 @@ func shareEntries(v, model reflect.Value) bool {
 			if own, found := texts[key]; found && own == value {
 				texts[key] = value
 			} else if found {
-				texts[key] = own // an assignment also replaces the key
+				texts[key] = own // the assignment makes the map use model's copy of the key
 			}
 		}
 	}

@@ -23,7 +23,7 @@ func Command(getenv func(string) string) *cobra.Command {
 			ctrl.SetLogger(zap.New(zap.UseFlagOptions(&o.Log)))
 			cfg, err := config.GetConfig()
 			if err != nil {
-				return fmt.Errorf("load the configuration for Kubernetes: %w", err)
+				return fmt.Errorf("load the Kubernetes client configuration: %w", err)
 			}
 			return Run(cmd.Context(), cfg, o)
 		},

@@ -12,12 +12,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/operator"
 )
 
-func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
+func addControllers(ctx context.Context, mgr ctrl.Manager, o Options, leaseNamespace string) error {
 	settings, err := o.resolve(mgr)
 	if err != nil {
 		return err
 	}
 	process := operator.Process{Manager: mgr, Metrics: metrics.New(ctrlmetrics.Registry)}
+	if process.Shard, err = newShardReconciler(mgr, o, leaseNamespace); err != nil {
+		return err
+	}
 	if process.JoinRules, err = joinRules(o.JoinAllow); err != nil {
 		return err
 	}
@@ -32,7 +35,7 @@ func addControllers(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	return operator.New(settings, process.Dependencies()).Register(ctx)
 }
 
-// resolve returns the settings, with those that no flag sets directly.
+// resolve returns the settings, including those that are derived from flags or from the platform.
 func (o *Options) resolve(mgr ctrl.Manager) (operator.Settings, error) {
 	s := o.Settings
 	s.ShardName = o.Shard.name()

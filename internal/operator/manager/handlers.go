@@ -9,8 +9,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// newInformer returns an informer whose handlers may panic. They decide which passes an object causes, and run outside of any pass.
-// client-go would end the process, and the same object would end the next one.
+// newInformer returns an informer that recovers from panics in event handlers. Handlers run outside of any reconcile, so client-go
+// would let the process crash, and the same object would crash it again after every restart.
 func newInformer(
 	from toolscache.ListerWatcher, kind runtime.Object, resync time.Duration, indexers toolscache.Indexers,
 ) toolscache.SharedIndexInformer {
@@ -33,6 +33,6 @@ func (i recoveringInformer) AddEventHandlerWithOptions(
 func handle(object any, handler func()) {
 	if caught := panics.Try(handler); caught != nil {
 		name, _ := toolscache.DeletionHandlingMetaNamespaceKeyFunc(object)
-		ctrl.Log.Error(caught.AsError(), "cannot handle the change of an object", "object", name)
+		ctrl.Log.Error(caught.AsError(), "recovered from a panic in an event handler", "object", name)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// leaderLabel marks the Pod of the replica that leads. The metrics Service selects it, because the other replicas
+// leaderLabel marks the Pod of the elected replica. The metrics Service selects it, because the other replicas
 // have no data about clusters.
 const leaderLabel = "etcd-operator.cozystack.io/leads"
 

@@ -30,7 +30,7 @@ const formerLeaseName = "aa20b3a9.etcd-operator.cozystack.io"
 // bothLeases is a lock for leader election that consists of two Leases: this operator's own, and the only one that version 0.5
 // knows. The leader holds both, so the two versions never work at the same time, neither during an upgrade nor after a rollback.
 //
-//   - The elector of client-go leads only after Update has written both Leases. The process ends unless it renews both in time.
+//   - The elector of client-go leads only after Update has written both Leases. The process exits unless it renews both in time.
 //   - It takes a Lease from another process only after both Leases have stayed unchanged for the longer of their two durations.
 //   - All replicas take the Leases in the same order, so two of them never wait for each other.
 type bothLeases struct {
@@ -38,9 +38,9 @@ type bothLeases struct {
 	namespace   string
 	// findOldPod returns the name of a Pod in which version 0.5 runs without leader election, or "". No Lease shows such an operator.
 	findOldPod func(context.Context) (string, error)
-	// leads is true from the time when this process has both Leases until it gives them back.
+	// leads is true from the time this process acquires both Leases until it releases them.
 	leads bool
-	// term runs out renewDeadline after the last successful Update began.
+	// term fires renewDeadline after the last successful Update began.
 	term *time.Timer
 	// deposed is true once this process has lost the leadership, and lost receives the cause.
 	deposed atomic.Bool
@@ -66,7 +66,8 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace, shard string) error {
 	b.own = &optionalLease{Interface: own}
 	b.former = &optionalLease{Interface: &former}
 	b.lost = make(chan string, 1)
-	if b.namespace = own.LeaseMeta.Namespace; shard != v1alpha2.DefaultShard {
+	b.namespace = own.LeaseMeta.Namespace
+	if shard != v1alpha2.DefaultShard {
 		b.former.Interface = unusedLease{own}
 	}
 	b.findOldPod = func(ctx context.Context) (string, error) {
@@ -77,8 +78,8 @@ func (b *bothLeases) connect(mgr ctrl.Manager, namespace, shard string) error {
 	return mgr.Add(everyReplica(b.watch))
 }
 
-// watch ends the process as soon as it is deposed. The elector would stop the controllers too late: it first tries to get the Leases
-// back, and then to release them, for up to renewDeadline each.
+// watch stops the manager as soon as leadership is lost. The elector would stop the controllers too late: it first tries to reacquire
+// the Leases, and then to release them, for up to renewDeadline each.
 func (b *bothLeases) watch(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -125,7 +126,7 @@ func (b *bothLeases) isOther(record *resourcelock.LeaderElectionRecord) bool {
 }
 
 // Update takes, renews or releases both Leases. The term counts from before the first write, because other processes count
-// leaseDuration from the change of each Lease, however late its answer arrives here.
+// leaseDuration from the change of each Lease, however late the response arrives here.
 func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
 	if b.deposed.Load() { // the elector would release the Leases even if they belong to the next leader
 		return errors.New("this process has lost the leader election")
@@ -150,7 +151,8 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 	if b.term != nil {
 		b.term.Stop()
 	}
-	if b.leads = record.HolderIdentity != ""; b.leads {
+	b.leads = record.HolderIdentity != ""
+	if b.leads {
 		b.term = time.AfterFunc(time.Until(end), func() { b.depose("it could not renew its Leases for " + renewDeadline.String()) })
 	}
 	return nil
@@ -161,7 +163,7 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 func (b *bothLeases) await(ctx context.Context, about resourcelock.Interface, who string) {
 	if b.awaited != who {
 		b.awaited = who
-		log.FromContext(ctx).Info("waiting for " + who)
+		log.FromContext(ctx).Info("waiting for another operator to stop", "operator", who)
 		about.RecordEvent("waits for " + who)
 	}
 }
@@ -189,7 +191,8 @@ type optionalLease struct {
 // Get returns an empty record if the Lease does not exist.
 func (l *optionalLease) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	record, text, err := l.Interface.Get(ctx)
-	if l.missing = apierrors.IsNotFound(err); l.missing {
+	l.missing = apierrors.IsNotFound(err)
+	if l.missing {
 		return &resourcelock.LeaderElectionRecord{}, nil, nil
 	}
 	return record, text, err

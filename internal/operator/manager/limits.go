@@ -12,15 +12,15 @@ import (
 // addLimitFlags takes the defaults from l.
 func addLimitFlags(fs *pflag.FlagSet, l *operator.Limits) {
 	fs.IntVar(&l.StartRate, "start-rate", l.StartRate,
-		"number of healthy clusters to take up per second after a start; 0 means no limit")
+		"number of healthy clusters per second that get their first reconcile after startup; 0 means no limit")
 	fs.IntVar(&l.Replacements, "max-concurrent-replacements", l.Replacements,
 		"number of clusters that replace a member at once; 0 means no limit")
 	fs.IntVar(&l.Rollouts, "max-concurrent-rollouts", l.Rollouts,
-		"number of clusters that roll out settings at once; 0 means no limit")
+		"number of clusters that run a rollout at once; 0 means no limit")
 	fs.IntVar(&l.Snapshots, "max-concurrent-snapshots", l.Snapshots,
 		"number of snapshots to save or verify at once; 0 means no limit")
 	fs.DurationVar(&l.MaxTurn, "max-turn", l.MaxTurn,
-		"how long a replacement, rollout or snapshot counts towards its limit")
+		"how long a replacement, rollout or snapshot may occupy a concurrency slot")
 }
 
 func validateLimits(l operator.Limits) error {

@@ -24,8 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/metrics"
-	"github.com/cozystack/etcd-operator/internal/runtime/shard"
-	"github.com/cozystack/etcd-operator/internal/unreadable"
+	"github.com/cozystack/etcd-operator/internal/operator"
 	"github.com/cozystack/etcd-operator/internal/version"
 )
 
@@ -36,9 +35,9 @@ const (
 	leaseDuration = 60 * time.Second
 	renewDeadline = 50 * time.Second
 	retryPeriod   = 2 * time.Second
-	// cacheFillTimeout ends a process that cannot fill its caches. It is long, because the next process would list everything again.
+	// cacheFillTimeout makes the process exit if its caches do not sync. It is long, because a restart would list everything again.
 	cacheFillTimeout = 10 * time.Minute
-	// reconcileTimeout limits one reconcile pass. Each request to etcd and to the API server also has its own limit.
+	// reconcileTimeout limits one reconcile. Each request to etcd and to the API server also has its own timeout.
 	reconcileTimeout = 30 * time.Second
 	// syncTimeout limits one readiness probe.
 	syncTimeout = time.Second
@@ -69,7 +68,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		return nil, err
 	}
 	leases := &bothLeases{}
-	mgr, err := ctrl.NewManager(unreadable.Config(shard.Config(cfg), scheme), ctrl.Options{
+	mgr, err := ctrl.NewManager(operator.WrapTransports(cfg, scheme), ctrl.Options{
 		Scheme:                              scheme,
 		Client:                              clientOptions(o),
 		Cache:                               caches,
@@ -80,7 +79,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 		LeaderElection:                      o.LeaderElect,
 		LeaderElectionID:                    kube.LeaseOf(o.Shard.name()), // only for metrics: the next field provides the lock
 		LeaderElectionResourceLockInterface: leases,
-		LeaderElectionReleaseOnCancel:       true, // safe, because the process ends when Run returns
+		LeaderElectionReleaseOnCancel:       true, // safe, because the process exits when Run returns
 		LeaseDuration:                       ptr.To(leaseDuration),
 		RenewDeadline:                       ptr.To(renewDeadline),
 		RetryPeriod:                         ptr.To(retryPeriod),
@@ -98,10 +97,7 @@ func build(ctx context.Context, cfg *rest.Config, o Options) (ctrl.Manager, erro
 			return nil, err
 		}
 	}
-	if mgr, err = guardManager(mgr, o, leases.namespace); err != nil {
-		return nil, err
-	}
-	return mgr, errors.Join(addControllers(ctx, mgr, o), addProbes(mgr), labelLeader(mgr, o))
+	return mgr, errors.Join(addControllers(ctx, mgr, o, leases.namespace), addProbes(mgr), labelLeader(mgr, o))
 }
 
 func newScheme() (*runtime.Scheme, error) {
@@ -128,7 +124,7 @@ func metricsOptions(address string) metricsserver.Options {
 	}
 }
 
-// addProbes adds the probes. The process is healthy while it answers, and ready once its caches are filled.
+// addProbes adds the probes. The process is live while it responds, and ready once its caches have synced.
 func addProbes(mgr ctrl.Manager) error {
 	synced := func(r *http.Request) error {
 		ctx, cancel := context.WithTimeout(r.Context(), syncTimeout)

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// operatorPeer reads Options.NetworkPolicyOperator. It returns nil for an empty text.
+// operatorPeer parses Options.NetworkPolicyOperator. It returns nil for an empty string.
 func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
 	if text == "" {
 		return nil, nil
@@ -28,7 +28,8 @@ func operatorPeer(text string) (*v1alpha2.NetworkPeer, error) {
 	return &v1alpha2.NetworkPeer{Namespace: namespace, PodLabels: pods}, nil
 }
 
-// watchNetworkPolicies uses a cache for which nothing waits, so that the operator also starts without the permission to fill it.
+// watchNetworkPolicies uses a separate cache and does not wait for it to sync, so that the operator also starts without RBAC
+// permissions for NetworkPolicies.
 func watchNetworkPolicies(ctx context.Context, mgr ctrl.Manager, namespaces []string) (cache.Informer, error) {
 	ofClusters, err := labelSelector(v1alpha2.LabelCluster)
 	if err != nil {

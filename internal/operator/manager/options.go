@@ -43,7 +43,7 @@ type Options struct {
 	// PodName and PodNamespace identify the operator's own Pod, which has a label while it leads; empty disables the
 	// label.
 	PodName, PodNamespace string
-	// JoinAllow says where clusters may join a running etcd outside their own namespace; see consent.Parse.
+	// JoinAllow says where clusters may join a running etcd outside their own namespace; see egress.Parse.
 	JoinAllow []string
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
 	// on OpenShift.
@@ -71,7 +71,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.StringVar(&o.ClusterDomain, "cluster-domain", o.ClusterDomain,
 		"DNS domain of the Kubernetes cluster, for the full names in certificates; members are addressed by names that end in .svc")
 	fs.StringVar(&o.OperatorImage, "operator-image", getenv("OPERATOR_IMAGE"),
-		"image of the operator; the Pods of members copy the launcher, which starts etcd, from it (OPERATOR_IMAGE)")
+		"image of the operator; member Pods copy the etcd launcher from it (OPERATOR_IMAGE)")
 	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), o.EtcdImageRepository),
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
 	fs.BoolVar(&o.AllowCustomization, "allow-customization", false,
@@ -85,8 +85,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	fs.IntVar(&o.Workers, "max-concurrent-reconciles", o.Workers, "number of clusters, and of members, to reconcile at the same time")
 
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", o.ConsistencyInterval,
-		"time between comparisons of the data of a cluster's members; 24 times as long above 64 MiB; "+
-			"0 turns regular comparisons off")
+		"interval between data consistency checks of a cluster; 24 times as long for databases above 64 MiB; "+
+			"0 disables periodic checks")
 
 	fs.StringVar(&o.NetworkPolicyOperator, "network-policy-operator", getenv("NETWORK_POLICY_OPERATOR"),
 		"the operator's Pods as NAMESPACE:LABEL=VALUE,..., which the NetworkPolicies of clusters admit; "+
@@ -97,7 +97,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"prevent the deletion of the CustomResourceDefinitions while there are clusters, which would be deleted too (PROTECT_DEFINITIONS)")
 	o.Shard.addFlags(fs)
 	addLimitFlags(fs, &o.Limits)
-	o.PodName, o.PodNamespace = getenv("POD_NAME"), getenv("POD_NAMESPACE")
+	o.PodName = getenv("POD_NAME")
+	o.PodNamespace = getenv("POD_NAMESPACE")
 	o.Proxy = resource.ProxyVariables(getenv)
 
 	o.Log.TimeEncoder = zapcore.ISO8601TimeEncoder
@@ -115,7 +116,7 @@ func (o *Options) Validate() error {
 	var errs []error
 	if o.OperatorImage == "" {
 		errs = append(errs, errors.New(
-			"set --operator-image or OPERATOR_IMAGE to the operator's own image: the Pods of members copy a program from it that starts etcd"))
+			"set --operator-image or OPERATOR_IMAGE to the operator's own image: member Pods copy the etcd launcher from it"))
 	}
 	if o.EtcdImageRepository == "" {
 		errs = append(errs, errors.New("--etcd-image-repository must not be empty"))

@@ -29,7 +29,7 @@ type Shard struct {
 }
 
 func (s *Shard) addFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&s.Name, "shard", "", "name of this installation, if it runs beside the default one and shares the clusters with it")
+	fs.StringVar(&s.Name, "shard", "", "shard name of this installation, if it divides the clusters with the default installation")
 	fs.StringVar(&s.Selector, "cluster-selector", "", "label selector of the EtcdClusters to manage, such as shard=b; empty means all")
 }
 
@@ -57,19 +57,19 @@ func (s *Shard) validate(elects bool) error {
 	return nil
 }
 
-// guardManager returns the manager for the controllers: it keeps them from unreadable objects, and from the clusters of other shards.
-func guardManager(mgr ctrl.Manager, o Options, leaseNamespace string) (ctrl.Manager, error) {
+// newShardReconciler uses the unwrapped clients, because the shard controller must see every cluster.
+func newShardReconciler(mgr ctrl.Manager, o Options, leaseNamespace string) (*shard.Keeper, error) {
 	selector, err := o.Shard.selector()
 	if err != nil {
 		return nil, err
 	}
 	recorder := operator.NewRecorder(mgr)
-	keeper := &shard.Keeper{
+	r := &shard.Keeper{
 		Name: o.Shard.name(), Selector: selector, LeaseNamespace: leaseNamespace, LeaseDuration: leaseDuration, StartRate: o.Limits.StartRate,
 		Client: mgr.GetClient(), APIReader: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,
 	}
-	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return keeper.Census(mgr.Elected()) })
-	return keeper.SetupWithManager(guardedManager{mgr, recorder}, o.Workers)
+	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return r.Census(mgr.Elected()) })
+	return r, nil
 }
 
 // unusedLease is always free. It stands in for the Lease of version 0.5, which only the default shard holds.

@@ -14,7 +14,7 @@ import (
 
 const maxMessage = 32768
 
-// Writer changes a list of conditions. It gives each one the generation and the time of one reconcile.
+// Writer updates a list of conditions. It stamps each one with the observed generation and the time of the reconcile.
 type Writer struct {
 	conditions *[]metav1.Condition
 	generation int64
@@ -26,11 +26,11 @@ func NewWriter(conditions *[]metav1.Condition, generation int64, now time.Time) 
 	return Writer{conditions, generation, metav1.NewTime(now)}
 }
 
-// Put adds c, or replaces the condition of its type. The time of the last transition changes only with the status.
+// Put adds c, or replaces the condition of its type. LastTransitionTime changes only with the status.
 func (w Writer) Put(c metav1.Condition) {
 	c.ObservedGeneration = w.generation
 	c.LastTransitionTime = w.now
-	if len(c.Message) > maxMessage { // it may quote a Pod, and Kubernetes would refuse the whole status
+	if len(c.Message) > maxMessage { // it may quote a Pod's output, and the API server would reject the whole status
 		c.Message = strings.ToValidUTF8(c.Message[:maxMessage], "")
 	}
 	meta.SetStatusCondition(w.conditions, c)

@@ -1,4 +1,5 @@
-// Package hang tells a caller that a request to a member or another Pod, made on its behalf, has no answer yet.
+// Package hang reports, through the context, that a request to a member or another Pod is slow to respond. Package requeue
+// uses it to move such a reconcile to the background.
 package hang
 
 import (
@@ -9,13 +10,13 @@ import (
 type listenerKey struct{}
 
 type listener struct {
-	patience time.Duration
-	notify   func()
+	threshold time.Duration
+	notify    func()
 }
 
-// Notify returns a context whose requests call notify once they have taken longer than patience. The requests go on.
-func Notify(ctx context.Context, patience time.Duration, notify func()) context.Context {
-	return context.WithValue(ctx, listenerKey{}, listener{patience, notify})
+// Notify returns a context whose requests call notify once they take longer than threshold. The requests are not canceled.
+func Notify(ctx context.Context, threshold time.Duration, notify func()) context.Context {
+	return context.WithValue(ctx, listenerKey{}, listener{threshold, notify})
 }
 
 // Ignore returns a context whose requests notify nobody.
@@ -27,6 +28,6 @@ func Watch(ctx context.Context) (end func()) {
 	if !found {
 		return func() {}
 	}
-	timer := time.AfterFunc(l.patience, l.notify)
+	timer := time.AfterFunc(l.threshold, l.notify)
 	return func() { timer.Stop() }
 }

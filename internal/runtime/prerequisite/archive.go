@@ -16,14 +16,16 @@ func LiesAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
 	return task.InBucket(prefix) && task.SamePlace(task.Source(s.Spec.Destination), task.Source(prefix))
 }
 
-// readsArchiveOf reports whether c is being restored from the archive that s belongs to. A standby does not count, because it never ends.
+// readsArchiveOf reports whether c is being restored from the archive that s belongs to. A standby does not count, because its restore
+// never finishes.
 func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1alpha2.EtcdSnapshot) bool {
 	if resource.IsStandby(c) {
 		return false
 	}
 	if spec.Source != nil {
-		folder := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // see RestoresFrom
-		return (resource.IsBase(s) || spec.Until != nil) && task.InBucket(*spec.Source) && folder(s.Spec.Destination) == folder(*spec.Source)
+		directory := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // see RestoresFrom
+		mayBeRead := resource.IsBase(s) || spec.Until != nil
+		return mayBeRead && task.InBucket(*spec.Source) && directory(s.Spec.Destination) == directory(*spec.Source)
 	}
 	r := resource.ActiveRecovery(c)
 	return r != nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInArchive && r.Data.ClusterID == clusterIDOf(s)

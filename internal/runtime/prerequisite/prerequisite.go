@@ -1,4 +1,4 @@
-// Package prerequisite checks what snapshots and Pods need. MissingFor finds missing Secrets and claims before a Job uses them.
+// Package prerequisite checks what snapshots and Pods need. MissingFor finds missing Secrets and PVCs before a Job uses them.
 // RestoresFrom finds the clusters that still read a snapshot, which must not be deleted until then. ExplainUnscheduled says why a Pod has
 // no node.
 package prerequisite
@@ -22,15 +22,15 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=secrets;persistentvolumeclaims,verbs=get
 
-// MissingFor checks the Secrets or the PVC that a snapshot store needs. The result has an empty Reason if nothing is missing. live reads
-// past the cache, which does not hold the objects of users. An object that cannot be read counts as missing: an error would end the
-// reconcile pass before it checks its deadlines.
+// MissingFor checks the Secrets or the PVC that a store needs. The result has an empty Reason if nothing is missing. It needs the API
+// reader, because the cache lacks the users' objects. An unreadable object counts as missing: an error would abort the reconcile
+// before it checks its deadlines.
 func MissingFor(ctx context.Context, apiReader client.Reader, namespace string, at v1alpha2.SnapshotLocation) backup.Obstacle {
-	lacks, err := findMissing(ctx, apiReader, namespace, at)
+	obstacle, err := findMissing(ctx, apiReader, namespace, at)
 	if err != nil {
-		return backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: "cannot read the Secret or claim for the store: " + err.Error()}
+		return backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: "cannot read the Secret or PVC for the store: " + err.Error()}
 	}
-	return lacks
+	return obstacle
 }
 
 func findMissing(ctx context.Context, apiReader client.Reader, namespace string, at v1alpha2.SnapshotLocation) (backup.Obstacle, error) {
@@ -83,7 +83,7 @@ func Keys(ctx context.Context, from client.Reader, namespace string, at v1alpha2
 	}
 	secret := &corev1.Secret{}
 	if err := from.Get(ctx, types.NamespacedName{Namespace: namespace, Name: at.EncryptionSecretRef.Name}, secret); err != nil {
-		return keys, fmt.Errorf("get the keys for encryption: %w", err)
+		return keys, fmt.Errorf("get the encryption keys: %w", err)
 	}
 	if keys, err = encryption.ParseKeys(secret.Data[task.KeysFile]); err != nil {
 		return keys, fmt.Errorf("read %s of Secret %s: %w", task.KeysFile, secret.Name, err)
@@ -93,17 +93,17 @@ func Keys(ctx context.Context, from client.Reader, namespace string, at v1alpha2
 
 func missingPVC(ctx context.Context, apiReader client.Reader, namespace, name string) (backup.Obstacle, error) {
 	pvc := &corev1.PersistentVolumeClaim{}
-	there, err := Exists(ctx, apiReader, pvc, namespace, name)
+	exists, err := Exists(ctx, apiReader, pvc, namespace, name)
 	var missing string
 	switch {
 	case err != nil:
 		return backup.Obstacle{}, err
-	case !there:
+	case !exists:
 		missing = "does not exist"
 	case pvc.Status.Phase == corev1.ClaimLost:
 		missing = "has lost its volume"
 	case !pvc.DeletionTimestamp.IsZero():
-		missing = "is being deleted, and waits for the deletion of the Pods that have used it, also finished ones"
+		missing = "is being deleted, and stays Terminating until all Pods that mounted it are deleted, including completed ones"
 	default:
 		return backup.Obstacle{}, nil
 	}
@@ -133,22 +133,22 @@ func RestoresFrom(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	case spec.Source == nil || s.Status.Artifact == nil:
 		return false
 	case spec.Source.PVC != nil && c.Namespace != s.Namespace:
-		return false // in another namespace the same name means another claim
+		return false // in another namespace the same name means another PVC
 	}
-	// The endpoint does not count here: a store may have two names, and a mistake only keeps a snapshot for longer.
+	// The endpoint is ignored: an object store may have two host names, and a false match only keeps a snapshot for longer.
 	return task.URI(task.Source(*spec.Source)) == s.Status.Artifact.URI
 }
 
 // restoreOf returns the snapshot that a cluster is being restored from, at its creation or in a recovery. It returns nil if no restore or
 // recovery needs one.
 func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
-	over := []v1alpha2.RecoveryPhase{v1alpha2.RecoveryGrowing, v1alpha2.RecoveryComplete, v1alpha2.RecoveryFailed}
-	if r := c.Status.Recovery; r != nil && !slices.Contains(over, r.Phase) {
+	restored := []v1alpha2.RecoveryPhase{v1alpha2.RecoveryGrowing, v1alpha2.RecoveryComplete, v1alpha2.RecoveryFailed}
+	if r := c.Status.Recovery; r != nil && !slices.Contains(restored, r.Phase) {
 		spec := &v1alpha2.RestoreSpec{SnapshotRef: r.Request.SnapshotRef, Source: r.Request.Source}
 		if r.Restore != nil && r.Restore.Snapshot != "" { // the operator has chosen the last snapshot, because no volume is usable
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Restore.Snapshot}
 		}
-		if r.Restore == nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInSnapshot && spec.Source == nil { // or it plans to
+		if r.Restore == nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInSnapshot && spec.Source == nil { // the recovery plans to use a snapshot
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Data.Name}
 		}
 		return spec

@@ -24,7 +24,8 @@ type access struct {
 	obstacle backup.Obstacle
 }
 
-// FindSource finds the members that an agent can read from, and the credentials that they require. failed counts its earlier attempts.
+// FindSource finds the members that an agent can read from, and the credentials that they require. failed is the number of the agent's
+// failed attempts.
 func FindSource(
 	ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, failed int,
 ) (resource.AgentSource, backup.Obstacle, error) {
@@ -45,7 +46,7 @@ func readAccess(ctx context.Context, from client.Reader, a *access, failed int) 
 	a.source.ClusterID = a.cluster.Status.ClusterID
 	a.source.UID = a.cluster.UID
 	a.source.DatabaseBytes = databaseBytes(a.cluster)
-	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts prefer the voters in turn.
+	// In the first attempt, the agent chooses the member. That member may only look healthy, so later attempts rotate through the voters.
 	for i, m := range voters {
 		a.source.Endpoints = append(a.source.Endpoints, task.Endpoint{
 			Member: m.Name, URL: resource.ClientURLOf(m, secured(m)), MinPingInterval: resource.MinPingInterval(m.Spec.Options),
@@ -79,7 +80,7 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
 	if resource.IsTakeOverOpen(c, members.Items) {
-		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5: its data is saved afterwards"
+		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5; the backup starts afterwards"
 		return nil, nil
 	}
 	for i := range members.Items {
@@ -107,22 +108,22 @@ func readTrust(ctx context.Context, from client.Reader, a *access, voters []*v1a
 	}
 	bundle := resource.BundleOf(c, resource.ClientPlane)
 	trust := resource.TrustName(c.Name, resource.ClientPlane, bundle)
-	there, err := Exists(ctx, from, &corev1.ConfigMap{}, c.Namespace, trust)
+	exists, err := Exists(ctx, from, &corev1.ConfigMap{}, c.Namespace, trust)
 	if err != nil {
 		return err
 	}
-	if bundle == "" || !there {
+	if bundle == "" || !exists {
 		pending("the CA bundle")
 		return nil
 	}
 	a.source.Trust = trust
 	a.source.HasClientCAs = len(resource.ClientsOnlyCAs(c, resource.ClientPlane)) > 0
-	asks := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
-	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, asks) {
+	requiresMTLS := func(m *v1alpha2.EtcdMember) bool { return m.Spec.TLS != nil && m.Spec.TLS.ClientMTLS }
+	if resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSMutual && !slices.ContainsFunc(voters, requiresMTLS) {
 		return nil
 	}
 	a.source.Client = resource.OperatorClientName(c.Name)
-	if there, err = Exists(ctx, from, &corev1.Secret{}, c.Namespace, a.source.Client); err == nil && !there {
+	if exists, err = Exists(ctx, from, &corev1.Secret{}, c.Namespace, a.source.Client); err == nil && !exists {
 		pending("the operator's client certificate")
 	}
 	return err

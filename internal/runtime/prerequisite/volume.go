@@ -40,7 +40,7 @@ func ExplainUnscheduled(ctx context.Context, apiReader client.Reader, pod *corev
 	return message
 }
 
-// missingClass returns a message if a pending claim has no StorageClass that exists. waits is true if the PVC only waits for its Pod to
+// missingClass returns a message if a pending PVC has no StorageClass that exists. waits is true if the PVC only waits for its Pod to
 // get a node (WaitForFirstConsumer), so the PVC is not why the Pod has none.
 func missingClass(ctx context.Context, apiReader client.Reader, pvc *corev1.PersistentVolumeClaim) (missing string, waits bool) {
 	name := pvc.Spec.StorageClassName

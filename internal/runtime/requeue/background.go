@@ -12,26 +12,23 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
 const (
-	// firstPatience is how long a worker waits for a member.
+	// hangThreshold is how long a worker waits for a member before the reconcile may move to the background.
 	firstPatience = 300 * time.Millisecond
-	// nextPatience applies if a member has hung in the object's previous reconcile too.
+	// nextPatience applies instead if a member hung in the object's previous reconcile too.
 	nextPatience = 20 * time.Millisecond
-	// maxBackground limits the reconciles of one controller that have no worker, and so their memory.
+	// maxBackground limits the background reconciles of one controller, and so their memory.
 	maxBackground = 512
-	// stuckShare is what each stuck object adds to the time between the reconciles of all of them.
+	// stuckShare is the requeue delay per stuck object: with 50 stuck objects, each is reconciled every 10 s.
 	stuckShare = 200 * time.Millisecond
-	// idleProbe is the time between two looks at the load of the process.
+	// idleProbe is the interval between checks of the process's CPU load.
 	idleProbe = 5 * time.Millisecond
 )
 
@@ -39,15 +36,9 @@ var errPanic = errors.New("panic")
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// Complete builds a controller that calls members. Beyond what Wrap does, a reconcile whose member hangs continues in the background, and
-// its worker takes the next object. An object still has one reconcile at a time, and the manager keeps its Lease until all have ended.
-func Complete(mgr manager.Manager, b *builder.Builder, r reconcile.Reconciler) error {
-	passes := newBackground(Wrap(r))
-	return errors.Join(mgr.Add(passes), b.WatchesRawSource(source.Func(passes.useQueue)).Complete(passes))
-}
-
-// background runs the reconciles of one controller.
-type background struct {
+// Background frees the workers of one controller from members that hang: such a reconcile continues in the background, and its worker
+// takes the next object. An object still has one reconcile at a time, and the manager keeps its Lease until all have finished.
+type Background struct {
 	inner   reconcile.Reconciler
 	queue   queue
 	hanging sync.Map // requests whose last reconcile went into the background
@@ -56,7 +47,7 @@ type background struct {
 	probing chan struct{} // held by one worker at a time, so that an idle moment frees only one
 
 	mu      sync.Mutex
-	passes  map[reconcile.Request]*runningReconcile // those without a worker
+	passes  map[reconcile.Request]*runningReconcile // the reconciles in the background
 	stuck   sets.Set[reconcile.Request]             // see slowDown
 	stopped bool
 }
@@ -66,23 +57,25 @@ type runningReconcile struct {
 	hangs, done chan struct{}
 	result      reconcile.Result // valid once done is closed, like err
 	err         error
-	outdated    bool // the object was due again meanwhile; guarded by background.mu
+	outdated    bool // the object was enqueued again in the meantime; guarded by Background.mu
 }
 
-func newBackground(r reconcile.Reconciler) *background {
-	return &background{
+// NewBackground wraps r. Add the result to the manager, and its SetQueue to the sources of the controller.
+func NewBackground(r reconcile.Reconciler) *Background {
+	return &Background{
 		inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1),
 		passes: map[reconcile.Request]*runningReconcile{}, stuck: sets.New[reconcile.Request](),
 	}
 }
 
-func (b *background) useQueue(_ context.Context, q queue) error {
+// SetQueue is a source.Func. It emits no events, and only receives the controller's work queue.
+func (b *Background) SetQueue(_ context.Context, q queue) error {
 	b.queue = q
 	return nil
 }
 
 // Start implements manager.Runnable. When ctx ends, it cancels the reconciles in the background and waits for them.
-func (b *background) Start(ctx context.Context) error {
+func (b *Background) Start(ctx context.Context) error {
 	<-ctx.Done()
 	b.mu.Lock()
 	b.stopped = true
@@ -95,7 +88,7 @@ func (b *background) Start(ctx context.Context) error {
 }
 
 // Reconcile implements reconcile.Reconciler.
-func (b *background) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+func (b *Background) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	if b.postpone(req) {
 		return reconcile.Result{}, nil
 	}
@@ -115,8 +108,8 @@ func (b *background) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return p.result, p.err
 }
 
-// postpone reports whether the object has a reconcile in the background. Another one then follows it.
-func (b *background) postpone(req reconcile.Request) bool {
+// postpone reports whether the object has a reconcile in the background. If so, the object is requeued when that one finishes.
+func (b *Background) postpone(req reconcile.Request) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p, runs := b.passes[req]
@@ -126,13 +119,13 @@ func (b *background) postpone(req reconcile.Request) bool {
 	return runs
 }
 
-func (b *background) begin(ctx context.Context, req reconcile.Request) *runningReconcile {
+func (b *Background) begin(ctx context.Context, req reconcile.Request) *runningReconcile {
 	p := &runningReconcile{hangs: make(chan struct{}), done: make(chan struct{})}
-	patience := firstPatience
+	threshold := firstPatience
 	if _, hung := b.hanging.LoadAndDelete(req); hung {
-		patience = nextPatience
+		threshold = nextPatience
 	}
-	ctx, p.cancel = outlive(hang.Notify(ctx, patience, sync.OnceFunc(func() { close(p.hangs) })))
+	ctx, p.cancel = outlive(hang.Notify(ctx, threshold, sync.OnceFunc(func() { close(p.hangs) })))
 	go func() {
 		defer func() {
 			if cause := recover(); cause != nil {
@@ -147,9 +140,9 @@ func (b *background) begin(ctx context.Context, req reconcile.Request) *runningR
 	return p
 }
 
-// slowDown delays the next reconcile of a stuck object: a member has made its pass slow, and it expects no progress within a second.
-// Otherwise a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
-func (b *background) slowDown(req reconcile.Request, p *runningReconcile) {
+// slowDown delays the next reconcile of a stuck object: a hanging member made its reconcile slow, and it expects no progress within a
+// second. Otherwise a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
+func (b *Background) slowDown(req reconcile.Request, p *runningReconcile) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.stuck.Delete(req)
@@ -171,9 +164,9 @@ func outlive(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithCancel(context.WithoutCancel(ctx))
 }
 
-// awaitIdle waits until the process has had CPU to spare twice in a row, or returns false when done is closed. Without CPU, all members
-// seem to hang. Freed workers would then begin ever more TLS handshakes, until healthy members miss their time limits.
-func (b *background) awaitIdle(done <-chan struct{}) bool {
+// awaitIdle waits until the process has spare CPU twice in a row, or returns false when done is closed. Under CPU starvation, all members
+// seem to hang. Freed workers would then start more and more TLS handshakes, until requests to healthy members time out.
+func (b *Background) awaitIdle(done <-chan struct{}) bool {
 	select {
 	case b.probing <- struct{}{}:
 		defer func() { <-b.probing }()
@@ -186,7 +179,8 @@ func (b *background) awaitIdle(done <-chan struct{}) bool {
 			return false
 		case <-time.After(idleProbe):
 		}
-		if idle++; b.isBusy() {
+		idle++
+		if b.isBusy() {
 			idle = 0
 		}
 	}
@@ -200,8 +194,8 @@ func isShortOfCPU() bool {
 	return waiting[0].Value.Uint64() > 0
 }
 
-// adopt takes a reconcile over from its worker, and reports whether it could.
-func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runningReconcile) bool {
+// adopt moves a reconcile from its worker to the background, and reports whether it could.
+func (b *Background) adopt(ctx context.Context, req reconcile.Request, p *runningReconcile) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.stopped || len(b.passes) >= maxBackground {
@@ -214,7 +208,7 @@ func (b *background) adopt(ctx context.Context, req reconcile.Request, p *runnin
 }
 
 // finish waits for a reconcile, and does with its result what the worker would have done.
-func (b *background) finish(ctx context.Context, req reconcile.Request, p *runningReconcile) {
+func (b *Background) finish(ctx context.Context, req reconcile.Request, p *runningReconcile) {
 	<-p.done
 	b.mu.Lock()
 	delete(b.passes, req)

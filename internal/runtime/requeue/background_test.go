@@ -35,12 +35,12 @@ func startWorker(t *testing.T, r reconcile.Func) (q queue, stop func()) {
 }
 
 func startBusyWorker(t *testing.T, r reconcile.Func, isBusy func() bool) (q queue, stop func()) {
-	b := newBackground(Wrap(r))
+	b := NewBackground(Wrap(r))
 	b.isBusy = isBusy
 	c, err := controller.NewTypedUnmanaged("test", controller.Options{
 		Reconciler: b, SkipNameValidation: new(true), ReconciliationTimeout: time.Hour,
 	})
-	if err != nil || c.Watch(source.Func(b.useQueue)) != nil {
+	if err != nil || c.Watch(source.Func(b.SetQueue)) != nil {
 		t.Fatal("no controller: ", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Healing is the priority of a reconcile that may repair something. It goes before events and regular checks, which have priority 0. An
-// object that only waits must not keep it, or many that cannot be repaired would keep the others from being checked.
+// Healing is the queue priority of a reconcile that may repair something. Events and periodic checks have priority 0. An object that
+// only waits must not keep this priority: many unrepairable clusters would starve all others.
 const Healing = 100
 
 // OnTime is the priority of a reconcile that waits for a deadline. Its object is not slowed down, even if a member hangs.

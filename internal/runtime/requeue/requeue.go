@@ -1,5 +1,4 @@
-// Package requeue sets how long controllers wait after an error, and which objects come first when all workers are
-// busy. It also frees workers from members that hang.
+// Package requeue sets the backoff after errors and the priorities in the work queues. It also frees workers from members that hang.
 package requeue
 
 import (
@@ -29,13 +28,12 @@ func RateLimiter() workqueue.TypedRateLimiter[reconcile.Request] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](FirstDelay, MaxDelay)
 }
 
-// slowReconcile is the duration above which a reconcile pass gives its object a low priority. For comparison, a member that hangs delays a
-// pass by two seconds.
+// slowReconcile is the duration above which an object gets a low priority. A member that hangs delays a reconcile by two seconds.
 const slowReconcile = time.Second
 
 // Wrap returns a reconciler that calls r, with three changes:
 //
-//   - An object whose pass was slow gets a low priority, until an event of the object raises it again. A priority that r sets stays.
+//   - After a slow reconcile, the object gets a low priority until its next event. A priority that r sets is kept.
 //   - A conflict with another writer is not an error: the next reconcile follows as soon as the cache can show that write.
 //   - A rejected write in a namespace that is being deleted is not an error, because its objects are deleted anyway.
 func Wrap(r reconcile.Reconciler) reconcile.Reconciler {

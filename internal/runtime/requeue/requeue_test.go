@@ -142,7 +142,7 @@ func TestEveryControllerUsesThisPackage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", "shard.Complete("} {
+		for _, use := range []string{"RateLimiter: requeue.RateLimiter()", ") *ctrl.Builder {"} {
 			if !strings.Contains(string(text), use) {
 				t.Errorf("%s does not contain %s", name, use)
 			}

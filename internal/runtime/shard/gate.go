@@ -12,27 +12,28 @@ import (
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// visitor is an object in the queue of one controller.
+// visitor identifies an object in the work queue of one controller.
 type visitor struct {
 	queue   queue
 	request reconcile.Request
 }
 
-// gate admits the reconciles for one cluster and its objects.
+// gate admits the reconciles of one cluster and its objects while this shard owns the cluster.
 type gate struct {
 	open     bool
-	uid      types.UID // of the cluster that it was opened for; empty if none existed
-	visitors map[visitor]bool
-	passes   map[visitor]context.CancelFunc
+	uid      types.UID                      // of the cluster that it was opened for; empty if none existed
+	visitors map[visitor]bool               // enqueued again whenever the gate opens or closes
+	passes   map[visitor]context.CancelFunc // the reconciles in progress
 }
 
-// gates are safe for concurrent use.
+// gates holds the gate of each cluster. It is safe for concurrent use.
 type gates struct {
 	mu        sync.Mutex
 	byCluster map[types.NamespacedName]*gate
-	keeper    queue // of the controller that opens and closes the gates
+	keeper    queue // of the shard controller, which opens and closes the gates
 }
 
+// with calls do under the lock. It creates a closed gate if the cluster has none.
 func (gs *gates) with(cluster types.NamespacedName, do func(*gate)) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -45,11 +46,11 @@ func (gs *gates) with(cluster types.NamespacedName, do func(*gate)) {
 	do(gs.byCluster[cluster])
 }
 
-// connect receives the queue of the keeper. Other controllers may have started before it.
-func (gs *gates) connect(_ context.Context, keeper queue) error {
+// connect receives the work queue of the shard controller. Other controllers may have started earlier, and already wait at their gates.
+func (gs *gates) connect(_ context.Context, q queue) error {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
-	gs.keeper = keeper
+	gs.keeper = q
 	for cluster := range gs.byCluster {
 		gs.callKeeper(cluster)
 	}
@@ -62,11 +63,14 @@ func (gs *gates) callKeeper(cluster types.NamespacedName) {
 	}
 }
 
-// enter begins a reconcile if the gate is open. In any case, the visitor is enqueued whenever the gate opens or closes.
+// enter registers a request at the gate. If the gate is open, the reconcile counts as running until leave. Otherwise the shard
+// controller is triggered, to decide whether the gate can open.
 func (gs *gates) enter(cluster types.NamespacedName, v visitor, cancel context.CancelFunc) (uid types.UID, open bool) {
 	gs.with(cluster, func(g *gate) {
 		g.visitors[v] = true
-		if uid, open = g.uid, g.open; open {
+		uid = g.uid
+		open = g.open
+		if open {
 			g.passes[v] = cancel
 		} else {
 			gs.callKeeper(cluster)
@@ -75,26 +79,31 @@ func (gs *gates) enter(cluster types.NamespacedName, v visitor, cancel context.C
 	return uid, open
 }
 
+// leave records that a reconcile has finished. At a closed gate, the shard controller may be waiting for that.
 func (gs *gates) leave(cluster types.NamespacedName, v visitor) {
 	gs.with(cluster, func(g *gate) {
-		if delete(g.passes, v); !g.open {
+		delete(g.passes, v)
+		if !g.open {
 			gs.callKeeper(cluster)
 		}
 	})
 }
 
+// forgetVisitor unregisters a request. After the last one, the shard controller may drop the gate.
 func (gs *gates) forgetVisitor(cluster types.NamespacedName, v visitor) {
 	gs.with(cluster, func(g *gate) {
-		if delete(g.visitors, v); len(g.visitors) == 0 {
+		delete(g.visitors, v)
+		if len(g.visitors) == 0 {
 			gs.callKeeper(cluster)
 		}
 	})
 }
 
-// dropUnused removes a gate that has no visitors, and reports whether it is gone.
+// dropUnused removes a gate that has no requests, and reports whether it is gone.
 func (gs *gates) dropUnused(cluster types.NamespacedName) (gone bool) {
 	gs.with(cluster, func(g *gate) {
-		if gone = len(g.visitors) == 0; gone {
+		gone = len(g.visitors) == 0
+		if gone {
 			delete(gs.byCluster, cluster)
 		}
 	})

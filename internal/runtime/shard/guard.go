@@ -8,43 +8,11 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
-
-// Complete builds a controller for objects of this kind. With the manager from Keeper.SetupWithManager, r works only on those whose
-// cluster this shard owns. When an object is deleted or leaves the shard, r gets a last reconcile in which it finds nothing and cannot
-// write.
-func Complete(mgr ctrl.Manager, b *builder.Builder, kind client.Object, r reconcile.Reconciler) error {
-	if _, known := ClusterOf(kind); !known {
-		return fmt.Errorf("find the cluster of a %T: the kind is unknown", kind)
-	}
-	if m, ok := mgr.(wrappingManager); ok {
-		mgr = m.Manager
-		r = m.wrapper
-	}
-	if m, ok := mgr.(shardManager); ok {
-		g := &guard{keeper: m.keeper, kind: reflect.TypeOf(kind), next: r}
-		b, r = b.WatchesRawSource(source.Func(func(_ context.Context, q queue) error { g.queue = q; return nil })), g
-	}
-	return requeue.Complete(mgr, b, r)
-}
-
-// Through returns the manager for one controller whose reconciler has a wrapper. Complete then sends all reconciles to the wrapper.
-func Through(mgr ctrl.Manager, wrapper reconcile.Reconciler) ctrl.Manager {
-	return wrappingManager{mgr, wrapper}
-}
-
-type wrappingManager struct {
-	ctrl.Manager
-	wrapper reconcile.Reconciler
-}
 
 // ClusterOf returns the cluster that an object belongs to, and false for a kind that belongs to none.
 func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
@@ -68,15 +36,27 @@ func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
 	return key, true
 }
 
-// guard takes the reconciles of one controller through the gates.
+// guard wraps the reconciler of one controller, so that it acts only on objects whose cluster this shard owns.
 type guard struct {
 	keeper *Keeper
 	kind   reflect.Type
 	next   reconcile.Reconciler
 	queue  queue
-	visits sync.Map // the last visit, by reconcile.Request
+	visits sync.Map // the last admission, by reconcile.Request
 }
 
+// NewGuard wraps next, which reconciles objects of this kind. Add SetQueue to the sources of the controller.
+func NewGuard(shard *Keeper, kind client.Object, next reconcile.Reconciler) *guard {
+	return &guard{keeper: shard, kind: reflect.TypeOf(kind), next: next}
+}
+
+// SetQueue is a source.Func. It emits no events, and only receives the controller's work queue.
+func (g *guard) SetQueue(_ context.Context, q queue) error {
+	g.queue = q
+	return nil
+}
+
+// visit records at which gate an object arrived, and whether that gate was open.
 type visit struct {
 	cluster  types.NamespacedName
 	admitted bool
@@ -90,10 +70,11 @@ func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 		return reconcile.Result{}, fmt.Errorf("find the cluster of %s: %w", req.Name, err)
 	}
 	cluster, _ := ClusterOf(o)
-	gates, v := &g.keeper.gates, visitor{g.queue, req}
+	gates := &g.keeper.gates
+	v := visitor{g.queue, req}
 	stored, _ := g.visits.LoadAndDelete(req)
-	last, visited := stored.(visit)
-	if visited && last.cluster != cluster {
+	last, seen := stored.(visit)
+	if seen && last.cluster != cluster {
 		gates.forgetVisitor(last.cluster, v)
 	}
 	if apierrors.IsNotFound(err) {
@@ -102,15 +83,19 @@ func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	uid, open := gates.enter(cluster, v, cancel)
-	if g.visits.Store(req, visit{cluster, open}); !open {
+	g.visits.Store(req, visit{cluster, open})
+	if !open {
 		return g.lastReconcile(ctx, req, last)
 	}
 	defer gates.leave(cluster, v)
-	p := permit{shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.keeper.APIReader}
+	p := permit{
+		shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.keeper.APIReader,
+	}
 	return g.next.Reconcile(context.WithValue(ctx, permitKey{}, p), req)
 }
 
-// lastReconcile lets the controller drop its metrics and memories of an object.
+// lastReconcile runs once after an object was deleted or has left the shard, so that the controller drops its metrics and in-memory
+// state. The token is revoked: every Get returns NotFound, and every write fails.
 func (g *guard) lastReconcile(ctx context.Context, req reconcile.Request, last visit) (reconcile.Result, error) {
 	if !last.admitted {
 		return reconcile.Result{}, nil

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// ramp spreads out the first passes after a start, each of which connects to all members of a cluster.
+// ramp spreads out the first reconciles after startup, because each one connects to all members of a cluster.
 type ramp struct {
 	mu   sync.Mutex
 	next time.Time
@@ -34,7 +34,7 @@ func (r *ramp) reserve(now time.Time, rate int) time.Time {
 	return now
 }
 
-// isAtRest reports whether a cluster can wait. The Pods count too, because no operator may have updated the status for a long time.
+// isAtRest reports whether a cluster is healthy, so that its first reconcile can wait. It also checks the Pods: the status may be stale.
 func (k *Keeper) isAtRest(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
 	st := &c.Status
 	if st.ObservedGeneration != c.Generation || !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReady) {

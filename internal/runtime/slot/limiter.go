@@ -1,6 +1,6 @@
 // Package slot limits how many clusters do the same heavy work at once. internal/plan/precedence decides who goes first.
 //
-// It stores nothing: the objects in Kubernetes show who is at work, so a limit also holds after a restart of the operator.
+// It persists nothing: the Kubernetes objects show which work is running, so a limit also holds after a restart of the operator.
 package slot
 
 import (
@@ -17,25 +17,25 @@ import (
 )
 
 const (
-	// cacheLag is how long a turn counts before the cache has to show its work.
+	// cacheLag is how long a granted slot stays occupied before the cache has to show its work.
 	cacheLag = 10 * time.Second
-	// patience is how long a place stays free for a ticket that does not come back when it should.
-	patience = 30 * time.Second
+	// ticketGrace is how long a queued ticket keeps its position after its retry was due.
+	ticketGrace = 30 * time.Second
 )
 
-// Ticket asks for a turn.
+// Ticket is a request for a concurrency slot.
 type Ticket struct {
 	Key types.NamespacedName
 	precedence.Priority
 }
 
-// Work has the time at which each object began the work that it has not finished.
+// Work maps each object with unfinished work to the start time of that work.
 type Work map[types.NamespacedName]time.Time
 
-// Limiter gives turns. It is safe for concurrent use, and a nil Line has no limit.
+// Limiter grants concurrency slots. It is safe for concurrent use, and a nil Limiter has no limit.
 type Limiter struct {
 	MaxConcurrent int           // 0 means no limit
-	MaxSlot       time.Duration // work that takes longer goes on, but no longer has a place
+	MaxSlot       time.Duration // work that takes longer continues, but no longer occupies a slot
 	Running       func(context.Context) (Work, error)
 	Now           func() time.Time
 
@@ -50,7 +50,7 @@ type waiter struct {
 	expires time.Time
 }
 
-// Ask returns 0 if the work may begin now, and otherwise when to ask again.
+// Ask returns 0 if the work may start now. Otherwise it queues the ticket, and returns the delay until the next attempt.
 func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
 	if l == nil || l.MaxConcurrent == 0 {
 		return 0
@@ -59,7 +59,7 @@ func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
 	defer l.mu.Unlock()
 	now := l.Now()
 	if err := l.refresh(ctx, now); err != nil {
-		log.FromContext(ctx).Error(err, "cannot count the running work")
+		log.FromContext(ctx).Error(err, "cannot count the occupied concurrency slots")
 		return progress.RetryDelay
 	}
 	own := precedence.Ticket{Namespace: t.Key.Namespace, Name: t.Key.Name, Priority: t.Priority}
@@ -70,13 +70,13 @@ func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
 	if !l.running[t.Key].IsZero() || !l.granted[t.Key].IsZero() {
 		return 0
 	}
-	ahead := precedence.CountAhead(own, l.tickets, l.placesByNamespace())
+	ahead := precedence.CountAhead(own, l.tickets, l.slotsByNamespace())
 	if len(l.running)+len(l.granted)+ahead < l.MaxConcurrent {
 		l.granted[t.Key] = now
 		return 0
 	}
-	delay := min(time.Duration(1+ahead/l.MaxConcurrent)*progress.RetryDelay, progress.IdleDelay) // the end of a long line asks seldom
-	l.waiting[t.Key] = waiter{own, now.Add(delay + patience)}
+	delay := min(time.Duration(1+ahead/l.MaxConcurrent)*progress.RetryDelay, progress.IdleDelay) // the back of the queue polls less often
+	l.waiting[t.Key] = waiter{own, now.Add(delay + ticketGrace)}
 	return delay
 }
 
@@ -88,14 +88,14 @@ func (l *Limiter) tickets(yield func(precedence.Ticket) bool) {
 	}
 }
 
-func (l *Limiter) placesByNamespace() map[string]int {
-	places := map[string]int{}
+func (l *Limiter) slotsByNamespace() map[string]int {
+	slots := map[string]int{}
 	for _, work := range []Work{l.running, l.granted} {
 		for key := range work {
-			places[key.Namespace]++
+			slots[key.Namespace]++
 		}
 	}
-	return places
+	return slots
 }
 
 func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
@@ -120,7 +120,7 @@ func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// Leave takes an object out of the line, because it needs no turn.
+// Leave removes an object from the queue, because it no longer needs a slot.
 func (l *Limiter) Leave(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()
@@ -129,7 +129,7 @@ func (l *Limiter) Leave(key types.NamespacedName) {
 	}
 }
 
-// GiveBack ends a turn whose work could not begin.
+// GiveBack frees a slot whose work could not start.
 func (l *Limiter) GiveBack(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()

@@ -30,13 +30,13 @@ import (
 )
 
 const (
-	// drainTimeout is how long passes may go on after their gate has closed. Only a comparison of data takes longer.
+	// drainTimeout is how long reconciles may continue after their gate has closed. Only a consistency check takes longer.
 	drainTimeout = 30 * time.Second
-	// overlapAfter is longer than any hand-over, even from a shard that has crashed.
+	// overlapAfter is the wait before a warning that two shards select a cluster. It exceeds any handover, even from a crashed shard.
 	overlapAfter = 2 * time.Minute
 )
 
-// Keeper takes and releases clusters for one shard, and keeps their gates.
+// Keeper is the shard controller. It acquires and releases clusters for one shard, and opens and closes their gates.
 type Keeper struct {
 	Name     string
 	Selector labels.Selector
@@ -44,10 +44,10 @@ type Keeper struct {
 	LeaseNamespace string
 	// LeaseDuration is how long a shard may still act after its Lease was deleted.
 	LeaseDuration time.Duration
-	// StartRate is how many clusters at rest get their first reconcile in a second; 0 means all.
+	// StartRate is how many healthy clusters per second get their first reconcile; 0 means no limit.
 	StartRate int
 
-	// Client and Live also return objects that cannot be decoded, so that the other controllers get to report them.
+	// Client and APIReader also return objects that cannot be decoded, so that the other controllers get to report them.
 	Client    client.Client
 	APIReader client.Reader
 	Recorder  events.EventRecorder
@@ -59,33 +59,28 @@ type Keeper struct {
 	waits  sync.Map // a *wait, by cluster
 }
 
-// wait is what the keeper remembers of a cluster between two reconciles.
+// wait is the in-memory state of a cluster between two reconciles.
 type wait struct {
 	step    ownership.Step
 	since   time.Time // when step became the next one
 	warned  bool
-	turn    time.Time // when the gate opens if the cluster stays at rest
-	foreign types.UID // of the cluster of this name that another shard had last
+	turn    time.Time // when the gate opens under StartRate, if the cluster stays healthy
+	foreign types.UID // the last cluster of this name that another shard owned
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
 
-// SetupWithManager watches EtcdClusters. It returns the manager for all other controllers.
-func (k *Keeper) SetupWithManager(mgr ctrl.Manager, workers int) (ctrl.Manager, error) {
-	err := ctrl.NewControllerManagedBy(mgr).
+// Builder watches EtcdClusters and the gates.
+func (k *Keeper) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+	return ctrl.NewControllerManagedBy(mgr).
 		Named("shard").
 		For(&v1alpha2.EtcdCluster{}).
 		WatchesRawSource(source.Func(k.gates.connect)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()}).
-		Complete(requeue.Wrap(k))
-	if err != nil {
-		return nil, fmt.Errorf("set up shard controller: %w", err)
-	}
-	return shardManager{mgr, k}, nil
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 
-// Reconcile takes one step for a cluster, or for the name of one that does not exist.
+// Reconcile takes one ownership step. The cluster need not exist: a snapshot may still refer to its name.
 func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	key := req.NamespacedName
 	c, step, err := k.decide(ctx, k.Client, key, progress.RetryDelay)
@@ -148,7 +143,7 @@ func readCluster(ctx context.Context, from client.Reader, key types.NamespacedNa
 	if client.IgnoreNotFound(err) == nil {
 		return c, nil
 	}
-	var list v1alpha2.EtcdClusterList // only a list has an object that cannot be decoded
+	var list v1alpha2.EtcdClusterList // unlike Get, List also returns an object that cannot be decoded
 	named := client.MatchingFields{"metadata.name": key.Name}
 	if !kube.IsOutage(err) && from.List(ctx, &list, client.InNamespace(key.Namespace), named) == nil && len(list.Items) == 1 {
 		return &list.Items[0], nil
@@ -178,7 +173,10 @@ func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1al
 	case ownership.Nothing:
 		return 0, nil
 	case ownership.Close:
-		k.gates.with(key, func(g *gate) { g.open = false; g.wakeVisitors(0) })
+		k.gates.with(key, func(g *gate) {
+			g.open = false
+			g.wakeVisitors(0)
+		})
 		return progress.CacheDelay, nil
 	case ownership.Drain:
 		k.gates.with(key, func(g *gate) {
@@ -191,7 +189,7 @@ func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1al
 		if waited >= overlapAfter && !w.warned {
 			w.warned = true
 			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.ShardsOverlap, "Take",
-				"shard %s selects this cluster, but shard %s keeps it", k.Name, kube.OwnerOf(c))
+				"shard %s selects this cluster, but shard %s still owns it: make their selectors disjoint", k.Name, kube.OwnerOf(c))
 		}
 		return progress.RetryDelay, nil
 	case ownership.Open:
@@ -201,7 +199,7 @@ func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1al
 	}
 }
 
-// confirm decides again without caches. It returns no cluster if the step is another one now.
+// confirm decides again without caches. It returns a nil cluster if the step has changed.
 func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
 	if err := k.checkNamespace(ctx); err != nil {
 		return nil, err
@@ -214,13 +212,14 @@ func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step own
 }
 
 func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
-	// A deleted cluster cannot be released, and its snapshots remain. Its owner begins no more writes, but one may be on its way.
+	// A deleted cluster cannot be released, and its snapshots remain. Its former owner starts no new writes, but one may be in flight.
 	if left := drainTimeout - k.Now().Sub(w.since); w.foreign != "" && left > 0 {
 		return left, nil
 	}
 	priority := 0
 	if k.isAtRest(ctx, cached) {
-		if priority = handler.LowPriority; w.turn.IsZero() {
+		priority = handler.LowPriority
+		if w.turn.IsZero() {
 			w.turn = k.ramp.reserve(k.Now(), k.StartRate)
 		}
 		if left := w.turn.Sub(k.Now()); left > 0 {

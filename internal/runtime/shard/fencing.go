@@ -11,14 +11,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// permit says what a reconcile was admitted for. It travels in the context, so that the clients can hold the reconcile to it.
+// permit records the ownership under which a reconcile was admitted. It travels in the context, and the clients check reads and
+// writes against it. For example, a reconcile that was admitted for cluster UID 1 gets a Conflict when it reads the cluster with UID 2.
 type permit struct {
 	ended           bool // the object is gone, or belongs to another shard
 	shard           string
@@ -32,7 +32,7 @@ type permitKey struct{}
 
 var errNotOwned = errors.New("this installation of the operator may no longer own the object")
 
-// covers reports whether the permit still holds after o was read.
+// covers reports whether the token is still valid, given the object that was just read.
 func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool {
 	if c, isCluster := o.(*v1alpha2.EtcdCluster); isCluster && key == p.cluster {
 		if !exists {
@@ -40,12 +40,16 @@ func (p permit) covers(key client.ObjectKey, o client.Object, exists bool) bool 
 		}
 		return c.UID == p.uid && kube.OwnerOf(c) == p.shard
 	}
+	isReconciled := key == p.object && reflect.TypeOf(o) == p.kind
+	if !exists || !isReconciled {
+		return true
+	}
 	cluster, _ := ClusterOf(o)
-	return !exists || key != p.object || reflect.TypeOf(o) != p.kind || cluster == p.cluster
+	return cluster == p.cluster
 }
 
-// checkWrite returns an error if the reconcile may not write. The deletion of a cluster gives its name and its snapshots to the default
-// shard without a release. So every other shard reads the cluster before each write: its cache may be behind for any length of time.
+// checkWrite returns an error if the reconcile may not write. When a cluster is deleted, its name and snapshots fall to the default
+// shard without a handover. So every other shard reads the cluster from the API server before each write: its cache may be stale.
 func (p permit) checkWrite(ctx context.Context) error {
 	switch {
 	case p.ended:
@@ -59,7 +63,7 @@ func (p permit) checkWrite(ctx context.Context) error {
 	return nil
 }
 
-// get ends a reconcile with a conflict as soon as it reads something that contradicts its permit.
+// get returns a Conflict if the object contradicts the fencing token, and NotFound if the token is revoked.
 func get(ctx context.Context, from client.Reader, key client.ObjectKey, o client.Object, opts []client.GetOption) error {
 	p, guarded := ctx.Value(permitKey{}).(permit)
 	if p.ended {
@@ -72,13 +76,11 @@ func get(ctx context.Context, from client.Reader, key client.ObjectKey, o client
 	return err
 }
 
-type shardManager struct {
-	ctrl.Manager
-	keeper *Keeper
-}
+// FenceClient returns a client whose Get checks the fencing token in the context. Config does the same for writes.
+func FenceClient(c client.Client) client.Client { return shardClient{c} }
 
-func (m shardManager) GetClient() client.Client    { return shardClient{m.Manager.GetClient()} }
-func (m shardManager) GetAPIReader() client.Reader { return shardReader{m.Manager.GetAPIReader()} }
+// FenceReader is FenceClient for a reader.
+func FenceReader(r client.Reader) client.Reader { return shardReader{r} }
 
 type shardClient struct{ client.Client }
 

@@ -1,7 +1,6 @@
-// Package takeover tells the other controllers whether they may already work on a cluster that version 0.5 of the
-// operator created. Until the cluster is taken over, its members lack the labels and records that these controllers
-// need. The cluster controller does the take-over.
-package takeover
+// Package legacyadoption makes controllers wait while the cluster controller adopts a cluster of operator version 0.5. Until then, the
+// members lack the labels and records that the other controllers need.
+package legacyadoption
 
 import (
 	"context"
@@ -15,11 +14,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Part is the part that a controller plays in a take-over: a function that reports whether the controller may work on a cluster in the
-// current phase. The phases are Preparing, Settling and Complete. Outside a take-over, every controller works.
-type Part func(*v1alpha2.EtcdCluster) bool
+// Policy reports whether a controller may run in the current phase of a legacy adoption: Preparing, Settling or Complete.
+// Outside an adoption, every controller runs.
+type Policy func(*v1alpha2.EtcdCluster) bool
 
-// Never is for controllers that wait until the take-over is complete.
+// Never is for controllers that wait until the adoption is complete.
 func Never(*v1alpha2.EtcdCluster) bool { return false }
 
 // Settling is for controllers that already work in the phase Settling, in which all members have the labels of this operator.
@@ -28,7 +27,8 @@ func Settling(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.Take
 // Securing is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because the
 // converted EtcdMembers refer to them, and again in the phase Settling.
 func Securing(c *v1alpha2.EtcdCluster) bool {
-	return Settling(c) || phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.CanSecure(c)
+	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.CanSecure(c)
+	return needsCertificates || Settling(c)
 }
 
 func phaseOf(c *v1alpha2.EtcdCluster) v1alpha2.TakeOverPhase {
@@ -38,10 +38,10 @@ func phaseOf(c *v1alpha2.EtcdCluster) v1alpha2.TakeOverPhase {
 	return c.Status.TakeOver.Phase
 }
 
-// Await wraps r, a reconciler of EtcdClusters. The result skips a cluster while it is being taken over, unless works returns true for it.
-func Await(from client.Reader, works Part, r reconcile.Reconciler) reconcile.Reconciler {
+// Await wraps r, a reconciler of EtcdClusters. The result skips a cluster during its adoption, unless mayRun returns true for it.
+func Await(from client.Reader, mayRun Policy, r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-		waits, err := mustWait(ctx, from, req.NamespacedName, works)
+		waits, err := mustWait(ctx, from, req.NamespacedName, mayRun)
 		if err != nil || waits {
 			return reconcile.Result{}, err
 		}
@@ -49,7 +49,7 @@ func Await(from client.Reader, works Part, r reconcile.Reconciler) reconcile.Rec
 	})
 }
 
-func mustWait(ctx context.Context, from client.Reader, key types.NamespacedName, works Part) (bool, error) {
+func mustWait(ctx context.Context, from client.Reader, key types.NamespacedName, mayRun Policy) (bool, error) {
 	c := &v1alpha2.EtcdCluster{}
 	if err := from.Get(ctx, key, c); err != nil {
 		return false, client.IgnoreNotFound(err) // the controller itself handles a deleted cluster
@@ -60,5 +60,5 @@ func mustWait(ctx context.Context, from client.Reader, key types.NamespacedName,
 	if err != nil {
 		return false, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	return resource.IsTakeOverOpen(c, members.Items) && !works(c), nil
+	return resource.IsTakeOverOpen(c, members.Items) && !mayRun(c), nil
 }
