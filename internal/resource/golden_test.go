@@ -32,7 +32,7 @@ func plainCluster() *v1alpha2.EtcdCluster {
 	}
 }
 
-// fullCluster sets every field that affects an object, and tries to override a label of the operator.
+// fullCluster sets the common optional fields, and tries to override a label of the operator.
 func fullCluster() *v1alpha2.EtcdCluster {
 	c := plainCluster()
 	c.Spec.Version = "3.5.35"

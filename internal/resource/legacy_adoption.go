@@ -85,11 +85,7 @@ func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, dir
 	m.Spec.HeadlessService = m.Annotations[inheritedServiceName]
 	running := c.DeepCopy()
 	running.Spec.Options = m.Spec.Options
-	for _, field := range MemberFields {
-		if field.Name == "tls" || field.Name == "options" {
-			field.apply(m, running)
-		}
-	}
+	applyFields(running, m, func(f MemberField) bool { return f.Name == "tls" || f.Name == "options" })
 	m.Labels = mergeMaps(m.Labels, memberLabels(c.Name, c.UID, m.Name, strconv.FormatInt(ordinal, 10)))
 	if !m.DeletionTimestamp.IsZero() {
 		m.Spec.Removal = &v1alpha2.MemberRemoval{Reason: reasons.Deleted, KeepVolume: true}

@@ -69,9 +69,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	}
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = clusterOwner(c)
-	for _, field := range MemberFields {
-		field.apply(m, c)
-	}
+	applyFields(c, m, allFields)
 	if in.Bequest != nil {
 		m.Spec.ClaimName = in.Bequest.Name
 		m.Spec.Subdirectory = subdirectory(in.Ordinal)

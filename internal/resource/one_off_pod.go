@@ -35,14 +35,11 @@ func helperSpec(in helperIntent, container corev1.Container) corev1.PodSpec {
 		AutomountServiceAccountToken: new(false),
 		EnableServiceLinks:           new(false),
 		SecurityContext:              podSecurity(in.platformUserIDs),
-		ImagePullSecrets:             members.ImagePullSecrets,
-		PriorityClassName:            members.PriorityClassName,
-		NodeSelector:                 members.NodeSelector,
-		SchedulerName:                members.SchedulerName,
-		Affinity:                     helperAffinity(members.Affinity, in.mountsPVC),
-		Tolerations:                  append(nodeLoss, members.Tolerations...),
 		Containers:                   []corev1.Container{container},
 	}
+	copyFields(&spec, members, forHelperPods)
+	spec.Affinity = helperAffinity(members.Affinity, in.mountsPVC)
+	spec.Tolerations = slices.Concat(nodeLoss, members.Tolerations)
 	if in.mountsPVC && len(spec.NodeSelector) > 0 {
 		preferSelectedNodes(&spec)
 	}

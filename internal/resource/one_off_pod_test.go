@@ -1,6 +1,12 @@
 package resource_test
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -35,30 +41,70 @@ func successorPod(c *v1alpha2.EtcdCluster, in resource.PodIntent) *corev1.Pod {
 		resource.SuccessorIntent{PodIntent: in, Bytes: databaseBytes, CopyBytes: databaseBytes})
 }
 
-// helperPods returns each kind of Pod that the operator creates beside the members of a placedCluster. The platform chooses the user IDs.
+// helperPods returns each kind of helper Pod for a placedCluster. A key begins with the name of the function that builds the Pod.
 func helperPods(t *testing.T) map[string]*corev1.Pod { return helperPodsOf(t, recoveringCluster()) }
 
 func helperPodsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]*corev1.Pod {
 	idle := c.DeepCopy()
 	idle.Status.Recovery = nil
 	in := resource.AgentIntent{PlatformUserIDs: true}
+	schedule := &v1alpha2.EtcdSnapshotSchedule{}
+	schedule.Spec.Destination = storedInS3().Spec.Destination
+	snapshot := &v1alpha2.MemberRestore{Source: storedOnVolume().Spec.Destination}
 	all := map[string]*corev1.Pod{
-		"startup check":        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
-		"reader":               resource.Reader(idle, "db-read", memberData, in),
-		"sender of a volume":   resource.Reader(c, "db-read", memberData, in),
-		"sender of a snapshot": resource.Reader(c, "db-read", &v1alpha2.MemberRestore{Source: storedOnVolume().Spec.Destination}, in),
-		"sweeper":              resource.Sweeper(c, "data-db-a", "data", in),
-		"successor":            successorPod(c, resource.PodIntent{PlatformUserIDs: true}),
+		"StartupCheck":                 resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
+		"Reader":                       resource.Reader(idle, "db-read", memberData, in),
+		"Reader that sends a volume":   resource.Reader(c, "db-read", memberData, in),
+		"Reader that sends a snapshot": resource.Reader(c, "db-read", snapshot, in),
+		"Sweeper":                      resource.Sweeper(c, "data-db-a", "data", in),
+		"SuccessorPod":                 successorPod(c, resource.PodIntent{PlatformUserIDs: true}),
+		"Archiver":                     resource.Archiver(schedule, c, in),
+		"Pruner":                       resource.Pruner(schedule, c, task.ArchiveSettings{}, in),
+		"EndReader":                    resource.EndReader(schedule, c, member(c), in),
+		"SplitBrainDetector":           resource.SplitBrainDetector(c, schedule.Spec.Destination, in),
 	}
 	in.Members, in.Source.DatabaseBytes = &c.Spec, databaseBytes
-	for place, s := range map[string]*v1alpha2.EtcdSnapshot{" in S3": storedInS3(), " on a volume": storedOnVolume()} {
+	for store, s := range map[string]*v1alpha2.EtcdSnapshot{" in S3": storedInS3(), " on a volume": storedOnVolume()} {
 		s.Spec.Resources, s.Status.Artifact = corev1.ResourceRequirements{}, &v1alpha2.SnapshotArtifact{SizeBytes: databaseBytes}
-		for _, in.Kind = range []task.Kind{task.Save, task.Verify, task.Delete} {
+		for _, kind := range []task.Kind{task.Save, task.Verify, task.Delete} {
+			in.Kind = kind
 			template := agentJob(t, s, in).Spec.Template
-			all[string(in.Kind)+place] = &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+			all["AgentJob to "+string(kind)+store] = &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
 		}
 	}
 	return all
+}
+func TestHelperPodsHasEveryBuilder(t *testing.T) {
+	listed := map[string]bool{"Pod": true} // builds the member Pod
+	for name := range helperPods(t) {
+		listed[strings.Fields(name)[0]] = true
+	}
+	paths, _ := filepath.Glob("*.go")
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, declaration := range file.Decls {
+			f, isFunc := declaration.(*ast.FuncDecl)
+			if !isFunc || !f.Name.IsExported() || !hasPodOrJob(f.Type.Results) || hasPodOrJob(f.Type.Params) {
+				continue
+			}
+			if !listed[f.Name.Name] {
+				t.Errorf("%s builds a Pod, but helperPodsOf does not list it", f.Name)
+			}
+			delete(listed, f.Name.Name)
+		}
+	}
+	if len(listed) > 0 {
+		t.Errorf("helperPodsOf lists unknown builders: %v", slices.Sorted(maps.Keys(listed)))
+	}
+}
+
+func hasPodOrJob(fields *ast.FieldList) bool {
+	return fields != nil && slices.ContainsFunc(fields.List, func(f *ast.Field) bool {
+		return slices.Contains([]string{"*corev1.Pod", "*batchv1.Job"}, types.ExprString(f.Type))
+	})
 }
 
 func TestAllHelperPodsInheritThePlacementAndSettingsOfMembers(t *testing.T) {
@@ -90,7 +136,6 @@ func TestAllHelperPodsInheritThePlacementAndSettingsOfMembers(t *testing.T) {
 	}
 }
 
-// Some platforms evict a Pod that uses more of its node's disk than it has requested.
 func TestReadersRunWhereTheRecordedOrTheWantedSettingsLetThem(t *testing.T) {
 	c := recoveringCluster()
 	recorded := c.Spec.DeepCopy()
@@ -121,8 +166,12 @@ func TestArchiversDoWithoutSettingsThatWereRolledBack(t *testing.T) {
 	}
 }
 
-func TestHelperPodsRequestRoomForTheDataInAnEmptyDir(t *testing.T) {
+// Some platforms evict a Pod that uses more of its node's disk than it has requested.
+func TestHelperPodsRequestSpaceForTheDataInAnEmptyDir(t *testing.T) {
 	for name, pod := range helperPods(t) {
+		if resource.IsArchiver(pod) || resource.IsPruner(pod) {
+			continue // they never store a database
+		}
 		hasEmptyDir := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil })
 		keepsData := hasEmptyDir && !resource.IsStartupCheck(pod) && pod.Labels[v1alpha2.LabelSnapshotTask] != string(task.Delete)
 		requests := podresource.PodRequests(pod, podresource.PodResourcesOptions{})

@@ -94,19 +94,14 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 			TerminationGracePeriodSeconds: new(int64(60)),
 			AutomountServiceAccountToken:  new(false),
 			EnableServiceLinks:            new(false), // a Service called etcd would set ETCD_ variables
-			ImagePullSecrets:              m.Spec.ImagePullSecrets,
-			TopologySpreadConstraints:     m.Spec.TopologySpreadConstraints,
-			Affinity:                      affinity(m),
-			Tolerations:                   m.Spec.Tolerations,
-			PriorityClassName:             m.Spec.PriorityClassName,
-			NodeSelector:                  m.Spec.NodeSelector,
-			SchedulerName:                 m.Spec.SchedulerName,
 			SecurityContext:               podSecurity(in.PlatformUserIDs),
 			InitContainers:                []corev1.Container{installContainer(m, in)},
 			Containers:                    []corev1.Container{etcdContainer(m, in)},
 			Volumes:                       volumes(m),
 		},
 	}
+	copyFields(&pod.Spec, &m.Spec, forMemberPods)
+	pod.Spec.Affinity = affinity(m)
 	if in.Grant != GrantNone {
 		pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: v1alpha2.GateFirstStart}}
 		avoidPlaces(m.Spec.Avoid, pod)

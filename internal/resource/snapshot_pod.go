@@ -34,12 +34,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	helper := helperIntent{members: in.Members, platformUserIDs: in.PlatformUserIDs, mountsPVC: s.Spec.Destination.PVC != nil}
 	pod := helperSpec(helper, agentContainer(in, taskText))
 	if in.Members == nil && in.Earlier != nil {
-		pod.ImagePullSecrets = in.Earlier.ImagePullSecrets
-		pod.PriorityClassName = in.Earlier.PriorityClassName
-		pod.Affinity = in.Earlier.Affinity
-		pod.Tolerations = in.Earlier.Tolerations
-		pod.NodeSelector = in.Earlier.NodeSelector
-		pod.SchedulerName = in.Earlier.SchedulerName
+		copyFields(&pod, in.Earlier, forHelperPods)
 	}
 	pod.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
 	agent := &pod.Containers[0]

@@ -3,6 +3,7 @@ package resource
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,7 +39,7 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // only if set, so that hashes of earlier operators stay valid
 		all = append(all, c.Spec.Tolerations, c.Spec.PriorityClassName)
 	}
-	if extras := CheckedExtras(Template(c)); extras != CheckedExtras(v1alpha2.MemberTemplate{}) {
+	if extras := extrasHash(Template(c), isChecked); extras != TemplateHash(v1alpha2.MemberTemplate{}) {
 		all = append(all, extras)
 	}
 	settings, err := json.Marshal(all)
@@ -48,10 +49,23 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	return digest(string(settings), 16)
 }
 
+// hashedDirectly are the settings that StartupCheckHash lists itself, in a released format. All others are called extras.
+var hashedDirectly = []string{
+	"version", "options", "imagePullSecrets", "affinity", "resources", RestartedAtField, "tolerations", "priorityClassName",
+}
+
+func isChecked(f MemberField) bool { return f.Check != NotChecked }
+
+func extrasHash(t v1alpha2.MemberTemplate, selected fieldFilter) string {
+	var extras v1alpha2.MemberTemplate
+	copyFields(&extras, &t, func(f MemberField) bool { return selected(f) && !slices.Contains(hashedDirectly, f.Name) })
+	return TemplateHash(extras)
+}
+
 // CheckedExtras identifies the settings besides version and options whose change needs a startup check. Without one, a scheduler
 // that does not exist would leave a stopped member waiting, with no sign of a failure.
 func CheckedExtras(t v1alpha2.MemberTemplate) string {
-	return TemplateHash(v1alpha2.MemberTemplate{Customization: t.Customization, NodeSelector: t.NodeSelector, SchedulerName: t.SchedulerName})
+	return extrasHash(t, func(f MemberField) bool { return f.Check == TriggersCheck })
 }
 
 // KeepCheckedSettings returns a copy of c in which all settings that StartupCheckHash covers are taken from former. If a check fails,
@@ -60,14 +74,8 @@ func KeepCheckedSettings(c, former *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster 
 	c = c.DeepCopy()
 	former = former.DeepCopy()
 	spec, kept := &c.Spec, &former.Spec
-	spec.Version = kept.Version
-	spec.Options = kept.Options
-	spec.ImagePullSecrets = kept.ImagePullSecrets
-	spec.Tolerations = kept.Tolerations
-	spec.PriorityClassName = kept.PriorityClassName
-	spec.NodeSelector = kept.NodeSelector
-	spec.SchedulerName = kept.SchedulerName
-	spec.Customization = kept.Customization
+	// The check uses only a part of affinity and resources, so they are reverted only if that part differs.
+	copyFields(spec, kept, func(f MemberField) bool { return isChecked(f) && f.Name != "affinity" && f.Name != "resources" })
 	if !equality.Semantic.DeepEqual(nodeAffinity(spec.Affinity), nodeAffinity(kept.Affinity)) {
 		spec.Affinity = kept.Affinity
 	}

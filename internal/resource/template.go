@@ -5,8 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -16,29 +14,12 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Class says how a running member gets a changed setting.
-type Class string
-
-// Classes of settings.
-const (
-	Live    Class = "live"    // without a restart
-	Restart Class = "restart" // with a new Pod
-	Grow    Class = "grow"    // by expanding the volume, if its StorageClass allows it
-	Replace Class = "replace" // only with a new member
-)
-
-// MemberField is a field of the spec that members get from their cluster.
-type MemberField struct {
-	Name  string
-	Class Class // for a member on a volume; see ClassFor
-	apply func(*v1alpha2.EtcdMember, *v1alpha2.EtcdCluster)
-}
-
-// ClassFor returns the class of the field for m. A restart would delete the data of a member in memory, so such a member is replaced
-// instead, unless it has never started. expands says whether the StorageClass of its volume allows expansion.
+// ClassFor returns the class of the field for m. A restart would delete the data of an in-memory member, so such a member is replaced
+// instead, unless it has never started. expands says whether its StorageClass allows volume expansion.
 func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
-	memory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	if f.Class == Grow && !expands || memory && f.Class != Live && (f.Class != Restart || CannotRestart(m)) {
+	cannotGrow := f.Class == Grow && (!expands || inMemory(m))
+	cannotRestart := f.Class == Restart && CannotRestart(m)
+	if cannotGrow || cannotRestart {
 		return Replace
 	}
 	return f.Class
@@ -49,45 +30,6 @@ func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
 func CannotRestart(m *v1alpha2.EtcdMember) bool {
 	mayHaveStarted := m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
 	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory && mayHaveStarted
-}
-
-// MemberFields lists the fields that members get from their cluster, in the order of the API.
-var MemberFields = []MemberField{
-	{"version", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Version = c.Spec.Version }},
-	{"storage.size", Grow, applySize},
-	{"storage.medium", Replace, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Storage.Medium = c.Spec.Storage.Medium }},
-	{"storage.storageClassName", Replace, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.Storage.StorageClassName = c.Spec.Storage.DeepCopy().StorageClassName
-	}},
-	{"tls", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.TLS = memberTLS(c, m.Name) }},
-	{"auth.signedTokens", Restart, applyTokens},
-	{"resources", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Resources = ResourcesOf(c) }},
-	{"additionalMetadata", Live, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.AdditionalMetadata = c.Spec.AdditionalMetadata.DeepCopy()
-	}},
-	{"affinity", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Affinity = c.Spec.Affinity.DeepCopy() }},
-	{"topologySpreadConstraints", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.TopologySpreadConstraints = c.Spec.DeepCopy().TopologySpreadConstraints
-	}},
-	{"tolerations", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.Tolerations = c.Spec.DeepCopy().Tolerations
-	}},
-	{"priorityClassName", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.PriorityClassName = c.Spec.PriorityClassName
-	}},
-	{"nodeSelector", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.NodeSelector = maps.Clone(c.Spec.NodeSelector)
-	}},
-	{"schedulerName", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.SchedulerName = c.Spec.SchedulerName }},
-	{"options", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Options = OptionsOf(c) }},
-	{"imagePullSecrets", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-		m.Spec.ImagePullSecrets = c.Spec.DeepCopy().ImagePullSecrets
-	}},
-	{"imageRepository", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ImageRepository = c.Spec.ImageRepository }},
-	{"imageTagSuffix", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ImageTagSuffix = c.Spec.ImageTagSuffix }},
-	{"extraArgs", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.ExtraArgs = maps.Clone(c.Spec.ExtraArgs) }},
-	{"env", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.Env = slices.Clone(c.Spec.Env) }},
-	{"restartedAt", Restart, func(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) { m.Spec.RestartedAt = restartedAt(c) }},
 }
 
 // applySize never shrinks a volume, not even when members are rolled back to a template with a smaller size.
@@ -112,17 +54,15 @@ type Changes struct{ Live, Restart, Grow, Replace []string }
 // Differences compares m with what its cluster asks for. expands says whether the volume of m can be expanded.
 func Differences(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, expands bool) (d Changes) {
 	all := m.DeepCopy()
-	for _, field := range MemberFields {
-		field.apply(all, c)
-	}
+	applyFields(c, all, allFields)
 	if isUnchanged(&all.Spec, &m.Spec) {
 		return d // fast path: most members do not differ, and every reconcile compares them
 	}
 	into := map[Class]*[]string{Live: &d.Live, Restart: &d.Restart, Grow: &d.Grow, Replace: &d.Replace}
 	for _, field := range MemberFields {
-		wanted := m.DeepCopy()
-		field.apply(wanted, c)
-		if !isUnchanged(&wanted.Spec, &m.Spec) {
+		desired := m.DeepCopy()
+		applyFields(c, desired, func(f MemberField) bool { return f == field })
+		if !isUnchanged(&desired.Spec, &m.Spec) {
 			names := into[field.ClassFor(m, expands)]
 			*names = append(*names, field.Name)
 		}
@@ -133,35 +73,16 @@ func Differences(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, expands bool) 
 // Template returns the template that the spec of c describes: the settings that a rollout gives to the members, and can roll back.
 func Template(c *v1alpha2.EtcdCluster) v1alpha2.MemberTemplate {
 	var m v1alpha2.EtcdMember
-	for _, field := range MemberFields {
-		field.apply(&m, c)
-	}
+	applyFields(c, &m, allFields)
 	return TemplateOf(&m)
 }
 
 // TemplateOf returns the template that m was given.
 func TemplateOf(m *v1alpha2.EtcdMember) v1alpha2.MemberTemplate {
 	spec := m.Spec.DeepCopy()
-	return v1alpha2.MemberTemplate{
-		Version:                   spec.Version,
-		Storage:                   templateStorage(spec.Storage),
-		Resources:                 spec.Resources,
-		SignedTokens:              templateTokens(spec.SignedTokens),
-		Affinity:                  spec.Affinity,
-		TopologySpreadConstraints: spec.TopologySpreadConstraints,
-		Tolerations:               spec.Tolerations,
-		PriorityClassName:         spec.PriorityClassName,
-		NodeSelector:              spec.NodeSelector,
-		SchedulerName:             spec.SchedulerName,
-		Customization:             spec.Customization,
-		Options:                   spec.Options,
-		ImagePullSecrets:          spec.ImagePullSecrets,
-		RestartedAt:               spec.RestartedAt,
-	}
-}
-
-func templateStorage(s v1alpha2.StorageSpec) v1alpha2.MemberStorage {
-	return v1alpha2.MemberStorage{Size: s.Size, Medium: s.Medium, StorageClassName: s.StorageClassName}
+	t := v1alpha2.MemberTemplate{SignedTokens: templateTokens(spec.SignedTokens)}
+	copyFields(&t, spec, allFields)
+	return t
 }
 
 // TemplateHash identifies a template. Quantities are compared by value, because members keep the notation that they
@@ -196,13 +117,11 @@ func StartHash(t v1alpha2.MemberTemplate) string {
 // ChangesPlacement reports whether two templates differ in a setting that can affect scheduling, such as resources, affinity or
 // storage.
 func ChangesPlacement(a, b v1alpha2.MemberTemplate) bool {
-	a.Customization = b.Customization
-	a.Version = b.Version
-	a.Options = b.Options
-	a.ImagePullSecrets = b.ImagePullSecrets
-	a.RestartedAt = b.RestartedAt
-	a.SignedTokens = b.SignedTokens
-	return !equality.Semantic.DeepEqual(a, b)
+	var onlyA, onlyB v1alpha2.MemberTemplate
+	affectsPlacement := func(f MemberField) bool { return f.Placement == AffectsPlacement }
+	copyFields(&onlyA, &a, affectsPlacement)
+	copyFields(&onlyB, &b, affectsPlacement)
+	return !equality.Semantic.DeepEqual(onlyA, onlyB)
 }
 
 // FailedRollout returns status.rollout.failed, which describes the settings with which a member of c failed to start, or nil.
@@ -224,20 +143,7 @@ func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
 	spec := &target.Spec
 	spec.VerticalAutoscaling = false // the template includes the recommendation of its time
 	setTokens(spec, t.SignedTokens)
-	spec.Version = t.Version
-	spec.Resources = t.Resources
-	spec.Affinity = t.Affinity
-	spec.TopologySpreadConstraints = t.TopologySpreadConstraints
-	spec.Options = t.Options
-	spec.ImagePullSecrets = t.ImagePullSecrets
-	spec.Tolerations = t.Tolerations
-	spec.PriorityClassName = t.PriorityClassName
-	spec.NodeSelector = t.NodeSelector
-	spec.SchedulerName = t.SchedulerName
-	spec.Customization = t.Customization
-	spec.Storage.Size = t.Storage.Size
-	spec.Storage.Medium = t.Storage.Medium
-	spec.Storage.StorageClassName = t.Storage.StorageClassName
+	copyFields(spec, t, allFields)
 	metav1.SetMetaDataAnnotation(&target.ObjectMeta, v1alpha2.AnnotationRestartedAt, t.RestartedAt)
 	return target
 }

@@ -51,10 +51,6 @@ func memberTokens(c *v1alpha2.EtcdCluster, clusterToken string) *v1alpha2.Member
 	return &v1alpha2.MemberSignedTokens{SignedTokens: asked, KeySecretName: name}
 }
 
-func applyTokens(m *v1alpha2.EtcdMember, c *v1alpha2.EtcdCluster) {
-	m.Spec.SignedTokens = memberTokens(c, clusterTokenOf(c))
-}
-
 func templateTokens(tokens *v1alpha2.MemberSignedTokens) *v1alpha2.SignedTokens {
 	if tokens == nil {
 		return nil

@@ -17,7 +17,7 @@ import (
 // and annotations that spec.additionalMetadata adds to m itself.
 func UpdateLive(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	previous, own := allowedMetadata(m.Spec.AdditionalMetadata), labelsOf(m)
-	applyFields(c, m, Live)
+	applyFields(c, m, ofClass(Live))
 	current := allowedMetadata(m.Spec.AdditionalMetadata)
 	m.Labels = replaceAddedMetadata(m.Labels, previous.Labels, current.Labels)
 	m.Annotations = replaceAddedMetadata(m.Annotations, previous.Annotations, current.Annotations)
@@ -52,7 +52,7 @@ func IsOnDelete(m *v1alpha2.EtcdMember) bool {
 func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL string, byHand bool) {
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
-	applyFields(c, m, Restart)
+	applyFields(c, m, ofClass(Restart))
 	m.Spec.PeerURL = peerURL
 	requestRestart(m, before)
 	if byHand {
@@ -68,14 +68,6 @@ func requestRestart(m *v1alpha2.EtcdMember, before string) {
 		metav1.SetMetaDataAnnotation(&m.ObjectMeta, v1alpha2.AnnotationTemplate, after)
 	}
 	m.Spec.Start++
-}
-
-func applyFields(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, class Class) {
-	for _, field := range MemberFields {
-		if field.Class == class {
-			field.apply(m, c)
-		}
-	}
 }
 
 // IsStale reports whether a member's Pod is older than the last requested restart and does not have all settings of m.

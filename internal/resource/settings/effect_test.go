@@ -2,7 +2,6 @@ package settings_test
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,18 +46,6 @@ func TestFieldsTakeEffectAsTableSays(t *testing.T) {
 		}
 		if !reflect.DeepEqual(d, want) {
 			t.Errorf("%s is %s in the table, but members differ in %+v", path, row.Effect, d)
-		}
-	}
-}
-
-func TestEveryMemberFieldIsInTable(t *testing.T) {
-	for _, f := range resource.MemberFields {
-		if f.Name == "restartedAt" {
-			continue // an annotation
-		}
-		i := slices.IndexFunc(settings.All, func(s settings.Setting) bool { return s.Path == f.Name })
-		if i < 0 || string(settings.All[i].Effect) != string(f.Class) {
-			t.Errorf("%s has the class %s in resource.MemberFields, but is missing or has another effect in settings.All", f.Name, f.Class)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func TestEveryFieldOfTheSpecHasARow(t *testing.T) {
 	for _, path := range settings.Fields() {
 		s, ok := settings.For(path)
 		if !ok {
-			t.Errorf("the table has no row for %s: add one that says what a change does", path)
+			t.Errorf("%s has no row: add one to resource.MemberFields if members get it, and otherwise to clusterSettings", path)
 		}
 		used[s.Path] = true
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// reviewSpec shows a spec that comes from a bucket, and asks on a terminal. Writers of the bucket choose that spec, and the new
-// cluster decrypts the data.
+// reviewSpec prints a spec that was read from a bucket, and asks for confirmation on a terminal. Anyone who can write to the bucket
+// controls that spec, and the new cluster decrypts the data.
 func (r *restoreRequest) reviewSpec(ctx context.Context) error {
 	if !r.isSpecRecorded {
 		return nil
@@ -51,8 +51,8 @@ func hideValues(c *v1alpha2.Customization) {
 	}
 }
 
-// warningsText returns the risks of a spec that comes from a bucket, each on one line that starts with before.
-func (r *restoreRequest) warningsText(before string) string {
+// warningsText returns the risks of a spec that was read from a bucket. Each line starts with prefix.
+func (r *restoreRequest) warningsText(prefix string) string {
 	if !r.isSpecRecorded {
 		return ""
 	}
@@ -63,12 +63,12 @@ func (r *restoreRequest) warningsText(before string) string {
 	all.addPods(&r.cluster.Spec)
 	var out strings.Builder
 	for _, risk := range all {
-		out.WriteString(before + "Warning: " + printable.Line(risk) + ".\n")
+		out.WriteString(prefix + "Warning: " + printable.Line(risk) + ".\n")
 	}
 	return out.String()
 }
 
-// risks say what exposes the data of a cluster, or runs other code beside it.
+// risks are warnings about settings that expose a cluster's data, or run other code next to it.
 type risks []string
 
 func (all *risks) add(applies bool, format string, args ...any) {
@@ -80,14 +80,19 @@ func (all *risks) add(applies bool, format string, args ...any) {
 // addFields adds one risk that names the fields that are set.
 func (all *risks) addFields(risk string, isSet map[string]bool) {
 	maps.DeleteFunc(isSet, func(_ string, set bool) bool { return !set })
-	all.add(len(isSet) > 0, "%s: %s", risk, strings.Join(slices.Sorted(maps.Keys(isSet)), ", "))
+	all.addNames(risk, slices.Collect(maps.Keys(isSet)))
+}
+
+func (all *risks) addNames(risk string, fields []string) {
+	slices.Sort(fields)
+	all.add(len(fields) > 0, "%s: %s", risk, strings.Join(fields, ", "))
 }
 
 func (all *risks) addNetwork(spec *v1alpha2.EtcdClusterSpec) {
 	service := cmp.Or(spec.ClientService, &v1alpha2.ClientServiceSpec{})
 	all.add(cmp.Or(service.Type, corev1.ServiceTypeClusterIP) != corev1.ServiceTypeClusterIP,
 		"clientService.type is %s, so clients outside Kubernetes can connect", service.Type)
-	all.addFields("the cluster claims names", map[string]bool{
+	all.addFields("the cluster uses custom DNS names", map[string]bool{
 		"clientService.hosts": len(service.Hosts) > 0, "headlessService": spec.HeadlessService != "",
 	})
 	all.addFields("other controllers may act on", map[string]bool{
@@ -108,7 +113,7 @@ func (all *risks) addAccess(c *v1alpha2.EtcdCluster) {
 	}
 	all.add(!hasTLS, "clients connect without TLS")
 	hasPeerTLS, _ := resource.WantsTLS(c, resource.PeerPlane)
-	all.add(!hasPeerTLS, "members connect to each other without TLS, so port 2380 gives the data away")
+	all.add(!hasPeerTLS, "members connect to each other without TLS, so port 2380 exposes the data")
 	auth := cmp.Or(c.Spec.Auth, &v1alpha2.AuthSpec{})
 	all.add(!auth.Enabled && !needsCertificates, "authentication is off: clients need neither a password nor a certificate")
 	all.add(!auth.Enabled && needsCertificates, "authentication is off: each client with a certificate may read and write all keys")
@@ -139,14 +144,7 @@ func (all *risks) addTrust(tls *v1alpha2.EtcdClusterTLS) {
 }
 
 func (all *risks) addPods(spec *v1alpha2.EtcdClusterSpec) {
-	all.addFields("members may run other code", map[string]bool{
-		"imageRepository": spec.ImageRepository != "", "imageTagSuffix": spec.ImageTagSuffix != "",
-		"imagePullSecrets": len(spec.ImagePullSecrets) > 0, "extraArgs": len(spec.ExtraArgs) > 0, "env": len(spec.Env) > 0,
-	})
-	all.addFields("the spec chooses the nodes and disks that get the data", map[string]bool{
-		"affinity": spec.Affinity != nil, "nodeSelector": len(spec.NodeSelector) > 0, "tolerations": len(spec.Tolerations) > 0,
-		"schedulerName": spec.SchedulerName != "", "priorityClassName": spec.PriorityClassName != "",
-		"storage.storageClassName": spec.Storage.StorageClassName != nil,
-	})
+	all.addNames("members may run other code", resource.FieldsWithRisk(spec, resource.RunsCode))
+	all.addNames("the spec chooses the nodes and disks that get the data", resource.FieldsWithRisk(spec, resource.PlacesData))
 	all.add(spec.Options != nil && spec.Options.LogLevel == "debug", "options.logLevel is debug, so keys appear in the logs")
 }
