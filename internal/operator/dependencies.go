@@ -17,10 +17,10 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/controller/schedule"
-	"github.com/cozystack/etcd-operator/internal/controller/snapshot"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/metrics"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -77,7 +77,7 @@ func (p Process) Dependencies() Dependencies {
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
 	gate := &egress.Gate{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
-	archivers := &schedule.Monitor{Clock: now, Ask: schedule.AskArchiver}
+	archivers := &schedule.Monitor{Clock: now, Ask: helperpod.QueryArchiver}
 	return Dependencies{
 		Client:        p.Manager.GetClient(),
 		Cache:         p.Manager.GetCache(),
@@ -91,8 +91,8 @@ func (p Process) Dependencies() Dependencies {
 		Peers:         etcd.NewMetrics(members),
 		Certificates:  members,
 		Locator:       gate.For,
-		ReadProgress:  snapshot.ReadAgentProgress,
-		ReadFetch:     snapshot.ReadFetchState,
+		ReadProgress:  helperpod.QueryProgress,
+		ReadFetch:     helperpod.QueryState,
 		HearArchivers: archivers.Hear,
 		process:       p,
 		archivers:     archivers,

@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/revision"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -184,7 +185,7 @@ func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, p
 // createAtVolume creates a Pod on the node where its volume is in use, if there is one.
 func (r *Reconciler) createAtVolume(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
 	resource.FollowVolume(pod, s.VolumeUsers())
-	return r.createOnce(ctx, pod)
+	return helperpod.Create(ctx, r.Client, pod)
 }
 
 // createOnce creates an object that the observation did not find. If the name is taken nevertheless, that is an error.

@@ -2,16 +2,15 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 )
 
 // The startup check starts etcd once with a new version or new options, in a separate Pod without data, before a rollout restarts the first
@@ -22,14 +21,10 @@ import (
 // deleteStartupCheck deletes the Pod of the startup check. If forced is true, Kubernetes does not wait for the node to confirm that the Pod
 // has stopped.
 func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, forced bool) error {
-	options := []client.DeleteOption{client.Preconditions{UID: ptr.To(s.StartupCheck.UID)}}
 	if forced {
-		options = append(options, client.GracePeriodSeconds(0))
+		return helperpod.Delete(ctx, r.Client, s.StartupCheck, client.GracePeriodSeconds(0))
 	}
-	if err := r.Client.Delete(ctx, s.StartupCheck, options...); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete Pod %s: %w", s.StartupCheck.Name, err)
-	}
-	return nil
+	return helperpod.Delete(ctx, r.Client, s.StartupCheck)
 }
 
 // createStartupCheck creates the Pod of the startup check. If Kubernetes rejects the Pod or its name is in use, the
@@ -38,13 +33,10 @@ func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State) e
 	pod := resource.StartupCheck(s.Requested(), resource.StartupCheckIntent{
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs,
 	})
-	err := r.Client.Create(ctx, pod)
-	switch {
-	case err == nil:
-		return nil
-	case kube.IsRefusal(err), apierrors.IsAlreadyExists(err):
-		why := observe.OneLine(err.Error()) + resource.RefusalHint(err.Error())
+	err := helperpod.Create(ctx, r.Client, pod)
+	if kube.IsRefusal(err) || apierrors.IsAlreadyExists(err) {
+		why := observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
 		return r.recordStartupCheck(ctx, s, plan.RecordStartupCheck{Result: plan.StartupPrevented, Message: why})
 	}
-	return fmt.Errorf("create Pod %s: %w", pod.Name, err)
+	return err
 }

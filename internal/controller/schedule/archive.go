@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -20,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -72,7 +72,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 		return backup.ArchiveDecision{Step: backup.Nothing{}}, nil
 	}
 	switch err := r.write(ctx, s, d.Step); {
-	case kube.IsBlocked(err), kube.IsNamespaceEnding(err), apierrors.IsAlreadyExists(err):
+	case helperpod.IsBlocked(err):
 		s.archive.RefusedSteps[d.Step] = generatedName.ReplaceAllString(kube.Message(err), "-archiver")
 		s.archive.NamespaceTerminating = s.archive.NamespaceTerminating || kube.IsNamespaceEnding(err)
 		return r.advance(ctx, s)
@@ -97,19 +97,18 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 	case backup.StartArchiver:
 		pod := s.wanted.DeepCopy()
 		s.instruct(pod, step.Orders)
-		return r.Client.Create(ctx, pod)
+		return helperpod.Create(ctx, r.Client, pod)
 	case backup.GiveOrders:
 		pod := s.pods[step.Pod]
 		return r.patch(ctx, pod, func() { s.instruct(pod, step.Orders) })
 	case backup.DeletePod:
-		pod := s.pods[step.Pod]
-		return r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})
+		return helperpod.Delete(ctx, r.Client, s.pods[step.Pod])
 	case backup.TakeBase:
 		base := buildSnapshot(s.schedule, s.plan.Now)
 		base.Annotations[v1alpha2.AnnotationExtraBase] = "true"
 		return r.Client.Create(ctx, base)
 	case backup.ReadVolume:
-		return r.Client.Create(ctx, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
+		return helperpod.Create(ctx, r.Client, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
 	case backup.StartPruner:
 		return r.startPruner(ctx, s, step)
 	}
@@ -140,7 +139,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	}
 	pod := resource.Pruner(s.schedule, s.cluster, settings, r.Agent)
 	resource.SetNotes(pod, resource.ArchiveNotes{Digest: step.For})
-	return r.Client.Create(ctx, pod)
+	return helperpod.Create(ctx, r.Client, pod)
 }
 
 // sharesArchiveWith ignores the endpoint, because a store may have two names. A mistake only keeps segments for longer.

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"reflect"
 	"slices"
-	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -153,7 +152,7 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 	var targets []Target
 	for i := range list.Items {
 		if pod := &list.Items[i]; resource.IsArchiver(pod) && isRunning(pod) {
-			targets = append(targets, Target{pod.Name, net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(task.ProgressPort))})
+			targets = append(targets, Target{pod.Name, helperpod.Address(pod.Status.PodIP)})
 		}
 	}
 	answers := r.Hear(client.ObjectKeyFromObject(s.schedule), targets)
@@ -165,7 +164,8 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 		case resource.IsPruner(pod):
 			s.archive.Pruner = &backup.Pruner{
 				Name: pod.Name, For: resource.NotesOf(pod).Digest, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
-				Done: agentResult(pod).Succeeded(), Running: isRunning(pod), Deleting: pod.DeletionTimestamp != nil, Problem: podProblem(pod),
+				Done: helperpod.Result(pod).Succeeded(), Running: isRunning(pod), Deleting: pod.DeletionTimestamp != nil,
+				Problem: helperpod.Problem(pod),
 			}
 		case resource.IsEndReader(pod) && pod.DeletionTimestamp == nil:
 			s.addReader(pod)
@@ -184,7 +184,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 		Name: pod.Name, Timeline: notes.Timeline, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
 		Key:      string(encryption.PublicKey(orders.PublicKey).Name()),
 		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
-		Problem: podProblem(pod), StaleConfig: !reflect.DeepEqual(orders, s.informed(pod)),
+		Problem: helperpod.Problem(pod), StaleConfig: !reflect.DeepEqual(orders, s.informed(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
 	}
 	p.ReportPredatesSeal = heard.At.Before(notes.WithdrawnAt.Add(time.Second))
@@ -212,10 +212,10 @@ func (s *archiveState) addReader(pod *corev1.Pod) {
 		a.StaleInspectionPods = append(a.StaleInspectionPods, pod.Name)
 		return
 	}
-	v, result := &a.Volumes[i], agentResult(pod)
+	v, result := &a.Volumes[i], helperpod.Result(pod)
 	v.InspectionPod = pod.Name
 	v.Inspected = result.IsOver()
-	v.Problem = podProblem(pod)
+	v.Problem = helperpod.Problem(pod)
 	switch data := task.ParseReport(result.Exit.Message).Member; {
 	case !result.Succeeded():
 	case data == nil || data.ClusterID != a.ClusterID || data.Revision == 0:
@@ -225,23 +225,6 @@ func (s *archiveState) addReader(pod *corev1.Pod) {
 	}
 }
 
-func agentResult(pod *corev1.Pod) kube.Result { return kube.ResultOf(pod, resource.AgentContainer) }
-
 func isRunning(pod *corev1.Pod) bool {
-	return agentResult(pod).State == kube.Running && pod.Status.PodIP != ""
-}
-
-// podProblem returns why the agent in a Pod has failed or does not start, or an empty string.
-func podProblem(pod *corev1.Pod) string {
-	switch result := agentResult(pod); {
-	case result.Succeeded():
-		return ""
-	case result.IsOver() && result.Exit.Message != "":
-		return task.ParseReport(result.Exit.Message).Message
-	case result.IsOver():
-		return "it has ended: " + cmp.Or(pod.Status.Message, pod.Status.Reason, result.Exit.Reason, "see its log")
-	case result.IsStuck():
-		return result.Delayed.State.Waiting.Reason + ": " + result.Delayed.State.Waiting.Message
-	}
-	return kube.Unscheduled(pod)
+	return helperpod.CanQuery(pod) && helperpod.Result(pod).State == kube.Running
 }

@@ -2,10 +2,7 @@ package schedule
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"sync"
 	"time"
 
@@ -19,11 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-const (
-	askInterval   = 3 * time.Second
-	askTimeout    = 2 * time.Second
-	maxStateBytes = 16 << 10
-)
+const askInterval = 3 * time.Second
 
 // Heard is the last answer of an archiver.
 type Heard struct {
@@ -134,35 +127,4 @@ func summarize(h Heard) string {
 		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
 	}
 	return fmt.Sprint(h.Silent)
-}
-
-// AskArchiver reads the state of the archiver at a host and port.
-func AskArchiver(ctx context.Context, address string) (*task.ArchiverState, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+task.StatePath, http.NoBody)
-	if err != nil {
-		return nil, fmt.Errorf("ask the archiver: %w", err)
-	}
-	response, err := archiverClient.Do(request)
-	if err != nil {
-		return nil, fmt.Errorf("ask the archiver: %w", err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("ask the archiver: %s", response.Status)
-	}
-	state := &task.ArchiverState{}
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxStateBytes)).Decode(state); err != nil {
-		return nil, fmt.Errorf("read the state of the archiver: %w", err)
-	}
-	return state, nil
-}
-
-// archiverClient keeps one small connection to each archiver. It follows no redirects, so that a Pod cannot send the operator elsewhere.
-var archiverClient = &http.Client{
-	Timeout: askTimeout,
-	Transport: &http.Transport{
-		MaxIdleConnsPerHost: 1, IdleConnTimeout: 3 * askInterval, ReadBufferSize: 1 << 10, WriteBufferSize: 1 << 9,
-		MaxResponseHeaderBytes: maxStateBytes,
-	},
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }

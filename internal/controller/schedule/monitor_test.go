@@ -3,8 +3,6 @@ package schedule
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/http/httptest"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,20 +58,4 @@ func TestMonitorNeverBlocksAndCausesPassesOnlyForNews(t *testing.T) {
 		case <-time.After(time.Hour):
 		}
 	})
-}
-
-func TestOnlyAStateCountsAsAnAnswer(t *testing.T) {
-	for code, counts := range map[int]bool{http.StatusOK: true, http.StatusServiceUnavailable: false, http.StatusFound: false} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == task.StatePath {
-				w.Header().Set("Location", "/elsewhere")
-				w.WriteHeader(code)
-			}
-			_, _ = w.Write([]byte(`{"stored":7}`))
-		}))
-		if state, err := AskArchiver(t.Context(), server.Listener.Addr().String()); (err == nil && state.Stored == 7) != counts {
-			t.Errorf("%d: got %+v, %v", code, state, err)
-		}
-		server.Close()
-	}
 }

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -54,12 +54,7 @@ func (r *Reconciler) deleteJob(ctx context.Context, s *snapshotState, name strin
 	if job == nil {
 		return nil
 	}
-	err := r.Client.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationForeground),
-		client.Preconditions{UID: ptr.To(job.UID)})
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete Job %s: %w", name, err)
-	}
-	return nil
+	return helperpod.Delete(ctx, r.Client, job, client.PropagationPolicy(metav1.DeletePropagationForeground))
 }
 
 // runAgent creates the Job of an attempt. The agent is the process in that Job that saves, verifies or deletes the snapshot.
@@ -70,18 +65,16 @@ func (r *Reconciler) runAgent(
 	if err != nil {
 		return d, err
 	}
-	err = r.Client.Create(ctx, job)
+	err = helperpod.Create(ctx, r.Client, job)
 	switch {
-	case err == nil:
-		return d, nil
+	case !helperpod.IsBlocked(err):
+		return d, err
 	case apierrors.IsAlreadyExists(err):
 		return r.awaitExistingJob(ctx, s, d, job)
 	case kube.IsNamespaceEnding(err):
 		return s.waitInstead("", ""), nil
-	case kube.IsBlocked(err):
-		return s.waitInstead(v1alpha2.ReasonJobRefused, fmt.Sprintf("Job %s cannot be created: %s", job.Name, err)), nil
 	}
-	return d, fmt.Errorf("create Job %s: %w", job.Name, err)
+	return s.waitInstead(v1alpha2.ReasonJobRefused, fmt.Sprintf("Job %s cannot be created: %s", job.Name, kube.Message(err))), nil
 }
 
 func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.Job, error) {

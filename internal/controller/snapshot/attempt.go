@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -110,7 +111,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 // judgeByAgent ends an attempt when its agent exits, and takes the result from the agent's exit code. The state of the Job is not
 // enough: it includes containers that others add to the Pod, and one that runs forever or fails would hide the result.
 func judgeByAgent(t *backup.Attempt, pod *corev1.Pod) {
-	agent := agentResult(pod)
+	agent := helperpod.Result(pod)
 	if agent.State != kube.Ended {
 		return
 	}
@@ -128,10 +129,8 @@ func judgeByAgent(t *backup.Attempt, pod *corev1.Pod) {
 // containers, do not count, because Kubernetes stops them itself.
 func hasOnlySidecars(pod *corev1.Pod) bool {
 	runs := func(c corev1.ContainerStatus) bool { return c.State.Running != nil }
-	return agentResult(pod).State == kube.Ended && slices.ContainsFunc(pod.Status.ContainerStatuses, runs)
+	return helperpod.Result(pod).State == kube.Ended && slices.ContainsFunc(pod.Status.ContainerStatuses, runs)
 }
-
-func agentResult(pod *corev1.Pod) kube.Result { return kube.ResultOf(pod, resource.AgentContainer) }
 
 // isCompleteReport reports whether a successful report contains the result of its task.
 func isCompleteReport(r task.Report, kind task.Kind) bool {
@@ -144,7 +143,7 @@ func isCompleteReport(r task.Report, kind task.Kind) bool {
 
 // reportOf returns the report of the agent, or that of an init container that failed before.
 func reportOf(pod *corev1.Pod) task.Report {
-	agent := agentResult(pod)
+	agent := helperpod.Result(pod)
 	report := task.ParseReport(agent.Exit.Message)
 	report.Succeeded = report.Succeeded && agent.Succeeded()
 	return report
@@ -178,7 +177,7 @@ func endMessage(pod *corev1.Pod) string {
 	if pod.Status.Reason != "" {
 		return strings.TrimSuffix(fmt.Sprintf("its Pod ended: %s: %s", pod.Status.Reason, pod.Status.Message), ": ")
 	}
-	if r := agentResult(pod); r.Exit.ExitCode != 0 && r.Exit.Message == "" {
+	if r := helperpod.Result(pod); r.Exit.ExitCode != 0 && r.Exit.Message == "" {
 		return fmt.Sprintf("container %s ended with exit code %d (%s)", r.Container, r.Exit.ExitCode, r.Exit.Reason)
 	}
 	return ""
@@ -189,7 +188,7 @@ func waitReason(pod *corev1.Pod) string {
 	if pod == nil {
 		return "it has no Pod yet: see the Events of the Job"
 	}
-	if c := agentResult(pod).Delayed; c != nil {
+	if c := helperpod.Result(pod).Delayed; c != nil {
 		return strings.TrimSuffix(c.State.Waiting.Reason+": "+c.State.Waiting.Message, ": ")
 	}
 	if len(pod.Status.InitContainerStatuses) > 0 && !hasStarted(pod) { // with init containers, the kubelet names no reason
@@ -206,6 +205,5 @@ func hasStarted(pod *corev1.Pod) bool {
 
 // isWorking reports whether the agent can be queried for its progress.
 func isWorking(pod *corev1.Pod) bool {
-	return pod != nil && pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && pod.DeletionTimestamp.IsZero() &&
-		!agentResult(pod).IsOver()
+	return helperpod.CanQuery(pod) && pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp.IsZero()
 }

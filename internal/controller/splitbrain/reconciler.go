@@ -30,6 +30,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
+	"github.com/cozystack/etcd-operator/internal/runtime/helperpod"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
@@ -105,26 +106,30 @@ func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (curr
 	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.SplitBrainDetectorName(c.Name)}, pod)
 	switch {
 	case apierrors.IsNotFound(err) && wanted != nil:
-		err = client.IgnoreAlreadyExists(r.Client.Create(ctx, wanted))
+		err = client.IgnoreAlreadyExists(helperpod.Create(ctx, r.Client, wanted))
 	case err != nil, !metav1.IsControlledBy(pod, c), pod.DeletionTimestamp != nil:
 	case wanted == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(wanted).Digest:
-		err = r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})
+		err = helperpod.Delete(ctx, r.Client, pod)
 	default:
 		return pod, "", nil
 	}
-	if kube.IsBlocked(err) {
+	if helperpod.IsBlocked(err) {
 		return nil, kube.Message(err), nil
 	}
 	return nil, "", client.IgnoreNotFound(err)
 }
 
 func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.SplitBrainDetectorState {
-	if pod != nil && pod.Status.PodIP != "" && r.Ask != nil {
+	if helperpod.CanQuery(pod) && r.Ask != nil {
 		if answer, err := r.Ask(ctx, pod.Status.PodIP); err == nil && answer.SplitBrainDetector != nil {
 			return *answer.SplitBrainDetector
 		}
 	}
-	return task.SplitBrainDetectorState{Problem: "the lookout Pod does not answer yet"}
+	problem := "the split-brain detector Pod is not responding yet"
+	if pod != nil && helperpod.Problem(pod) != "" {
+		problem += ": " + helperpod.Problem(pod)
+	}
+	return task.SplitBrainDetectorState{Problem: problem}
 }
 
 func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) plan.FormerPrimary {

@@ -51,7 +51,10 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	g.Expect(pass()).To(HavePrefix("Unknown"))
 	pod, key := &corev1.Pod{}, client.ObjectKey{Namespace: "ns", Name: "demo-lookout"}
 	g.Expect(kube.Get(ctx, key, pod)).To(Succeed())
-	pod.Status.PodIP = "192.0.2.1"
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "no node fits"}}
+	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
+	g.Expect(pass()).To(And(HavePrefix("Unknown"), ContainSubstring("no node fits")))
+	pod.Status = corev1.PodStatus{PodIP: "192.0.2.1"}
 	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
 	for want, answer := range map[string]task.SplitBrainDetectorState{
 		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute)},
