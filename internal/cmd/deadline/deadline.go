@@ -1,4 +1,4 @@
-// Package deadline has the flag --timeout of the plugin and of etcd-migrate.
+// Package deadline implements --timeout for the plugin and etcd-migrate.
 package deadline
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// AddFlag adds --timeout to a command that does long work. The end of that time has the effect of Ctrl-C. Without the flag, there is none.
+// AddFlag adds --timeout to a long-running command. The timeout cancels the command like Ctrl-C. By default there is no timeout.
 func AddFlag(cmd *cobra.Command, timeout *time.Duration) {
 	cmd.Flags().DurationVar(timeout, "timeout", 0, "Time after which the command stops, as with Ctrl-C")
 	run := cmd.RunE
@@ -21,10 +21,10 @@ func AddFlag(cmd *cobra.Command, timeout *time.Duration) {
 		case !cmd.Flags().Changed("timeout"):
 			return run(cmd, args)
 		case *timeout <= 0: // for the commands that wait for the operator, 0 means "do not wait"
-			return fmt.Errorf("--timeout is %s: it must be positive; leave it out for no limit", *timeout)
+			return fmt.Errorf("--timeout is %s: it must be positive; omit it for no limit", *timeout)
 		}
-		ctx, end := context.WithTimeout(cmd.Context(), *timeout)
-		defer end()
+		ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
+		defer cancel()
 		cmd.SetContext(ctx)
 		err := run(cmd, args)
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -34,7 +34,7 @@ func AddFlag(cmd *cobra.Command, timeout *time.Duration) {
 	}
 }
 
-// ReadLine reads the answer to a question. If ctx ends first, the read stays pending, so the command has to end.
+// ReadLine reads the reply to a prompt. If ctx is done first, the read stays pending, so the command must exit.
 func ReadLine(ctx context.Context, in io.Reader) (string, error) {
 	var line string
 	done := make(chan error, 1)

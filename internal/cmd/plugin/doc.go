@@ -1,14 +1,15 @@
-// Package plugin is the tree of the commands of kubectl-etcd. Each group of commands has a package:
+// Package plugin builds the command tree of kubectl-etcd. Each command group has a package:
 //
 //   - status: status, explain
 //   - diagnose: doctor, support-bundle
 //   - upgrade: upgrade, restart
 //   - backup: snapshot, schedule
-//   - restore: restore, recover
+//   - archive: archive, restore-keys
+//   - restore: restore, recover, promote
 //   - maintain: defrag, compact, move-leader, alarm, members, verify, top, usage, copy-keys
 //   - access: exec, shell, certificate
 //
-// The groups share cli for flags, connections and output, and ui for the look of texts. They reach clusters through internal/cmd/remote.
+// The groups share cli for flags, connections and output, and ui for rendering. They reach clusters through internal/cmd/remote.
 //
-// The tests of all groups are in this package, because each test program that links Kubernetes costs seconds.
+// The tests of all groups are in this package, because each test binary that links Kubernetes costs seconds.
 package plugin

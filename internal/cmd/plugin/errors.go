@@ -45,7 +45,7 @@ func (e scopedError) Error() string { return e.text }
 func (e scopedError) Unwrap() error { return e.error }
 
 // addScope wraps the errors of cmd and all its subcommands in scopedError, so that the commands that they suggest work when pasted.
-// It also explains refusals of the local file system.
+// It also explains permission errors of the local file system.
 func addScope(s *cli.Session, cmd *cobra.Command) {
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -21,25 +21,25 @@ import (
 func Command(s *cli.Session) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "kubectl-etcd",
-		Short: "Show etcd clusters, upgrade and restart them, and take snapshots",
-		Long: `Show the state of etcd clusters and what the operator does with them. Upgrade and restart clusters, take snapshots,
+		Short: "Inspect, upgrade, back up and restore etcd clusters",
+		Long: `Show the state of etcd clusters and what the operator is doing. Upgrade and restart clusters, take snapshots,
 and restore them. Defragment databases, and run etcdctl.
 
 The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.
 
-Every command that changes a cluster takes --dry-run, which outranks --yes and --apply. Only exec and shell pass their
-commands on unseen. --yes works wherever --apply does. Commands that may take long have --timeout.
+Every command that changes a cluster accepts --dry-run, which overrides --yes and --apply. The exceptions are exec and
+shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.
 
-The plugin connects to members through the port forwarding of the API server. For that, you need get on
-etcdclusters, list on etcdmembers and pods, and create on pods/portforward.
+The plugin connects to members by port forwarding. This needs RBAC permissions: get on etcdclusters, list on
+etcdmembers and pods, and create on pods/portforward.
 
-Some clusters need more rights:
+Some clusters need more permissions:
   with TLS                  get on ConfigMaps, for the trusted CAs
   with client certificates  get on the Secret CLUSTER-operator-tls
   with authentication       get on the Secret CLUSTER-operator-root
   during upgrades           list on etcdsnapshots and etcdsnapshotschedules (also during defragmentations)
-Without one of these rights, the plugin shows the last status that the operator has written, and says so. It also reads
-PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read them, it assumes that they are correct.`,
+If a permission is missing, the plugin shows the operator's last recorded status, with a note. It also reads PVCs,
+Services and PDBs. Without permission to read them, it assumes that they are correct.`,
 		Version:       version.Get().String(),
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl etcd"},
 		SilenceUsage:  true,
@@ -67,10 +67,10 @@ PersistentVolumeClaims, Services and PodDisruptionBudgets. If you may not read t
 func replacedCommands() (all []*cobra.Command) {
 	for use, instead := range map[string]string{
 		"add-member": "the operator adds members: raise spec.replicas, for example with \"kubectl scale etcdcluster CLUSTER --replicas=5\"",
-		"leave": "the operator would replace a member that leaves: to have fewer members, lower spec.replicas, for example with " +
+		"leave": "the operator would replace a member that leaves: to scale down, lower spec.replicas, for example with " +
 			"\"kubectl scale etcdcluster CLUSTER --replicas=3\"",
-		"remove-member": "the operator would add a new member for one that you remove: to replace a member, use " +
-			"\"kubectl annotate etcdmember MEMBER etcd-operator.cozystack.io/replace=true\"; to have fewer, lower spec.replicas",
+		"remove-member": "the operator would replace a removed member: to replace a member, use " +
+			"\"kubectl annotate etcdmember MEMBER etcd-operator.cozystack.io/replace=true\"; to scale down, lower spec.replicas",
 	} {
 		all = append(all, &cobra.Command{
 			Use: use, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errors.New(instead) },

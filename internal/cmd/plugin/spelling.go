@@ -13,14 +13,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
-// flagKinds has the kinds of objects that a flag names, in any command.
+// flagKinds lists, by flag name, the kinds that a value may be prefixed with, as in --credentials secret/s3.
 var flagKinds = map[string][]string{
 	"pod": {"pod", "etcdmember", "etcdm"}, "member": {"pod", "etcdmember", "etcdm"}, "node-off": {"node"},
 	"credentials": {"secret"}, "ca": {"secret"}, "secret": {"secret"}, "service-account": {"serviceaccount", "sa"},
 	"like": {"etcd", "etcdcluster", "etcdsnapshotschedule", "etcdss"}, "from": {"etcdsnapshot", "persistentvolumeclaim"},
 }
 
-// acceptSpellings lets the flags of cmd and all its subcommands take the usual spellings of their values.
+// acceptSpellings wraps the flags of cmd and all its subcommands in lenientValue.
 func acceptSpellings(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() == "duration" || flagKinds[f.Name] != nil || f.Name == "version" || f.Name == "file" {
@@ -35,6 +35,7 @@ func acceptSpellings(cmd *cobra.Command) {
 	}
 }
 
+// lenientValue normalizes common spellings before a flag parses them: 7d, v3.6.1, ~/file and KIND/NAME.
 type lenientValue struct {
 	pflag.Value
 	flag string

@@ -212,6 +212,7 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 		c.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{Template: resource.StartupCheckHash(c)}}
 		setConditions(c, metav1.ConditionFalse, metav1.ConditionTrue, "RehearsalFailed", "no such flag")
 	}
+	const unobserved = "waiting for the operator to see the change"
 	for name, tc := range map[string]struct {
 		changes []func(*v1alpha2.EtcdCluster)
 		done    bool
@@ -219,11 +220,11 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 		fails   bool
 	}{
 		"all members are updated":                   {nil, true, "done: 3 members, version 3.7.3", false},
-		"a restart is not seen yet":                 {[]func(*v1alpha2.EtcdCluster){restart}, false, status.NotSeenYet, false},
+		"a restart is not seen yet":                 {[]func(*v1alpha2.EtcdCluster){restart}, false, unobserved, false},
 		"a rollout has failed":                      {[]func(*v1alpha2.EtcdCluster){rolloutFailed}, false, "0/3  RolloutFailed", true},
-		"a restart after a failure is not seen yet": {[]func(*v1alpha2.EtcdCluster){rolloutFailed, restart}, false, status.NotSeenYet, false},
+		"a restart after a failure is not seen yet": {[]func(*v1alpha2.EtcdCluster){rolloutFailed, restart}, false, unobserved, false},
 		"the startup check has failed":              {[]func(*v1alpha2.EtcdCluster){checkFailed}, false, "0/3  RehearsalFailed", true},
-		"a restart after the check is not seen yet": {[]func(*v1alpha2.EtcdCluster){checkFailed, restart}, false, status.NotSeenYet, false},
+		"a restart after the check is not seen yet": {[]func(*v1alpha2.EtcdCluster){checkFailed, restart}, false, unobserved, false},
 		// An earlier restart is recorded in the status, but its annotation is gone. That requests no new restart.
 		"the annotation was removed": {[]func(*v1alpha2.EtcdCluster){wasRestarted}, true, "done: 3 members", false},
 		"the cluster is paused":      {[]func(*v1alpha2.EtcdCluster){restart, pausedNow}, true, "paused: ", false},
@@ -234,9 +235,10 @@ func TestWatchFollowsTheLatestRequest(t *testing.T) {
 			for _, change := range tc.changes {
 				change(s.Cluster)
 			}
-			done, text, err := status.RolloutOutcome(s.Cluster)
-			if done != tc.done || !strings.HasPrefix(text, tc.output) || (err != nil) != tc.fails {
-				t.Errorf("done: %t, %q, %v", done, text, err)
+			got, err := status.RolloutOutcome(s.Cluster)
+			sameState := got.Done == tc.done && got.Unobserved == (tc.output == unobserved)
+			if !sameState || !strings.HasPrefix(got.Text, tc.output) || (err != nil) != tc.fails {
+				t.Errorf("%+v, %v", got, err)
 			}
 		})
 	}

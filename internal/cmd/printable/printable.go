@@ -1,4 +1,5 @@
-// Package printable keeps text from clusters and buckets from steering a terminal or a shell. The commands print through a Writer.
+// Package printable escapes untrusted text from clusters and buckets, to prevent terminal escape injection and shell injection.
+// The commands print through a Writer.
 package printable
 
 import (
@@ -11,11 +12,11 @@ import (
 	"unicode/utf8"
 )
 
-// Escape begins a control sequence of the program itself, such as a colour. Only a Writer turns it into the character ESC. It is random,
-// so that no outside text has it.
+// Escape is a placeholder for ESC in the program's own control sequences, such as colours. A Writer replaces it with the real character.
+// It is random, so that untrusted text cannot contain it.
 var Escape = rand.Text()
 
-// Line escapes, as Go does, all that a terminal acts on or that ends a line, also in YAML.
+// Line replaces control characters, line breaks (including YAML's) and invalid UTF-8 with Go escape sequences.
 func Line(text string) string {
 	var out strings.Builder
 	for text != "" {
@@ -39,7 +40,7 @@ func Text(text string) string {
 	return strings.ReplaceAll(strings.Join(lines, "\n"), Escape, "\x1b")
 }
 
-// Writer escapes all control characters except the line feed. Each write must have whole characters.
+// Writer escapes all control characters except the line feed. A write must not split a UTF-8 character.
 type Writer struct{ To io.Writer }
 
 // Write implements io.Writer.
@@ -50,7 +51,7 @@ func (w Writer) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Exact returns the stream behind a Writer, for output that programs read. It returns any other stream unchanged.
+// Exact returns the stream behind a Writer, for machine-readable output. It returns any other stream unchanged.
 func Exact(out io.Writer) io.Writer {
 	if w, is := out.(Writer); is {
 		return w.To
@@ -58,13 +59,13 @@ func Exact(out io.Writer) io.Writer {
 	return out
 }
 
-// ShellWord quotes a text if a shell would not take it for one word.
+// ShellWord quotes a text if a shell would not parse it as one word.
 func ShellWord(text string) string {
 	isSpecial := func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("@%+=:,./_-", c)
 	}
 	switch {
-	case Line(text) != text, strings.Contains(text, "kubectl "): // the plugin adds flags, with their quotes, to such commands
+	case Line(text) != text, strings.Contains(text, "kubectl "): // ui.Page.ScopeCommands would insert flags, and break the quoting
 		return ShellBytes(text)
 	case text == "" || strings.ContainsFunc(text, isSpecial):
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
@@ -72,7 +73,7 @@ func ShellWord(text string) string {
 	return text
 }
 
-// ShellBytes quotes a text for bash and zsh, without any space or control character.
+// ShellBytes quotes a text as $'...' for bash and zsh, with spaces and control characters hex-escaped.
 func ShellBytes(text string) string {
 	var out strings.Builder
 	for _, b := range []byte(text) {

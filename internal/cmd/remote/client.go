@@ -53,7 +53,7 @@ func newMapper() meta.RESTMapper {
 	return mapper
 }
 
-// Connect creates a client of the Kubernetes API, and a Forwarder to its Pods. The client names objects that it cannot decode in warnings.
+// Connect creates a Kubernetes client and a Forwarder. The client writes a line to warnings for each object that it cannot decode.
 func Connect(config *rest.Config, warnings io.Writer) (client.Client, *Forwarder, error) {
 	scheme, err := newScheme()
 	if err != nil {

@@ -20,8 +20,8 @@ func ListClusters(ctx context.Context, from client.Reader, namespace string) ([]
 	err := from.List(ctx, &list, client.InNamespace(namespace))
 	switch {
 	case apierrors.IsNotFound(err) || meta.IsNoMatchError(err):
-		return nil, errors.New("this Kubernetes cluster does not know the kind EtcdCluster: install the operator with " +
-			"\"helm install etcd-operator charts/etcd-operator\" or \"kubectl apply -f dist/install.yaml\" of " +
+		return nil, errors.New("the EtcdCluster CRD is not installed: install the operator with " +
+			"\"helm install etcd-operator charts/etcd-operator\" or \"kubectl apply -f dist/install.yaml\" from " +
 			"https://github.com/cozystack/etcd-operator")
 	case err != nil:
 		return nil, fmt.Errorf("list EtcdClusters: %w", err)

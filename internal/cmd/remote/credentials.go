@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// userDialer logs in to members as the user in --credentials-secret, instead of with the operator's credentials.
+// userDialer authenticates to members as the user in --credentials-secret, instead of with the operator's credentials.
 type userDialer struct {
 	etcd.Dialer
 	name     string
@@ -43,8 +43,8 @@ func (obs *Observer) ReadUser(ctx context.Context, c *v1alpha2.EtcdCluster) (nam
 	return name, password, nil
 }
 
-// declaredUser returns the first user whose password spec.auth takes from a Secret, and the key that it names. If the Secret has a
-// username, only that user counts.
+// declaredUser finds the first user in spec.auth whose password is in the named Secret, and returns the user's name and password key.
+// A non-empty username restricts the search to that user.
 func declaredUser(auth *v1alpha2.AuthSpec, secret, username string) (name, key string) {
 	if auth == nil {
 		return username, ""

@@ -92,8 +92,7 @@ func (f *Forwarder) ConnectPod(ctx context.Context, pod etcd.Pod, port string) (
 	}
 }
 
-// Failure returns why the last attempt did not reach the Pod. It returns nil if the Pod was reached, whatever etcd
-// answered.
+// Failure returns why the last attempt did not reach the Pod. It returns nil if the Pod was reached, regardless of etcd's response.
 func (f *Forwarder) Failure(pod string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,7 +102,8 @@ func (f *Forwarder) Failure(pod string) error {
 func (f *Forwarder) connect(namespace, pod, port string) (net.Conn, error) {
 	forwarding, err := f.dial(namespace, pod)
 	f.mu.Lock()
-	if f.failures[pod] = err; err == nil {
+	f.failures[pod] = err
+	if err == nil {
 		delete(f.failures, pod)
 	}
 	f.mu.Unlock()
@@ -150,7 +150,7 @@ func openStreams(forwarding httpstream.Connection, port string) (net.Conn, error
 	headers.Set(corev1.PortHeader, port)
 	headers.Set(corev1.PortForwardRequestIDHeader, strconv.Itoa(0))
 	headers.Set(corev1.StreamType, corev1.StreamTypeError)
-	faults, err := forwarding.CreateStream(headers)
+	errorStream, err := forwarding.CreateStream(headers)
 	if err != nil {
 		return nil, fmt.Errorf("open error stream: %w", err)
 	}
@@ -159,11 +159,11 @@ func openStreams(forwarding httpstream.Connection, port string) (net.Conn, error
 	if err != nil {
 		return nil, fmt.Errorf("open data stream: %w", err)
 	}
-	return pipe(forwarding, faults, data), faults.Close() // nothing is written to the error stream
+	return pipe(forwarding, errorStream, data), errorStream.Close() // nothing is written to the error stream
 }
 
-// pipe turns a forwarded stream into a net.Conn with deadlines. When either side ends, the forwarding ends too.
-func pipe(forwarding io.Closer, faults io.Reader, data io.ReadWriter) net.Conn {
+// pipe turns a forwarded stream into a net.Conn with deadlines. When either side closes, it closes the port forwarding too.
+func pipe(forwarding io.Closer, errorStream io.Reader, data io.ReadWriter) net.Conn {
 	ours, theirs := net.Pipe()
 	end := sync.OnceFunc(func() {
 		_ = theirs.Close()
@@ -178,7 +178,7 @@ func pipe(forwarding io.Closer, faults io.Reader, data io.ReadWriter) net.Conn {
 		_, _ = io.Copy(data, theirs)
 	}()
 	go func() {
-		if fault, _ := io.ReadAll(faults); len(fault) > 0 { // no process listens on the port, or it has stopped
+		if fault, _ := io.ReadAll(errorStream); len(fault) > 0 { // no process listens on the port, or it has stopped
 			end()
 		}
 	}()

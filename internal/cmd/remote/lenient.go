@@ -15,9 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// lenientReader lets users observe a cluster without the right to read its Services, PodDisruptionBudget or PersistentVolumeClaims. It
-// makes up the PVCs from the status of the EtcdMembers. It reports the other objects as not found, and AssumeCorrect later marks them
-// as correct.
+// lenientReader lets users observe a cluster without permission to read its Services, PDB or PVCs. It reconstructs the PVCs from the
+// EtcdMember status. It reports the other objects as not found, and AssumeCorrect later marks them as up to date.
 type lenientReader struct {
 	client.Reader
 	unreadable []string // kinds that the user may not read

@@ -83,11 +83,11 @@ func (o *Observation) UsableVoters() (all []*observe.Member) {
 	return all
 }
 
-// IsLeader reports whether a member takes itself for the leader. The member must have answered.
+// IsLeader reports whether a member considers itself the leader. The member must have responded to the probe.
 func IsLeader(m *observe.Member) bool { return m.Answer.Status.Leader == m.Answer.Status.MemberID }
 
-// ForEachMember calls read for all members that answer, at the same time, with their metrics port. It returns the results by
-// the name of the member. If some calls fail, it returns the other results together with one of the errors.
+// ForEachMember calls read concurrently on the metrics port of each reachable member, and returns the results by member name.
+// If some calls fail, it returns the other results together with one of the errors.
 func ForEachMember[T any](
 	ctx context.Context, o *Observation, read func(ctx context.Context, port etcd.Target) (T, error),
 ) (map[string]T, error) {

@@ -27,7 +27,7 @@ const firstConnectTimeout = 5 * time.Second
 type Observer struct {
 	Reader client.Reader
 	Dialer etcd.Dialer
-	// Credentials is the name of a Secret with a user of etcd; empty means the operator's own credentials.
+	// Credentials is the name of a Secret with an etcd user; empty means the operator's own credentials.
 	Credentials string
 	Failure     func(pod string) error // why a Pod could not be reached through the API server; nil if it was reached
 	Now         func() time.Time
@@ -38,8 +38,8 @@ type Observer struct {
 	connected map[string]bool // members with an earlier attempt to connect
 }
 
-// Observe observes a cluster. If the user lacks rights, the observation has less information, but this is not an error. The connections of
-// the previous observation are closed.
+// Observe observes a cluster, and closes the connections of the previous observation. Missing RBAC permissions yield a partial
+// observation, not an error.
 func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Observation, error) {
 	c, err := GetCluster(ctx, obs.Reader, key)
 	if err != nil {
@@ -75,8 +75,9 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.AssumeCorrect(&seen)
 	assumeStillStuck(seen.Members)
 	seen.NoSlot = awaitedTurn(c)
-	if o.State = state; obs.checkUser(o) != nil {
-		return nil, obs.checkUser(o)
+	o.State = state
+	if err := obs.checkUser(o); err != nil {
+		return nil, err
 	}
 	o.Cluster = state.Cluster
 	o.Planned = seen
@@ -85,8 +86,8 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	return o, nil
 }
 
-// assumeStillStuck lets a failed read confirm the operator's verdict, in place of its measurements. Otherwise the rules would never get
-// to the restart or the replacement of a stuck member.
+// assumeStillStuck treats a member that the operator has marked as stuck as still stuck if its read fails. The plugin lacks the operator's
+// measurements, so the rules would otherwise never reach the restart or replacement of that member.
 func assumeStillStuck(members []plan.Member) {
 	for i := range members {
 		m := &members[i]
@@ -95,14 +96,14 @@ func assumeStillStuck(members []plan.Member) {
 }
 
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one
-// was reached, whatever etcd answered.
+// was reached, regardless of etcd's response.
 func (obs *Observer) unreachableReason(o *Observation) error {
 	if o.Planned.Join != nil && !o.Planned.Listed {
-		return errors.New("the cluster joins a running etcd, and none of its own members serves")
+		return errors.New("the cluster is joining an external etcd, and none of its own members is serving yet")
 	}
 	blocked := o.State.TLSError()
 	if apierrors.IsForbidden(blocked) {
-		blocked = fmt.Errorf("the members use TLS, and you may not read the certificates: %w", blocked)
+		blocked = fmt.Errorf("the members use TLS, and you lack permission to read the certificates: %w", blocked)
 	}
 	reached := false
 	for i, m := range o.State.Members {
@@ -111,7 +112,7 @@ func (obs *Observer) unreachableReason(o *Observation) error {
 		}
 		err := obs.Failure(m.Object.Name)
 		if loginErr := o.State.LoginError(); loginErr != nil && o.Planned.Members[i].AccessDenied() {
-			blocked = fmt.Errorf("the members need a login, and the password of root cannot be read: %w", loginErr)
+			blocked = fmt.Errorf("authentication is enabled, and the root password cannot be read: %w", loginErr)
 			continue
 		}
 		if o.Planned.Members[i].Answered() || err == nil {
@@ -173,7 +174,7 @@ func DialVoter(
 	return member, nil
 }
 
-// allowsCustomization reads the operator's permission from the status, because users cannot see its flags.
+// allowsCustomization infers from the status whether the operator allows custom images and flags. Users cannot see the operator's flags.
 func allowsCustomization(c *v1alpha2.EtcdCluster) bool {
 	ignored := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionCustomizationIgnored)
 	return ignored == nil || ignored.Reason != v1alpha2.ReasonCustomizationNotAllowed

@@ -19,10 +19,10 @@ import (
 // leaseTimeout is the age at which the operator's Lease counts as abandoned. Operators renew it every two seconds.
 const leaseTimeout = time.Minute
 
-// NotInstalled is the value of OperatorAbsentFor if there is neither a Lease nor a Pod of an operator.
+// NotInstalled is the value of OperatorAbsentFor if there is neither a Lease nor an operator Pod.
 const NotInstalled = time.Duration(math.MaxInt64)
 
-// OperatorAbsence returns the time since the shard of a cluster last renewed its Lease, or 0 if it is running. Without this
+// OperatorAbsence returns the time since the operator shard that owns c last renewed its Lease, or 0 if it is running. Without this
 // check, a missing operator would be easy to overlook: members keep serving, and the last status still looks fine.
 func OperatorAbsence(ctx context.Context, reader client.Reader, c *v1alpha2.EtcdCluster, now time.Time) time.Duration {
 	shard := kube.OwnerOf(c)
@@ -53,10 +53,10 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 	return reader.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}) == nil && len(pods.Items) == 0
 }
 
-// awaitedTurn reads from the status whether a step waits for other clusters, because only the operator knows its limits.
+// awaitedTurn infers from the status whether the cluster is queued for a concurrency slot. Only the operator knows the limits.
 func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == reasons.AwaitingTurn {
-		const why = "other clusters come first"
+		const why = "concurrency limit reached"
 		return map[plan.Slot]string{plan.ReplacementSlot: why, plan.RolloutSlot: why}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// NewExecutor prepares a command in the container of etcd: over a WebSocket, or over SPDY where a proxy or an old API server needs it.
+// NewExecutor prepares a command in the etcd container: over a WebSocket, or over SPDY where a proxy or an old API server needs it.
 func NewExecutor(config *rest.Config, pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error) {
 	pods, err := podClient(config)
 	if err != nil {
@@ -58,7 +58,7 @@ func podClient(config *rest.Config) (*rest.RESTClient, error) {
 	core.NegotiatedSerializer = scheme.Codecs.WithoutConversion()
 	pods, err := rest.RESTClientFor(core)
 	if err != nil {
-		return nil, fmt.Errorf("create client of Pods: %w", err)
+		return nil, fmt.Errorf("create Pod client: %w", err)
 	}
 	return pods, nil
 }

@@ -24,7 +24,7 @@ type Backend struct {
 	Port int32
 }
 
-// FindBackend returns a ready Pod behind the Service that a host name means to Pods in a namespace. It returns nil for other hosts.
+// FindBackend resolves host as a Pod in namespace would. If host is a Service, it returns a ready Pod behind it, otherwise nil.
 func FindBackend(ctx context.Context, from client.Reader, namespace, host, port string) (*Backend, error) {
 	key, isCertain := serviceOfHost(namespace, host)
 	if key.Name == "" {
@@ -40,7 +40,8 @@ func FindBackend(ctx context.Context, from client.Reader, namespace, host, port 
 	return nil, nil
 }
 
-// serviceOfHost is not certain about names with one or two parts, such as example.com.
+// serviceOfHost returns the Service that a DNS name may refer to. isCertain is false if the name could also be external:
+// example.com may or may not be Service "example" in namespace "com".
 func serviceOfHost(namespace, host string) (key types.NamespacedName, isCertain bool) {
 	parts := strings.Split(strings.ToLower(host), ".")
 	switch at := slices.Index(parts, "svc"); {
@@ -87,7 +88,7 @@ func targetPort(port corev1.ServicePort, pod *corev1.Pod) int32 {
 	return 0
 }
 
-// ConnectBackend opens a connection. Unlike Connect, it can open several to one port at the same time.
+// ConnectBackend connects to a backend. Unlike Connect, it supports concurrent connection attempts to one port.
 func (f *Forwarder) ConnectBackend(b Backend) (net.Conn, error) {
 	forwarding, err := f.dial(b.Pod.Namespace, b.Pod.Name)
 	if err != nil {

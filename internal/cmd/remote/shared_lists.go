@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ShareLists returns a reader that answers the same list for many namespaces with one request. scope is a namespace, or empty for all.
+// ShareLists returns a reader that caches lists. If scope is empty, one cluster-wide request serves the List calls for all namespaces.
 // Callers must not change the items, nor use the reader concurrently.
 func ShareLists(from client.Reader, scope string) client.Reader {
 	return sharedLists{from, scope, map[string]sharedList{}}
@@ -22,7 +22,7 @@ type sharedLists struct {
 }
 
 type sharedList struct {
-	byNamespace map[string][]runtime.Object // "" has all
+	byNamespace map[string][]runtime.Object // the key "" holds all items
 	err         error
 }
 

@@ -37,9 +37,9 @@ operator renews them in place as long as the Secret exists, also when the CA cha
 copy it.
 
 Clients of etcd's HTTP/JSON API, such as Patroni and APISIX, need --no-common-name: with authentication, that API rejects
-other certificates. Such a client logs in with a password, and NAME only names the Secret.
+other certificates. Such a client authenticates with a password, and NAME only names the Secret.
 
-You can run the command again: it then uses the existing Secret. The output contains no private key.`,
+The command is idempotent: it reuses the existing Secret. The output contains no private key.`,
 		Example: `  kubectl etcd certificate demo shop
   kubectl etcd certificate demo shop --secret shop-etcd
   kubectl etcd certificate demo patroni --no-common-name`,
@@ -72,7 +72,7 @@ You can run the command again: it then uses the existing Secret. The output cont
 		},
 	}
 	cmd.Flags().StringVar(&secret, "secret", "", "Name of the Secret (default CLUSTER-client-NAME)")
-	cmd.Flags().BoolVar(&noCommonName, "no-common-name", false, "Leave the common name out, for a client of the HTTP/JSON API")
+	cmd.Flags().BoolVar(&noCommonName, "no-common-name", false, "Omit the common name, for a client of the HTTP/JSON API")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the certificate")
 	s.DryRunFlag(cmd)
 	return cmd
@@ -99,7 +99,7 @@ func (a *certificateRequest) run(ctx context.Context, cluster types.NamespacedNa
 		return err
 	}
 	if a.DryRun {
-		return a.Would("ask for a certificate in Secret %s", a.key.Name)
+		return a.Would("request a certificate in Secret %s", a.key.Name)
 	}
 	secret, err := a.awaitCertificate(ctx)
 	if err != nil {
@@ -131,7 +131,7 @@ func checkIssuable(c *v1alpha2.EtcdCluster) error {
 			"the etcd user as commonName, and the usages [client auth]; for the HTTP/JSON API, set subject.organizations instead of commonName",
 			c.Name, c.Namespace, issuer.Kind, issuer.Name)
 	}
-	return fmt.Errorf("%s uses certificates that you provide: get a client certificate from the CA that issued the one in Secret %s; members "+
+	return fmt.Errorf("%s uses user-provided certificates: get a client certificate from the CA that issued the one in Secret %s; members "+
 		"accept it if it verifies with the ca.crt of Secret %s", c.Name, tls.OperatorClientSecretRef.Name, tls.ServerSecretRef.Name)
 }
 
@@ -184,7 +184,7 @@ func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *core
 			return false, err
 		}
 		if reason := secret.Annotations[v1alpha2.AnnotationCertificateRefused]; reason != "" {
-			return false, fmt.Errorf("the operator rejects the request of Secret %s: %s", secret.Name, reason)
+			return false, fmt.Errorf("the operator rejected the request in Secret %s: %s", secret.Name, reason)
 		}
 		if m, err := pki.ParsePair(secret.Name, secret.Data); err == nil && m.Leaf().Subject.CommonName == a.name {
 			return true, nil
@@ -196,14 +196,14 @@ func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *core
 
 // timeoutError returns the error for a certificate that did not arrive in time. It adds the condition TLSReady, which may have the cause.
 func (a *certificateRequest) timeoutError(ctx context.Context) error {
-	late := fmt.Errorf("the Secret %s stays as a request, but got no certificate within %s", a.key.Name, a.timeout)
+	late := fmt.Errorf("Secret %s got no certificate within %s, and the request is still pending", a.key.Name, a.timeout)
 	if err := a.kube.Get(ctx, client.ObjectKeyFromObject(a.cluster), a.cluster); err != nil {
 		return errors.Join(late, fmt.Errorf("get EtcdCluster: %w", err))
 	}
 	if c := meta.FindStatusCondition(a.cluster.Status.Conditions, v1alpha2.ConditionTLSReady); c != nil {
 		return fmt.Errorf("%w: TLSReady is %s, %s: %s", late, c.Status, c.Reason, c.Message)
 	}
-	return fmt.Errorf("%w, and the operator has reported nothing about the certificates of %s: check whether it runs", late, a.cluster.Name)
+	return fmt.Errorf("%w, and the operator has reported no TLS status for %s: check that it is running", late, a.cluster.Name)
 }
 
 func describeName(commonName string) string {
@@ -220,7 +220,7 @@ func issuedText(c *v1alpha2.EtcdCluster, secret *corev1.Secret) string {
 		return "" // cannot happen: awaitCertificate has parsed the same Secret
 	}
 	return fmt.Sprintf(`Secret %[1]s has a client certificate %[2]s, valid until %[3]s. It is renewed in place: mount it, do not copy it.
-Applications that read ca.crt only at their start, such as kube-apiserver, must be restarted when the CA is replaced.
+Applications that read ca.crt only at startup, such as kube-apiserver, must be restarted when the CA is replaced.
 
   # in the Pod
   volumes:

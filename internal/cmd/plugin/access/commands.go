@@ -1,4 +1,4 @@
-// Package access has the commands that give access to the data: "exec" and "shell" for people, and "certificate" for applications.
+// Package access has the commands that give access to the data: "exec" and "shell" for users, and "certificate" for applications.
 package access
 
 import (

@@ -30,13 +30,12 @@ func execCommand(s *cli.Session) *cobra.Command {
 		Short: "Run etcdctl in a healthy member, for example to read keys",
 		Long: `Run etcdctl in a healthy member, with its endpoint and certificates.
 
-In members that an earlier operator started, etcdctl gets no endpoint and no certificates until their next restart.
+Members started by an earlier operator provide neither endpoint nor certificates to etcdctl until their next restart.
 
-With authentication, etcdctl logs in as root, or as the user in --credentials-secret or in its own flag --user. The
-password goes through the standard input, and is on no command line.
+With authentication enabled, etcdctl authenticates as root, or as the user in --credentials-secret or in etcdctl's --user.
+The password is passed on stdin, and never appears on a command line.
 
-The command passes on its own standard input only if etcdctl reads it: for txn, for put without a value, for passwords,
-and for watch -i.`,
+Stdin is forwarded only if etcdctl reads it: for txn, put without a value, password prompts and watch -i.`,
 		Example: `  kubectl etcd exec demo -- get --prefix /registry --keys-only
   kubectl etcd exec demo -- put greeting hello
   kubectl etcd exec demo -- put greeting < greeting.txt
@@ -44,14 +43,14 @@ and for watch -i.`,
 		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
 		Args:        cobra.MinimumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cluster := 1                  // how many arguments name the cluster; the rest is for etcdctl
+			clusterArgs := 1              // how many arguments name the cluster; the rest is for etcdctl
 			if cmd.ArgsLenAtDash() == 0 { // --pod names a member instead
-				cluster = 0
+				clusterArgs = 0
 			}
-			if len(args) == cluster {
+			if len(args) == clusterArgs {
 				return errors.New("add the arguments of etcdctl: kubectl etcd exec CLUSTER -- ARGUMENTS")
 			}
-			o, err := r.Find(cmd.Context(), args[:cluster])
+			o, err := r.Find(cmd.Context(), args[:clusterArgs])
 			if err != nil {
 				return err
 			}
@@ -59,7 +58,7 @@ and for watch -i.`,
 			if err != nil {
 				return err
 			}
-			return r.runEtcdctl(cmd.Context(), o, pod, args[cluster:])
+			return r.runEtcdctl(cmd.Context(), o, pod, args[clusterArgs:])
 		},
 	}
 	cmd.Flags().StringVarP(&r.Pod, "pod", "p", "", "Use this member, by the name of its Pod")
@@ -137,12 +136,12 @@ func namesUser(args []string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
 }
 
-// adviseLogin says how to log in, after etcdctl has failed without a user. In a member, etcdctl has no certificate of a user.
+// adviseLogin explains how to authenticate after etcdctl has failed without a user. Member Pods have no user certificate.
 func (r *runner) adviseLogin(o *remote.Observation) {
 	if !o.Cluster.Status.AuthEnabled {
 		return
 	}
-	_, _ = fmt.Fprintf(r.ErrOut, `Authentication is on, and no password of root is known. Name a user with --credentials-secret.
+	_, _ = fmt.Fprintf(r.ErrOut, `Authentication is enabled, and the root password is unknown. Name a user with --credentials-secret.
 If the users came with restored data, set spec.auth.enabled, and the operator gives root a password.
 If root has only a certificate, run etcdctl on your machine:
 

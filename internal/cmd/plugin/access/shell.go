@@ -22,12 +22,12 @@ func shellCommand(s *cli.Session) *cobra.Command {
 	r := &runner{cli.Target{Session: s}}
 	return &cobra.Command{
 		Use:   "shell CLUSTER",
-		Short: "Enter commands of etcdctl, one after the other",
-		Long: `Enter commands of etcdctl, one after the other. Each one runs in a healthy member, as with "kubectl etcd exec". "exit"
-or Ctrl-D ends the shell, and Ctrl-C ends the running command. Commands can also come from a file, with one command in
-each line. If one of them fails, the others still run, and the exit code is 1.
+		Short: "Run etcdctl commands interactively",
+		Long: `Run etcdctl commands interactively. Each one runs in a healthy member, as with "kubectl etcd exec". "exit" or Ctrl-D
+exits the shell, and Ctrl-C interrupts the running command. Commands can also come from a file, one per line. If one
+fails, the others still run, and the exit code is 1.
 
-Put words with spaces or with & ; | < > in quotes. Commands that read more input, such as txn, need "kubectl etcd exec".`,
+Quote words that contain spaces or & ; | < >. For commands that read stdin, such as txn, use "kubectl etcd exec".`,
 		Example: `  kubectl etcd shell demo
   kubectl etcd shell demo < commands.txt`,
 		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
@@ -43,9 +43,10 @@ Put words with spaces or with & ; | < > in quotes. Commands that read more input
 
 // runLines runs each line of the input.
 func (r *runner) runLines(ctx context.Context, args []string) error {
-	typed, failed := r.IsInteractive(), error(nil)
+	interactive := r.IsInteractive()
+	var failed error
 	read := lineReader(r.Session, args[0]+"> ")
-	for typed || ctx.Err() == nil {
+	for interactive || ctx.Err() == nil {
 		line, err := read()
 		if errors.Is(err, io.EOF) {
 			return failed
@@ -58,12 +59,12 @@ func (r *runner) runLines(ctx context.Context, args []string) error {
 		switch {
 		case errors.Is(err, errEndOfShell):
 			return failed
-		case err == nil, typed && errors.Is(err, context.Canceled): // by Ctrl-C
+		case err == nil, interactive && errors.Is(err, context.Canceled): // by Ctrl-C
 			continue
 		case !errors.As(err, &code): // an Exit comes from etcdctl, which has printed its error already
 			_, _ = fmt.Fprintln(r.ErrOut, "error:", err)
 		}
-		if !typed {
+		if !interactive {
 			failed = cli.Exit(cli.ExitError)
 		}
 	}
@@ -91,7 +92,7 @@ func (r *runner) runLine(ctx context.Context, args []string, line string) error 
 		return errEndOfShell
 	}
 	if readsInput(words) { // etcdctl would consume the following lines as its input
-		return fmt.Errorf("etcdctl reads more input for this command: use \"kubectl etcd exec %s -- %s ...\"", args[0], words[0])
+		return fmt.Errorf("etcdctl reads stdin for this command: use \"kubectl etcd exec %s -- %s ...\"", args[0], words[0])
 	}
 	ctx, end := untilInterrupt(ctx, r.Session)
 	defer end()
@@ -111,7 +112,7 @@ func splitLine(line string) ([]string, error) {
 	parser := shellwords.NewParser()
 	words, err := parser.Parse(line)
 	if err != nil {
-		return nil, fmt.Errorf("the command cannot be read: %w", err)
+		return nil, fmt.Errorf("parse the command: %w", err)
 	}
 	if parser.Position >= 0 { // the parser has stopped at a shell operator, and left out the rest of the line
 		return nil, errors.New("the command has one of & ; | < > outside quotes: put the whole word in quotes, as in 'a&b'")
@@ -119,8 +120,8 @@ func splitLine(line string) ([]string, error) {
 	return words, nil
 }
 
-// untilInterrupt returns the context of one command. On a terminal, Ctrl-C must end only that command. But it also cancels the context of
-// the process, so the returned context is detached from that one.
+// untilInterrupt returns the context for one command. On a terminal, Ctrl-C must cancel only that command. The signal also cancels the
+// process context, so the returned context is detached from it.
 func untilInterrupt(ctx context.Context, s *cli.Session) (context.Context, context.CancelFunc) {
 	if !s.IsInteractive() {
 		return ctx, func() {}

@@ -40,7 +40,7 @@ type changeList struct {
 
 type change struct {
 	archive.Point
-	// Late means that the change may be older than its time.
+	// Late means that the change was archived with a delay, so it may have happened before Time.
 	Late    bool     `json:"late,omitempty"`
 	Created [][]byte `json:"created,omitempty"`
 	Updated [][]byte `json:"updated,omitempty"`
@@ -62,7 +62,7 @@ func (q *search) parseFlags() (err error) {
 		return fmt.Errorf("--until %w", err)
 	}
 	if q.found.Until.Before(q.found.Since) {
-		return fmt.Errorf("--until is %s: add a --since before that, instead of %q", ui.Time(q.found.Until), q.sinceText)
+		return fmt.Errorf("--until is %s, which is before --since %q: use an earlier --since", ui.Time(q.found.Until), q.sinceText)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (q *search) isTooNew(at time.Time) bool {
 // segmentsOf returns the segments of the searched period, and notes the gaps in it.
 func (q *search) segmentsOf(ctx context.Context, a archive.Archive, timeline string) (segments []archive.Segment, err error) {
 	all, err := a.Segments(ctx, timeline, q.found.Since)
-	isPast := map[string]bool{} // by writer: its first segment after the period may still have changes in it
+	isPast := map[string]bool{} // by archiver; its first segment after the period may still overlap the period
 	for _, s := range all {
 		if !isPast[s.Writer] {
 			segments = append(segments, s)
@@ -124,7 +124,8 @@ func (q *search) read(ctx context.Context, a archive.Archive, segments []archive
 		case err != nil:
 			return err
 		case !c.Time.Before(q.found.Since) && !q.isTooNew(c.Time):
-			if q.add(segments[0].Timeline, c); q.found.Limited {
+			q.add(segments[0].Timeline, c)
+			if q.found.Limited {
 				return nil
 			}
 		}
@@ -146,7 +147,8 @@ func (q *search) add(timeline string, c archive.Change) {
 			found.Updated = append(found.Updated, bytes.Clone(kv.Key))
 		}
 	}
-	if len(found.Deleted) > 0 || !q.onlyDeleted && len(found.Created)+len(found.Updated) > 0 {
+	listsPuts := !q.onlyDeleted && len(found.Created)+len(found.Updated) > 0
+	if len(found.Deleted) > 0 || listsPuts {
 		q.found.Changes = append(q.found.Changes, found)
 		q.found.Limited = len(q.found.Changes) == q.limit
 	}
@@ -171,8 +173,8 @@ func (q *search) text(p ui.Page, end time.Time) string {
 	return q.table(p) + "\n" + notes.String() + q.suggestion(p)
 }
 
-// suggestion offers the state before the largest deletion, or else before the newest change. Of equal deletions it takes the first, because
-// a program may delete one key after the other.
+// suggestion prints the command that restores the state before the largest deletion, or else before the newest change.
+// Among deletions of equal size it picks the oldest, because a client may delete keys one by one.
 func (q *search) suggestion(p ui.Page) string {
 	worst := q.found.Changes[0]
 	for _, c := range q.found.Changes { // the newest comes first
@@ -186,7 +188,7 @@ func (q *search) suggestion(p ui.Page) string {
 		cluster = q.cluster.Name
 	}
 	before := archive.Point{Timeline: worst.Timeline, Revision: worst.Revision - 1}
-	return p.Field("Next", fmt.Sprintf("to plan a return to the state before revision %d:", worst.Revision), ui.Plain) +
+	return p.Field("Next", fmt.Sprintf("to preview a restore of the state before revision %d:", worst.Revision), ui.Plain) +
 		p.CommandField("", q.restoreCommand(cluster, q.keys, before), ui.Plain)
 }
 

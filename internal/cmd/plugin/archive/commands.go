@@ -1,5 +1,5 @@
-// Package archive has the commands that read the archive of a continuous backup: archive and restore-keys. They read the store
-// themselves, on the user's machine.
+// Package archive has the commands that read a continuous backup: archive and restore-keys. They access the object store
+// directly from the user's machine.
 package archive
 
 import (
@@ -25,21 +25,21 @@ func archiveCommand(s *cli.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "archive CLUSTER|URL",
 		Short: "Show what a continuous backup can restore, or find the revisions that changed keys",
-		Long: `Draw the timelines in the archive of a continuous backup: the periods that can be restored, gaps, and snapshots.
+		Long: `Show the timelines in the archive of a continuous backup: the periods that can be restored, gaps, and snapshots.
 With --changes, list the revisions that have written or deleted keys with a prefix, newest first. Values are never shown.
 In JSON and YAML, keys are in base64.
 
 Times may be "10m ago", 14:30, "yesterday 14:30", "2026-12-27 09:41 UTC" or 2026-12-27T09:41:07Z. A time without a zone
 is local. The output is in UTC.
 
-The plugin reads the store with the Secrets of the schedule, or with those in the flags. It reaches a Service through
-the port forwarding of the API server. To use your own credentials, as you must for a store with workload identity only,
-set KUBECTL_ETCD_LOCAL_CREDENTIALS=true and the variables of the store.
+The plugin reads the object store with the schedule's Secrets, or with those named in the flags. It reaches an in-cluster
+store by port forwarding. To use your own credentials, set KUBECTL_ETCD_LOCAL_CREDENTIALS=true and the provider's
+environment variables. This is required if the schedule uses workload identity.
 
 The variables are:
-  S3      AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and perhaps AWS_SESSION_TOKEN
+  S3      AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and optionally AWS_SESSION_TOKEN
   Azure   AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY
-  Google  GOOGLE_APPLICATION_CREDENTIALS, with the path of the key of a service account`,
+  Google  GOOGLE_APPLICATION_CREDENTIALS, with the path of a service account key`,
 		Example: `  kubectl etcd archive demo
   kubectl etcd archive demo --changes /app/ --deleted --since 6h
   kubectl etcd archive s3://etcd/prod/demo --region eu-west-1 --credentials s3`,
@@ -59,11 +59,11 @@ The variables are:
 	q.addFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&q.keys.prefix, "changes", "", `List the changes of the keys with this prefix; "" means all keys`)
-	flags.BoolVar(&q.keys.exact, "exact", false, "Take --changes as one whole key")
+	flags.BoolVar(&q.keys.exact, "exact", false, "Treat --changes as an exact key, not a prefix")
 	flags.BoolVar(&q.onlyDeleted, "deleted", false, "List only revisions that have deleted a key")
 	flags.StringVar(&q.sinceText, "since", "1h ago", "Time of the oldest change to list")
 	flags.StringVar(&q.untilText, "until", "", "Time of the newest change to list (default: the end of the archive)")
-	flags.IntVar(&q.limit, "limit", 20, "Largest number of revisions to list; 0 means all")
+	flags.IntVar(&q.limit, "limit", 20, "Maximum number of revisions to list; 0 means all")
 	cli.OutputFlag(cmd, &output, "table", "wide", "json", "yaml")
 	return cmd
 }
@@ -84,17 +84,17 @@ func restoreKeysCommand(s *cli.Session) *cobra.Command {
 	r := &keyRestore{source: &source{Session: s}}
 	cmd := &cobra.Command{
 		Use:   "restore-keys CLUSTER --prefix PREFIX --until TIME",
-		Short: "Bring keys back as they were at a time, in the running cluster",
-		Long: `Give the keys with a prefix the values that they had at a time or a revision, from the archive of a continuous backup.
-Deleted keys come back, changed keys are overwritten, and newer keys are deleted. Without --apply, the command only shows that.
+		Short: "Restore keys to a point in time, in the running cluster",
+		Long: `Restore the keys with a prefix to their state at a time or revision, from the archive of a continuous backup. Deleted
+keys are recreated, changed keys are overwritten, and newer keys are deleted. Without --apply, only the plan is shown.
 
 Clients see ordinary writes with new revisions, in transactions of up to 128 keys. A key that a client changes meanwhile
-stays as it is, and the exit code is 1. After an interruption, the printed command continues.
+is skipped, and the exit code is 1. After an interruption, run the printed command to resume.
 
-A key gets its lease again if that still exists. Otherwise it is left out, because it may be the lock of a client that is gone.
+A key is reattached to its lease if the lease still exists. Otherwise it is skipped, because it may be a stale lock.
 
-The plugin downloads one snapshot into the directory for temporary files, and holds the selected keys in memory.
-The help of "archive" describes times and the access to the store.`,
+The plugin downloads one snapshot into the temporary directory, and holds the selected keys in memory.
+See "archive --help" for time formats and object store access.`,
 		Example: `  kubectl etcd restore-keys demo --prefix /app/ --until "10m ago"
   kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply`,
 		Annotations: cli.RequiresRights("those of `archive` and `copy-keys`"),
@@ -106,14 +106,14 @@ The help of "archive" describes times and the access to the store.`,
 	}
 	r.addFlags(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&r.keys.prefix, "prefix", "", `Beginning of the names of the keys; "" means all keys`)
-	flags.BoolVar(&r.keys.exact, "exact", false, "Take --prefix as one whole key")
-	flags.StringVar(&r.until, "until", "", "Time whose state to bring back")
-	flags.Int64Var(&r.untilRevision, "until-revision", 0, "Revision whose state to bring back")
+	flags.StringVar(&r.keys.prefix, "prefix", "", `Key prefix; "" means all keys`)
+	flags.BoolVar(&r.keys.exact, "exact", false, "Treat --prefix as an exact key")
+	flags.StringVar(&r.until, "until", "", "Time to restore the keys to")
+	flags.Int64Var(&r.untilRevision, "until-revision", 0, "Revision to restore the keys to")
 	flags.StringVar(&r.from, "from", "", "URL of the archive (default: that of the cluster's schedule)")
-	flags.BoolVar(&r.onlyMissing, "only-missing", false, "Only bring deleted keys back: overwrite and delete nothing")
-	flags.BoolVar(&r.renewLeases, "renew-leases", false, "Grant ended leases again with their full TTL, so that their keys come back")
-	flags.Int64Var(&r.plannedAt, "planned-at", 0, "Revision of the plan that you have read: keys that were written later stay as they are")
+	flags.BoolVar(&r.onlyMissing, "only-missing", false, "Only recreate deleted keys: overwrite and delete nothing")
+	flags.BoolVar(&r.renewLeases, "renew-leases", false, "Regrant expired or revoked leases with their full TTL, to restore their keys")
+	flags.Int64Var(&r.plannedAt, "planned-at", 0, "Revision of the reviewed plan: keys written after it are skipped")
 	flags.BoolVar(&r.listAll, "list-all", false, "List each key, instead of the first ten of each kind")
 	flags.BoolVar(&r.apply, "apply", false, "Change the keys")
 	flags.BoolVarP(&r.apply, "yes", "y", false, "The same as --apply")

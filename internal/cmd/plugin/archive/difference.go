@@ -10,35 +10,35 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// fate is what happens to a key that differs from its past.
+// fate is what "restore-keys" does with a key that differs from its archived state.
 type fate int
 
 const (
 	created fate = iota
 	overwritten
 	deleted
-	// With the other fates, the key stays as it is.
+	// The remaining values are reasons to skip the key.
 	notMissing
 	leaseEnded
 	changedSince
 	tooLarge
-	fates // their number
+	fates
 )
 
-// groups has the keys of each fate, sorted.
+// groups holds the edits by outcome, sorted by key.
 type groups [fates][]etcd.Edit
 
-// rules are the flags that decide on fates.
+// rules are the flags that determine the outcome for each key.
 type rules struct {
 	keys                     selection
 	onlyMissing, renewLeases bool
 	plannedAt                int64
 }
 
-// difference is what separates the present keys from their past.
+// difference is the diff between the current keys and their archived state.
 type difference struct {
-	revision int64          // at which the present was read
-	living   map[int64]bool // leases
+	revision int64          // at which the current keys were read
+	living   map[int64]bool // the IDs of the leases that still exist
 	groups   groups
 	equal    int
 	held     int // keys to overwrite or delete that have a lease now
@@ -49,26 +49,26 @@ func (d *difference) pending() []etcd.Edit {
 	return slices.Concat(d.groups[created], d.groups[overwritten], d.groups[deleted])
 }
 
-// compare reads the present keys, and keeps none of their values.
-func (r rules) compare(ctx context.Context, from etcd.KeyEditor, past []archive.KeyValue) (d *difference, err error) {
+// compare merges two sorted sequences: the archived keys, and the current keys streamed from etcd. It retains no current values.
+func (r rules) compare(ctx context.Context, from etcd.KeyEditor, archived []archive.KeyValue) (d *difference, err error) {
 	d = &difference{}
-	if slices.ContainsFunc(past, func(kv archive.KeyValue) bool { return kv.Lease != 0 }) {
+	if slices.ContainsFunc(archived, func(kv archive.KeyValue) bool { return kv.Lease != 0 }) {
 		if d.living, err = from.ActiveLeases(ctx); err != nil {
 			return nil, fmt.Errorf("list the leases: %w", err)
 		}
 	}
-	d.revision, err = from.ReadCurrent(ctx, r.keys.prefix, func(now etcd.KeyValue) {
-		for ; len(past) > 0 && bytes.Compare(past[0].Key, now.Key) < 0; past = past[1:] {
-			r.add(d, putOf(past[0]), etcd.KeyValue{})
+	d.revision, err = from.ReadCurrent(ctx, r.keys.prefix, func(current etcd.KeyValue) {
+		for ; len(archived) > 0 && bytes.Compare(archived[0].Key, current.Key) < 0; archived = archived[1:] {
+			r.add(d, putOf(archived[0]), etcd.KeyValue{})
 		}
-		if len(past) > 0 && bytes.Equal(past[0].Key, now.Key) {
-			r.add(d, putOf(past[0]), now)
-			past = past[1:]
-		} else if r.keys.has(now.Key) {
-			r.add(d, etcd.Edit{Key: now.Key, Delete: true}, now)
+		if len(archived) > 0 && bytes.Equal(archived[0].Key, current.Key) {
+			r.add(d, putOf(archived[0]), current)
+			archived = archived[1:]
+		} else if r.keys.has(current.Key) {
+			r.add(d, etcd.Edit{Key: current.Key, Delete: true}, current)
 		}
 	})
-	for _, kv := range past {
+	for _, kv := range archived {
 		r.add(d, putOf(kv), etcd.KeyValue{})
 	}
 	return d, err
@@ -78,16 +78,16 @@ func putOf(kv archive.KeyValue) etcd.Edit {
 	return etcd.Edit{Key: kv.Key, Value: kv.Value, Lease: kv.Lease}
 }
 
-// add sorts an edit into its group. now is empty if the key is missing.
-func (r rules) add(d *difference, e etcd.Edit, now etcd.KeyValue) {
-	if now.ModRevision != 0 && !e.Delete && e.Lease == now.Lease && bytes.Equal(e.Value, now.Value) {
+// add sorts an edit into its group. current is empty if the key is missing.
+func (r rules) add(d *difference, e etcd.Edit, current etcd.KeyValue) {
+	if current.ModRevision != 0 && !e.Delete && e.Lease == current.Lease && bytes.Equal(e.Value, current.Value) {
 		d.equal++
 		return
 	}
-	e.ModRevision = now.ModRevision
+	e.ModRevision = current.ModRevision
 	f := r.fateOf(e, d.living)
 	d.groups[f] = append(d.groups[f], e)
-	if now.Lease != 0 && (f == overwritten || f == deleted) {
+	if current.Lease != 0 && (f == overwritten || f == deleted) {
 		d.held++
 	}
 }

@@ -16,7 +16,7 @@ const (
 	writeTimeout = 30 * time.Second
 )
 
-// keyWriter makes edits in a running cluster.
+// keyWriter applies edits to a running cluster, in batched transactions.
 type keyWriter struct {
 	editor     etcd.KeyEditor
 	living     map[int64]bool
@@ -42,14 +42,16 @@ func (w *keyWriter) writeAll(ctx context.Context, edits []etcd.Edit) error {
 func firstBatch(edits []etcd.Edit) []etcd.Edit {
 	size := 0
 	for i, e := range edits {
-		if size += 2*len(e.Key) + len(e.Value); i == batchKeys || i > 0 && size > batchBytes {
+		size += 2*len(e.Key) + len(e.Value) // the key is in the comparison and in the operation
+		exceedsBytes := i > 0 && size > batchBytes
+		if i == batchKeys || exceedsBytes {
 			return edits[:i]
 		}
 	}
 	return edits
 }
 
-// write halves a refused batch until it fits the limits of the cluster, or the key at fault is found.
+// write bisects a rejected batch until it fits the cluster's limits, or the offending key is isolated.
 func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
 	var f fate
 	switch err := w.send(ctx, batch); {
@@ -75,7 +77,7 @@ func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
 	return w.write(ctx, batch[len(batch)/2:])
 }
 
-// send renews leases under their old IDs, so that a repeated command finds their keys unchanged.
+// send commits one batch. It regrants missing leases under their old IDs, so that a rerun finds their keys unchanged.
 func (w *keyWriter) send(ctx context.Context, batch []etcd.Edit) error {
 	ctx, stop := context.WithTimeout(ctx, writeTimeout)
 	defer stop()

@@ -28,11 +28,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// ErrNoAccess: the Pods of the operator may still be able to read the archive.
+// ErrNoAccess means that the plugin lacks credentials or connectivity. The operator's Pods may still be able to read the archive.
 var ErrNoAccess = errors.New("this machine cannot read the archive")
 
-// localCredentials is the variable that makes the plugin use the credentials in its environment. It never does so unasked, because
-// whoever may edit a schedule chooses the address that gets them.
+// localCredentials is the environment variable that makes the plugin use the user's own credentials. It is opt-in, because
+// anyone who can edit a schedule controls the endpoint that receives them.
 const localCredentials = "KUBECTL_ETCD_LOCAL_CREDENTIALS" //nolint:gosec // the name of a variable
 
 // googleKeyFile is the variable with the path of a key, as Google's tools know it.
@@ -41,8 +41,8 @@ const googleKeyFile = "GOOGLE_APPLICATION_CREDENTIALS"
 // probeTimeout limits the wait for a store behind a firewall.
 const probeTimeout = 20 * time.Second
 
-// Open opens the archive at a location, with the Secrets in a namespace. It reaches a store that is a Service through the port
-// forwarding of the API server; release ends that.
+// Open opens the archive at a location, using the Secrets in namespace. It reaches an in-cluster store by port forwarding.
+// Call release to close the forwarded connections.
 func Open(
 	ctx context.Context, s *cli.Session, namespace string, at v1alpha2.SnapshotLocation,
 ) (a archive.Archive, release func(), err error) {
@@ -91,7 +91,7 @@ func probe(ctx context.Context, folder store.Folder) error {
 	return nil
 }
 
-// secret returns the data of a Secret of the location, if it has what the location needs.
+// secret returns the data of a Secret that the location refers to. It fails if a required key is missing.
 func (o opener) secret(ctx context.Context, name string) (map[string][]byte, error) {
 	kube, err := o.kube()
 	if err != nil {
@@ -195,7 +195,7 @@ func (o opener) localLogin() (map[string][]byte, error) {
 	return login, nil
 }
 
-// forward sets access.Dial if the store is a Service. Its connections end with ctx.
+// forward sets access.Dial if the store is a Service. Its connections are closed when ctx is done.
 func (o opener) forward(ctx context.Context, access *store.Access) error {
 	endpoint, errURL := url.Parse(task.EndpointOf(o.at))
 	kube, errKube := o.kube()
@@ -213,7 +213,7 @@ func (o opener) forward(ctx context.Context, access *store.Access) error {
 	}
 	forwarder, err := remote.NewForwarder(config)
 	access.Dial = func(request context.Context, network, address string) (net.Conn, error) {
-		// The name of the bucket may come before the host. Other hosts issue tokens.
+		// Match the suffix, because virtual-hosted URLs prefix the host with the bucket. Dial other hosts (token endpoints) directly.
 		if !strings.HasSuffix("."+address, "."+net.JoinHostPort(host, port)) {
 			return new(net.Dialer).DialContext(request, network, address)
 		}
@@ -226,7 +226,7 @@ func (o opener) forward(ctx context.Context, access *store.Access) error {
 	return err
 }
 
-// PlainNotice names the objects of a plan that are not encrypted, if the archive was opened with keys. Otherwise it returns "".
+// PlainNotice warns about unencrypted objects in a restore plan. It returns "" if the archive was opened without encryption keys.
 func PlainNotice(a archive.Archive, p archive.Plan) string {
 	if len(a.Keys.Names()) == 0 {
 		return ""
@@ -234,7 +234,7 @@ func PlainNotice(a archive.Archive, p archive.Plan) string {
 	return a.PlainIn(p).Notice()
 }
 
-// ShowProgress makes the long work of an archive show its progress. end removes the line from a terminal.
+// ShowProgress draws a progress bar during long operations on the archive. Call end to remove the bar.
 func ShowProgress(s *cli.Session, a *archive.Archive) (end func()) {
 	line := ui.NewProgress(s.ErrOut)
 	var current archive.Step

@@ -34,7 +34,7 @@ type keyRestore struct {
 	noRoom string // why the edits do not fit into the quota
 }
 
-// past is what the archive has of the selected keys.
+// past is the state of the selected keys at the restore point.
 type past struct {
 	archive.Plan
 	keys        []archive.KeyValue // sorted
@@ -104,7 +104,7 @@ func (r *keyRestore) parseFlags(cluster string) (t archive.Target, err error) {
 	case r.untilRevision > 0:
 		return t, nil
 	case r.until == "":
-		return t, fmt.Errorf("add --until or --until-revision; this finds the revision of a change: kubectl etcd archive %s --changes %s",
+		return t, fmt.Errorf("add --until or --until-revision; to find the revision of a change, run: kubectl etcd archive %s --changes %s",
 			r.name, shellBytes(r.keys.prefix))
 	}
 	if t.Time, err = ParseTime(r.until, r.Clock.Now()); err != nil {
@@ -129,10 +129,10 @@ func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.Key
 	return editor, o.Cluster, nil
 }
 
-// lackOfRoom returns why the edits would fill the quota, which stops the writes of all clients, or "". Deleted keys keep their room until
-// a compaction.
+// lackOfRoom returns a message if the edits would exceed the quota, or "". NOSPACE would block the writes of all clients.
+// Deletions free no space until a compaction.
 func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
-	const rowBytes = 64 // beside key and value
+	const rowBytes = 64 // overhead per key
 	var needed int64
 	for _, e := range edits {
 		needed += int64(len(e.Key) + len(e.Value) + rowBytes)
@@ -143,7 +143,7 @@ func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) 
 	if needed <= free {
 		return ""
 	}
-	return fmt.Sprintf("the keys need about %s, but only %s of the quota are free: raise spec.options.quotaBackendBytes, or free the room "+
+	return fmt.Sprintf("the keys need about %s, but only %s of the quota are free: raise spec.options.quotaBackendBytes, or free the space "+
 		"of deleted keys with \"kubectl etcd compact %s\"", bytesize.Format(needed), bytesize.Format(free), c.Name)
 }
 
@@ -151,7 +151,7 @@ func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.
 	defer ShowProgress(r.Session, &a)()
 	dir, err := os.MkdirTemp("", "kubectl-etcd-")
 	if err != nil {
-		return past{}, fmt.Errorf("make room for the snapshot: %w", err)
+		return past{}, fmt.Errorf("create a directory for the snapshot: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	base := filepath.Join(dir, "snapshot.db")
@@ -168,7 +168,7 @@ func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.
 	return p, err
 }
 
-// downloadBase takes an older snapshot for a damaged one.
+// downloadBase downloads the base snapshot for the target. If it is damaged, downloadBase falls back to an older one.
 func downloadBase(ctx context.Context, a archive.Archive, t archive.Target, path string) (archive.Plan, error) {
 	for damage := error(nil); ; {
 		plan, err := a.Resolve(ctx, t)
@@ -200,7 +200,7 @@ func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *differ
 	err := w.writeAll(ctx, edits)
 	progress.End()
 	if err != nil {
-		return fmt.Errorf("stopped after %s of %s keys: %w\nThis command continues:\n  %s", ui.Number(w.written), ui.Number(len(edits)), err,
+		return fmt.Errorf("stopped after %s of %s keys: %w\nTo resume, run:\n  %s", ui.Number(w.written), ui.Number(len(edits)), err,
 			r.applyCommand(d))
 	}
 	if len(edits) > 0 {
@@ -208,7 +208,7 @@ func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *differ
 		_, err = fmt.Fprint(r.Out, p.Field("Done", "changed "+ui.Plural(w.written, "key"), ui.Green)+r.groupsText(p, w.refused))
 	}
 	if left := len(d.groups[changedSince]) + len(w.refused[changedSince]) + len(w.refused[tooLarge]); left > 0 {
-		return fmt.Errorf("could not bring back %s; a new plan shows what still differs", ui.Plural(left, "key"))
+		return fmt.Errorf("could not restore %s; a new plan shows what still differs", ui.Plural(left, "key"))
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// listedKeys is how many keys of each fate are listed without --list-all.
+// listedKeys is how many keys of each outcome are listed without --list-all.
 const listedKeys = 10
 
 var fateTexts = [fates]struct {
@@ -19,10 +19,10 @@ var fateTexts = [fates]struct {
 	created:      {"Create", "+", "deleted since then", ui.Green},
 	overwritten:  {"Overwrite", "~", "changed since then", ui.Yellow},
 	deleted:      {"Delete", "-", "created since then", ui.Red},
-	notMissing:   {"Leave", " ", "written since then, because of --only-missing", ui.Plain},
-	leaseEnded:   {"Leave", " ", "whose lease has ended; --renew-leases grants it again", ui.Plain},
-	changedSince: {"Leave", "!", "that a client has changed after the plan", ui.Yellow},
-	tooLarge:     {"Leave", "!", "too large for a request: raise spec.options.maxRequestBytes", ui.Red},
+	notMissing:   {"Skip", " ", "written since then, because of --only-missing", ui.Plain},
+	leaseEnded:   {"Skip", " ", "whose lease is gone; --renew-leases grants it again", ui.Plain},
+	changedSince: {"Skip", "!", "that a client has changed after the plan", ui.Yellow},
+	tooLarge:     {"Skip", "!", "too large for a request: raise spec.options.maxRequestBytes", ui.Red},
 }
 
 func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
@@ -42,14 +42,14 @@ func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
 		return text + "\nNothing was changed. To apply this plan:\n  " + p.ScopeCommands(r.applyCommand(d)) + "\n"
 	case canUndo:
 		present := archive.Point{Timeline: r.cluster.Status.ClusterID, Revision: cmp.Or(r.plannedAt, d.revision)}
-		text += p.CommandField("Way back", r.restoreCommand(r.name, r.keys, present), ui.Plain)
+		text += p.CommandField("Undo", r.restoreCommand(r.name, r.keys, present), ui.Plain)
 	}
 	return text + "\n"
 }
 
 func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	if until := r.past.UncertainUntil; !until.IsZero() {
-		all = append(all, fmt.Sprintf("no archiver was watching at the wanted time, so writes from before it may be missing. "+
+		all = append(all, fmt.Sprintf("no archiver was running at the target time, so earlier writes may be missing. "+
 			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
 	}
 	for _, end := range r.past.PassedOver {
@@ -73,9 +73,9 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	return all
 }
 
-// PassedOverText names the end of a timeline that a plan leaves behind.
+// PassedOverText warns that the restore plan ignores the timeline with this end point.
 func PassedOverText(end archive.Point) string {
-	return fmt.Sprintf("this leaves out timeline %[1]s, which reaches revision %[2]d at %[3]s: --timeline %[1]s chooses it",
+	return fmt.Sprintf("the restore ignores timeline %[1]s, which reaches revision %[2]d at %[3]s: --timeline %[1]s selects it",
 		end.Timeline, end.Revision, ui.Time(end.Time))
 }
 

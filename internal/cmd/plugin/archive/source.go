@@ -36,7 +36,7 @@ type source struct {
 	at        v1alpha2.SnapshotLocation
 }
 
-// addFlags must come before the other flags of the command.
+// addFlags must be called before the command adds other flags, because it records all flags so far as location flags.
 func (s *source) addFlags(cmd *cobra.Command) {
 	s.location.AddFlags(cmd)
 	cmd.Flags().StringVar(&s.schedule, "schedule", "", "Schedule whose archive to read, if the cluster has several")
@@ -99,7 +99,8 @@ func (s *source) destinationOf(ctx context.Context, cluster string) (*v1alpha2.S
 func (s *source) chooseSchedule(all []v1alpha2.EtcdSnapshotSchedule) (at *v1alpha2.SnapshotLocation, err error) {
 	var names []string
 	for i := range all {
-		if all[i].Name == s.schedule || s.schedule == "" && all[i].Spec.Continuous != nil {
+		isDefault := s.schedule == "" && all[i].Spec.Continuous != nil
+		if all[i].Name == s.schedule || isDefault {
 			at = &all[i].Spec.Destination
 			names = append(names, all[i].Name)
 		}
@@ -110,14 +111,14 @@ func (s *source) chooseSchedule(all []v1alpha2.EtcdSnapshotSchedule) (at *v1alph
 	case at != nil && task.InBucket(*at):
 		return at, nil
 	case s.schedule != "":
-		return nil, fmt.Errorf("%s has no schedule %s that stores into a bucket", name, s.schedule)
+		return nil, fmt.Errorf("%s has no schedule %s with a bucket as destination", name, s.schedule)
 	default:
 		return nil, fmt.Errorf(`%s has no continuous backup: "kubectl etcd schedule set %[1]s --continuous" starts one. `+
 			"To read an earlier archive, add --schedule, or use its URL", name)
 	}
 }
 
-// addHint names the flag that helps after an error.
+// addHint appends the flag that may fix an error.
 func (s *source) addHint(err error) error {
 	switch {
 	case errors.Is(err, archive.ErrAmbiguous):
@@ -125,7 +126,7 @@ func (s *source) addHint(err error) error {
 	case errors.Is(err, encryption.ErrNoKey):
 		return fmt.Errorf("%w; name a Secret that has this key with --encryption", err)
 	case errors.Is(err, ErrNoAccess) && (errors.Is(err, store.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)):
-		return fmt.Errorf("%w; if the store has another address from here, add --endpoint", err)
+		return fmt.Errorf("%w; if this machine reaches the object store at another address, add --endpoint", err)
 	}
 	return err
 }
@@ -140,7 +141,7 @@ func (s selection) has(key []byte) bool {
 	return bytes.HasPrefix(key, []byte(s.prefix)) && (!s.exact || len(key) == len(s.prefix))
 }
 
-// String returns the selection for sentences.
+// String describes the selection in messages.
 func (s selection) String() string {
 	switch {
 	case s.exact:
@@ -151,7 +152,7 @@ func (s selection) String() string {
 	return "the keys that begin with " + ui.Key(s.prefix)
 }
 
-// restoreCommand suggests the command that gives the selected keys their state at a point.
+// restoreCommand returns the command line that restores the selected keys to a point.
 func (s *source) restoreCommand(cluster string, keys selection, to archive.Point) string {
 	text := "kubectl etcd restore-keys " + cluster + " --prefix " + shellBytes(keys.prefix)
 	if keys.exact {
@@ -163,7 +164,7 @@ func (s *source) restoreCommand(cluster string, keys selection, to archive.Point
 	return fmt.Sprintf("%s%s --timeline %s --until-revision %d", text, s.givenFlags(), to.Timeline, to.Revision)
 }
 
-// shellBytes quotes a key for bash and zsh. It escapes what a terminal would act on, and what would be taken for a suggested command.
+// shellBytes quotes a key for bash and zsh. It escapes control characters, and also spaces, so that ScopeCommands cannot match in the key.
 func shellBytes(key string) string {
 	if ui.Key(key) == key || key == "" {
 		return ui.ShellWord(key)

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
-// ParseTime reads a time as people type it, such as "10m ago", "yesterday 14:30" or 2026-12-27T09:41:07Z. A time without a zone is in
+// ParseTime parses a human-friendly time, such as "10m ago", "yesterday 14:30" or 2026-12-27T09:41:07Z. A time without a zone is in
 // the zone of now.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	words := strings.ToLower(strings.Join(strings.Fields(text), " "))
@@ -39,9 +39,10 @@ var (
 	article  = regexp.MustCompile(`^an? `)
 	unitWord = regexp.MustCompile(`(?:(s)ec(?:ond)?|(m)in(?:ute)?|(h)(?:ou)?r|(d)ay|(w)eek)s?`)
 	filler   = strings.NewReplacer(" and ", "", ", ", "", " ", "")
-	twoParts = regexp.MustCompile(`\d,? \d`)
+	twoParts = regexp.MustCompile(`\d,? \d`) // "1 5m" must not become "15m"
 )
 
+// parseAgo parses a relative time. It first shortens "an hour and 5 minutes ago" to "1h5m".
 func parseAgo(words string) (time.Duration, bool) {
 	if words == "now" {
 		return 0, true
@@ -90,7 +91,7 @@ func dateOf(day string, now time.Time) string {
 	return strings.ReplaceAll(day, "/", "-")
 }
 
-// parseZone knows no abbreviation but the user's own: many stand for several zones.
+// parseZone accepts UTC, numeric offsets, and the abbreviation of the local zone. Other abbreviations can be ambiguous.
 func parseZone(text string, now time.Time) (*time.Location, error) {
 	switch name, offset := now.Zone(); text {
 	case "":
@@ -108,7 +109,7 @@ func parseZone(text string, now time.Time) (*time.Location, error) {
 	return nil, fmt.Errorf("has the unknown zone %s: use UTC, or an offset such as +02:00", text)
 }
 
-// inZone returns the moment at which the clocks of a zone showed wall, if there is exactly one.
+// inZone converts a wall-clock time in zone to an instant. It fails if a daylight saving change skips or repeats that time.
 func inZone(wall time.Time, zone *time.Location) (time.Time, error) {
 	var moments []time.Time
 	for _, days := range []int{-1, 1} {
@@ -119,7 +120,7 @@ func inZone(wall time.Time, zone *time.Location) (time.Time, error) {
 		}
 	}
 	if len(moments) != 1 {
-		return time.Time{}, errors.New("lies in an hour in which the clocks were changed: add UTC, or an offset such as +02:00")
+		return time.Time{}, errors.New("is skipped or repeated by a daylight saving change: add UTC, or an offset such as +02:00")
 	}
 	return moments[0], nil
 }

@@ -33,7 +33,7 @@ type overview struct {
 type timeline struct {
 	archive.Timeline
 	archive.History
-	// Current: the cluster has this ID now. Ended: it has stopped, and the archive has all its writes.
+	// Current is true if the cluster has this ID now. Ended is true if the cluster stopped with all its writes archived.
 	Current   bool          `json:"current,omitempty"`
 	Ended     bool          `json:"ended,omitempty"`
 	End       archive.Point `json:"end"`
@@ -49,7 +49,7 @@ type snapshot struct {
 
 func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 	at := s.at
-	at.EncryptionSecretRef = nil // the user needs no right to the keys
+	at.EncryptionSecretRef = nil // listing must work without permission to read the encryption keys
 	a, release, err := Open(ctx, s.Session, s.namespace, at)
 	if err != nil {
 		return cli.Result{}, err
@@ -77,7 +77,7 @@ func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 	return cli.Result{Object: all, Text: func(p ui.Page) string { return s.overviewText(p, all) }}, nil
 }
 
-// reader returns what a restore would have, as far as the user may see it.
+// reader describes what a restore could use: encryption keys, etcd version, and snapshots to avoid. It omits what the user cannot read.
 func (s *source) reader(ctx context.Context) (r task.Reader) {
 	keys, err := opener{Session: s.Session, namespace: s.namespace, at: s.at, kube: s.Kubernetes}.keys(ctx)
 	isNamed := s.cluster != nil || s.at.EncryptionSecretRef != nil
@@ -120,7 +120,7 @@ func (s *source) overviewText(p ui.Page, all overview) string {
 		out.WriteString("\n" + t.text(p, s.Clock.Now()))
 	}
 	if s.cluster != nil && s.timeline == "" && !slices.ContainsFunc(all.Timelines, func(t timeline) bool { return t.Current }) {
-		out.WriteString("\n" + p.Field("Warning", "the archive has nothing of the present data of "+s.cluster.Name, ui.Yellow))
+		out.WriteString("\n" + p.Field("Warning", "the archive has no timeline for the current data of "+s.cluster.Name, ui.Yellow))
 	}
 	return out.String()
 }
@@ -140,7 +140,7 @@ func (t timeline) text(p ui.Page, now time.Time) string {
 		text += p.Field("Origin", ui.Key(t.Parent), ui.Plain)
 	}
 	for _, why := range t.Obstacles {
-		text += p.Field("Unusable", strings.Trim(ui.Key(why), `"`), ui.Red) // it has names from the bucket
+		text += p.Field("Unusable", strings.Trim(ui.Key(why), `"`), ui.Red) // contains untrusted names from the bucket
 	}
 	switch {
 	case len(t.Snapshots) == 0:
@@ -155,7 +155,7 @@ func (t timeline) text(p ui.Page, now time.Time) string {
 	return text + t.drawing(p) + t.periodsText(p) + p.Field("End", end, ui.Plain) + t.storedText(p)
 }
 
-// drawing gives each gap at least one column, however short it is.
+// drawing renders the timeline as a bar. Each gap gets at least one column, however short it is.
 func (t timeline) drawing(p ui.Page) string {
 	width := min(max(cmp.Or(p.Width, 80)-ui.Margin, 20), 96)
 	from, to := t.Windows[0].From.Time, t.End.Time
@@ -206,7 +206,7 @@ func (t timeline) periodsText(p ui.Page) string {
 		if i+1 < len(t.Windows) {
 			out.WriteString(p.Field("Gap", gap, ui.Yellow))
 		} else if next.Revision > w.To.Revision {
-			out.WriteString(p.Field("Gap", gap+"; only a new snapshot ends it", ui.Red))
+			out.WriteString(p.Field("Gap", gap+"; only a new snapshot closes the gap", ui.Red))
 		}
 	}
 	return out.String()
@@ -226,7 +226,8 @@ func (t timeline) storedText(p ui.Page) string {
 	size, hidden := int64(0), t.Hidden
 	var details strings.Builder
 	for _, s := range t.Snapshots {
-		if size += s.Bytes; s.Hidden {
+		size += s.Bytes
+		if s.Hidden {
 			hidden++
 		}
 		details.WriteString(p.Field("Snapshot", fmt.Sprintf("%s, revision %d, %s", ui.Time(s.Time), s.Revision, ui.Key(s.Name)), ui.Plain))

@@ -1,5 +1,5 @@
-// Package backup has the commands "snapshot" and "schedule". They write objects for the operator; only a snapshot into a local file
-// comes directly from a member.
+// Package backup has the commands "snapshot" and "schedule". They create objects that the operator acts on.
+// Only "snapshot save" streams directly from a member.
 package backup
 
 import (
@@ -26,7 +26,7 @@ func snapshotCommand(s *cli.Session) *cobra.Command {
 
 The operator takes an EtcdSnapshot, and stores it in a bucket or on a PersistentVolumeClaim. It is Complete only
 after the stored data was read back with the right checksum. "save" needs neither the operator nor a store: it copies
-the data from a member to a file. "snapshot FILE --pod MEMBER" does the same with a certain member.`,
+the data from a member to a file. "snapshot FILE --pod MEMBER" does the same with a specific member.`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {

@@ -17,7 +17,7 @@ type Archive struct {
 	Message   string `json:"message"`
 	// RestorableSince is the earliest time that can be restored.
 	RestorableSince *metav1.Time `json:"restorableSince,omitempty"`
-	// RestorableUntil is the latest one. It is absent while the archive follows the cluster.
+	// RestorableUntil is the latest such time. It is absent while the archive is up to date.
 	RestorableUntil metav1.Time `json:"restorableUntil,omitzero"`
 	// Gaps counts the periods in between that cannot be restored.
 	Gaps int `json:"gaps,omitempty"`

@@ -46,7 +46,7 @@ func createCommand(s *cli.Session) *cobra.Command {
 		Long: `Take a snapshot of a cluster. The operator stores it in a bucket or on a PersistentVolumeClaim.
 
 Without --to, the location is that of the cluster's schedule, or else that of the cluster's last complete snapshot.
-With --wait, the command ends after the stored data was read back with the right checksum. If that fails, the exit
+With --wait, the command exits after the stored data was read back with the right checksum. If that fails, the exit
 code is 1.`,
 		Example: `  kubectl etcd snapshot create demo --wait
   kubectl etcd snapshot create demo --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3 --ca s3-ca
@@ -111,7 +111,7 @@ func (c *createRequest) run(ctx context.Context) error {
 	return c.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(createdText(made)) }, Object: made}, c.output)
 }
 
-// preview ends a dry run. It names what the snapshot would wait for.
+// preview prints the result of a dry run, including anything that would block the snapshot.
 func (c *createRequest) preview(ctx context.Context, cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) error {
 	if err := warnOfMissingSecrets(ctx, c.Session, c.kube, o.Namespace, o.Spec.Destination); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (c *createRequest) preview(ctx context.Context, cluster *v1alpha2.EtcdClust
 	case pvc != "":
 		when = ", as soon as the PersistentVolumeClaim " + pvc + " exists"
 	case meta.IsStatusConditionFalse(cluster.Status.Conditions, v1alpha2.ConditionAvailable):
-		when = ", as soon as " + cluster.Name + " serves"
+		when = ", as soon as " + cluster.Name + " is available"
 	}
 	return c.Would("store %s at %s%s", o.Name, printable.Line(SnapshotOf(o).URI), when)
 }
@@ -152,7 +152,7 @@ func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 		spec.Destination, err = c.Parse(c.to, nil)
 		return spec, err
 	}
-	if c.encryption != "" { // a snapshot must never be stored in plain against this flag
+	if c.encryption != "" { // ignoring this flag would store the snapshot unencrypted
 		return spec, c.CheckUnused()
 	}
 	if unused := c.CheckUnused(); unused != nil { // only a warning, for compatibility: the first release ignored these flags
@@ -164,7 +164,9 @@ func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpe
 	}
 	var found []v1alpha2.EtcdSnapshotSchedule
 	for i := range schedules {
-		if o := &schedules[i]; c.like == o.Name || c.like == "" && o.Spec.ClusterRef.Name == c.cluster.Name {
+		o := &schedules[i]
+		isDefault := c.like == "" && o.Spec.ClusterRef.Name == c.cluster.Name
+		if c.like == o.Name || isDefault {
 			found = append(found, *o)
 		}
 	}
@@ -240,7 +242,7 @@ func AwaitSnapshot(
 		return false, nil
 	}, func() error {
 		state := cmp.Or(SnapshotOf(o).Sentence(), "the operator has not begun")
-		return fmt.Errorf("%s was not complete within %s, and continues: %s", o.Name, timeout, state)
+		return fmt.Errorf("%s did not complete within %s, and continues in the background: %s", o.Name, timeout, state)
 	})
 	return o, err
 }

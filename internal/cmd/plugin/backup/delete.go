@@ -96,8 +96,8 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 	return err
 }
 
-// deleteSnapshot allows the deletion if the admission policy asks for that. The policy is against sweeps, and the user has confirmed this
-// one snapshot.
+// deleteSnapshot deletes the EtcdSnapshot. If the deletion protection policy denies that, it sets the allow-deletion annotation and
+// retries. The policy guards against bulk deletions, and the user has confirmed this one snapshot.
 func (d *deleteRequest) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	err := d.kube.Delete(ctx, o)
 	if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), v1alpha2.AnnotationAllowDeletion) {
@@ -114,7 +114,8 @@ func (d *deleteRequest) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnap
 // markForDeletion sets the deletion policy to Delete if --with-data is given. It adds the finalizer in the same request: without it, the
 // EtcdSnapshot could be gone before the operator sees that it has to delete the data.
 func (d *deleteRequest) markForDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
-	if !d.withData || !o.DeletionTimestamp.IsZero() && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete {
+	alreadyDeletingData := !o.DeletionTimestamp.IsZero() && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete
+	if !d.withData || alreadyDeletingData {
 		return nil
 	}
 	before := o.DeepCopy()
@@ -138,7 +139,8 @@ func (d *deleteRequest) awaitDeletion(ctx context.Context, o *v1alpha2.EtcdSnaps
 	return d.Await(ctx, d.timeout, func() (bool, error) {
 		current := &v1alpha2.EtcdSnapshot{}
 		err := d.kube.Get(ctx, client.ObjectKeyFromObject(o), current)
-		if apierrors.IsNotFound(err) || err == nil && current.UID != o.UID {
+		recreated := err == nil && current.UID != o.UID
+		if apierrors.IsNotFound(err) || recreated {
 			return true, nil
 		}
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// missingPVC returns the name of the PVC of a location, if that is known not to exist. Many users may not read claims.
+// missingPVC returns the name of the location's PVC if it does not exist. Other errors are ignored: many users cannot read PVCs.
 func missingPVC(ctx context.Context, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) string {
 	if at.PVC == nil {
 		return ""
@@ -25,7 +25,7 @@ func missingPVC(ctx context.Context, kube client.Reader, namespace string, at v1
 	return at.PVC.ClaimName
 }
 
-// warnOfMissingSecrets warns of the Secrets of a location that do not exist. They may be created later.
+// warnOfMissingSecrets warns about each missing Secret of a location. It is no error, because the Secret may be created later.
 func warnOfMissingSecrets(ctx context.Context, s *cli.Session, kube client.Reader, namespace string, at v1alpha2.SnapshotLocation) error {
 	for _, name := range task.SecretsOf(at) {
 		err := kube.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &corev1.Secret{})

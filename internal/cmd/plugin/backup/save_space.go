@@ -16,22 +16,22 @@ import (
 // spaceCheckInterval is how often the size of the member's database is checked during a stream.
 const spaceCheckInterval = 2 * time.Second
 
-// watchFreeSpace ends the stream of a snapshot when the member's database has used up half of the room that it had below its quota.
+// watchFreeSpace aborts a snapshot stream once the member's database has consumed half of its initial free space below the quota.
 //
 // etcd frees no pages while it streams. With a slow connection, the database grows with every write, and when it
 // reaches its quota, the whole cluster stops accepting writes.
-func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quota int64, end context.CancelCauseFunc) {
+func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quota int64, abort context.CancelCauseFunc) {
 	ticks := s.Clock.NewTicker(spaceCheckInterval)
 	defer ticks.Stop()
-	before := quota - m.Answer.Status.DBSize
+	initialFree := quota - m.Answer.Status.DBSize
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticks.C():
 		}
-		if now, err := m.Answer.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, before) {
-			end(fmt.Errorf("stopped to protect the cluster: this connection is too slow, and the database of %s has grown to %s "+
+		if now, err := m.Answer.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, initialFree) {
+			abort(fmt.Errorf("stopped to protect the cluster: this connection is too slow, and the database of %s has grown to %s "+
 				"meanwhile. At %s, etcd would stop accepting writes. Use \"kubectl etcd snapshot create\" instead",
 				m.Object.Name, bytesize.Format(now.DBSize), bytesize.Format(quota)))
 			return
@@ -49,8 +49,8 @@ func quotaOf(o *remote.Observation, member string) int64 {
 	return v1alpha2.DefaultQuotaBackendBytes
 }
 
-// hasTooLittleSpace reports whether the room below the quota is less than half of before, the room when the stream began. A database
-// that was full from the beginning has none to lose, and can always be saved.
-func hasTooLittleSpace(now etcd.Status, quota, before int64) bool {
-	return before > 0 && quota-now.DBSize < before/2
+// hasTooLittleSpace reports whether less than half of the initial free space is left. A database that was already full
+// has none to lose, and can always be saved.
+func hasTooLittleSpace(now etcd.Status, quota, initialFree int64) bool {
+	return initialFree > 0 && quota-now.DBSize < initialFree/2
 }

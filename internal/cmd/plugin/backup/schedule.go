@@ -56,9 +56,9 @@ func setScheduleCommand(s *cli.Session) *cobra.Command {
 		Short: "Take snapshots regularly, or change an existing schedule",
 		Long: `Take snapshots of a cluster regularly, or change the existing schedule. Settings without a flag stay as they are.
 
-Without --to, a new schedule stores its snapshots on a PersistentVolumeClaim that the operator creates, with room for
-the snapshots that are kept. That claim stays when the etcd cluster is deleted. If the snapshots must survive the loss
-of the whole Kubernetes cluster, store them elsewhere, in a bucket.`,
+Without --to, a new schedule stores its snapshots on a PVC that the operator creates, sized for the retained snapshots.
+The PVC is retained when the etcd cluster is deleted. To survive the loss of the whole Kubernetes cluster, store the
+snapshots in a bucket.`,
 		Example: `  kubectl etcd schedule set demo --every 30m --keep 3
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
@@ -76,12 +76,12 @@ of the whole Kubernetes cluster, store them elsewhere, in a bucket.`,
 	flags := cmd.Flags()
 	flags.StringVar(&r.name, "name", "", "Name of the EtcdSnapshotSchedule (default: the cluster's only one, or else CLUSTER)")
 	flags.DurationVar(&r.every, "every", 0, "Time between two snapshots, for example 30m")
-	flags.StringVar(&r.cron, "cron", "", "Times of the snapshots in the form of cron, for example \"0 2 * * *\"")
+	flags.StringVar(&r.cron, "cron", "", "Cron expression, for example \"0 2 * * *\"")
 	flags.StringVar(&r.zone, "time-zone", "", "Time zone of --cron, for example Europe/Berlin (default UTC)")
 	flags.Int32Var(&r.keep, "keep", 0, "How many snapshots are kept (default: all)")
 	flags.DurationVar(&r.keepFor, "keep-for", 0, "How long snapshots are kept, for example 168h")
 	flags.DurationVar(&r.verifyEvery, "verify-every", 0, "How often the newest snapshot is restored into a temporary member, to verify it")
-	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, so that any second can be restored; =false turns it off")
+	flags.BoolVar(&r.continuous, "continuous", false, "Also archive every change, for point-in-time recovery; =false turns it off")
 	flags.StringVar(&r.to, "to", "",
 		"Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
@@ -120,14 +120,15 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 	return r.report(schedule)
 }
 
-// checkManifest warns under GitOps. It refuses another kind of store: the next sync would merge both into an invalid destination.
+// checkManifest warns if a GitOps tool manages the schedule. It refuses to change the store type, such as s3 to pvc:
+// the next sync would merge both into an invalid destination.
 func (r *scheduleRequest) checkManifest(before, after *v1alpha2.EtcdSnapshotSchedule) error {
 	warning := cli.GitOpsWarning(before)
 	switch {
 	case warning == "":
 		return nil
 	case cli.IsInGit(before, "destination") && schemeOf(before) != schemeOf(after):
-		return fmt.Errorf("another kind of store would make the manifest of %s invalid, and a forced sync then deletes the schedule: "+
+		return fmt.Errorf("changing the store type would make the manifest of %s invalid, and a forced sync then deletes the schedule: "+
 			"change spec.destination in Git", before.Name)
 	}
 	return r.Say(r.ErrOut, "Warning: %s.\n", warning)
@@ -139,7 +140,7 @@ func schemeOf(schedule *v1alpha2.EtcdSnapshotSchedule) string {
 	return scheme
 }
 
-// write creates or changes the schedule, and fails if it sees the change undone.
+// write creates or changes the schedule, and fails if a GitOps tool reverts the change.
 func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before, schedule *v1alpha2.EtcdSnapshotSchedule) (err error) {
 	if schedule.ResourceVersion == "" {
 		err = r.Writer(kube).Create(ctx, schedule)
@@ -208,18 +209,18 @@ func NextRun(schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) time.Time {
 	return next(now)
 }
 
-// check returns an error if the schedule could take no snapshot: its times are invalid or never come, or its PVC is missing. The PVC
-// could be created later, but that is easy to forget.
+// check returns an error if the schedule could never take a snapshot: its expression is invalid or never fires, or its PVC is missing.
+// The PVC could be created later, but that is easy to forget.
 func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	next, err := timetable.Parse(schedule.Spec.Schedule, schedule.Spec.TimeZone, r.Clock.Now())
 	if err != nil {
 		return err
 	}
 	if next(r.Clock.Now()).IsZero() {
-		return fmt.Errorf("the schedule %q names a date that never comes: correct --cron", schedule.Spec.Schedule)
+		return fmt.Errorf("the schedule %q never fires: correct --cron", schedule.Spec.Schedule)
 	}
 	if pvc := missingPVC(ctx, kube, schedule.Namespace, schedule.Spec.Destination); pvc != "" {
-		return fmt.Errorf("there is no PersistentVolumeClaim %s: create it first, or leave out --to", pvc)
+		return fmt.Errorf("there is no PersistentVolumeClaim %s: create it first, or omit --to", pvc)
 	}
 	return nil
 }
@@ -231,7 +232,8 @@ func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alph
 		return nil, err
 	}
 	for i := range existing {
-		if existing[i].Name == r.name || r.name == "" && len(existing) == 1 {
+		isDefault := r.name == "" && len(existing) == 1
+		if existing[i].Name == r.name || isDefault {
 			return &existing[i], nil
 		}
 	}
@@ -239,7 +241,7 @@ func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alph
 		return nil, fmt.Errorf("%s has several schedules: add --name %s", r.cluster.Name, namesOf(existing, " or --name "))
 	}
 	if r.every == 0 && r.cron == "" {
-		return nil, errors.New("a new schedule needs times for its snapshots: add --every 30m, or --cron \"0 2 * * *\"")
+		return nil, errors.New("a new schedule needs an interval or a cron expression: add --every 30m, or --cron \"0 2 * * *\"")
 	}
 	created := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: r.name}}
 	if created.Name == "" {
@@ -276,7 +278,7 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 	return r.changeContinuous(spec)
 }
 
-// changeContinuous applies --continuous. A period that is set stays.
+// changeContinuous applies --continuous. It keeps an existing spec.continuous unchanged.
 func (r *scheduleRequest) changeContinuous(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
 	switch {
 	case r.continuous && spec.Continuous == nil:

@@ -69,20 +69,21 @@ func awaitVerification(
 		if err != nil {
 			return false, err
 		}
-		if v = o.Status.Verification; v != nil && v.Request == request && v.Outcome != "" {
+		v = o.Status.Verification
+		if v != nil && v.Request == request && v.Outcome != "" {
 			return true, nil
 		}
 		activity = cmp.Or(SnapshotOf(o).VerificationActivity, activity)
 		line.Update(key.Name+": "+activity, "")
 		return false, nil
 	}, func() error {
-		return fmt.Errorf("the verification of %s was not finished within %s, and continues: %s", key.Name, timeout, activity)
+		return fmt.Errorf("the verification of %s did not finish within %s, and continues in the background: %s", key.Name, timeout, activity)
 	})
 	switch {
 	case err != nil:
 		return err
 	case v.Outcome != v1alpha2.VerificationVerified:
-		return fmt.Errorf("the verification of %s ended as %s: %s", key.Name, v.Outcome, v.Message)
+		return fmt.Errorf("the verification of %s finished with outcome %s: %s", key.Name, v.Outcome, v.Message)
 	}
 	_, err = fmt.Fprintf(s.Out, "%s is verified: %s\n", key.Name, printable.Line(v.Message))
 	return err

@@ -31,11 +31,15 @@ func (s *Session) ClusterKey(arg string) (types.NamespacedName, error) {
 	return types.NamespacedName{Namespace: namespace, Name: name}, err
 }
 
-// TrimKind returns the NAME of KIND/NAME, as kubectl takes and prints it, for one of these kinds. It returns other text unchanged.
+// TrimKind turns kubectl's KIND/NAME into NAME if KIND is one of kinds, or its plural. It returns other text unchanged.
 func TrimKind(text string, kinds ...string) string {
 	kind, name, typed := strings.Cut(text, "/")
 	kind = strings.TrimSuffix(strings.ToLower(kind), "."+v1alpha2.GroupVersion.Group)
-	if typed && slices.ContainsFunc(kinds, func(k string) bool { return kind == k || kind == k+"s" && k != "etcd" }) { // etcds are snapshots
+	matches := func(k string) bool {
+		isPlural := kind == k+"s" && k != "etcd" // "etcds" is the short name of EtcdSnapshots
+		return kind == k || isPlural
+	}
+	if typed && slices.ContainsFunc(kinds, matches) {
 		return name
 	}
 	return text
@@ -80,7 +84,7 @@ func CompleteFlag(cmd *cobra.Command, flag string, values ...string) {
 	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// ExclusiveFlags refuses two flags together. Cobra would do that too, but in words that only programmers understand.
+// ExclusiveFlags makes two flags mutually exclusive, with a clearer error than Cobra's.
 func ExclusiveFlags(cmd *cobra.Command, one, other string) {
 	cmd.MarkFlagsMutuallyExclusive(one, other) // the shell completes only one of them
 	check := cmd.Args

@@ -22,13 +22,14 @@ func (s *Session) Confirm(ctx context.Context, question string) error {
 	if err != nil {
 		return fmt.Errorf("read answer: %w", err)
 	}
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	if answer != "y" && answer != "yes" {
 		return errors.New("nothing was changed")
 	}
 	return nil
 }
 
-// IsInteractive reports whether a person types the input.
+// IsInteractive reports whether stdin is a terminal.
 func (s *Session) IsInteractive() bool {
 	file, isFile := s.In.(*os.File)
 	return isFile && term.IsTerminal(int(file.Fd()))

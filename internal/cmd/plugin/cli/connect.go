@@ -18,7 +18,7 @@ import (
 // idleConnection is how long an unused connection to a member is kept.
 const idleConnection = 10 * RefreshInterval
 
-// RESTConfig returns the address of Kubernetes and the user's identity, from the kubeconfig and the flags.
+// RESTConfig returns the API server's address and the user's identity, from the kubeconfig and the flags.
 func (s *Session) RESTConfig() (*rest.Config, error) {
 	config, err := s.flags.ToRESTConfig()
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Session) Kubernetes() (client.Client, error) {
 	return kube, err
 }
 
-// NewObserver returns an Observer with the user's rights, and with the user of etcd in --credentials-secret.
+// NewObserver returns an Observer that uses the user's RBAC permissions, and the etcd user in --credentials-secret.
 func (s *Session) NewObserver() (*remote.Observer, error) {
 	reader, dialer, failure, err := s.Connect()
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 		return nil, nil, nil, err
 	}
 	config.QPS = 50
-	config.Burst = 100 // above the defaults of client-go, because a person waits for the output
+	config.Burst = 100 // above the defaults of client-go, because the command is interactive
 	reader, forwarder, err := remote.Connect(config, s.ErrOut)
 	if err != nil {
 		return nil, nil, nil, err
@@ -77,8 +77,7 @@ func (s *Session) readPodLog(ctx context.Context, pod *corev1.Pod, options *core
 	return remote.ReadLog(ctx, config, pod, options)
 }
 
-// Streamer starts to stream the data of a member. It returns the stream and its size, including the checksum at the
-// end.
+// Streamer opens a snapshot stream from a member. The size includes the trailing checksum.
 type Streamer func(ctx context.Context, from etcd.Client) (stream io.Reader, size int64, err error)
 
 func streamSnapshot(ctx context.Context, from etcd.Client) (io.Reader, int64, error) {

@@ -9,15 +9,15 @@ import (
 
 // DryRunFlag adds --dry-run. Every command that changes a cluster has it.
 func (s *Session) DryRunFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&s.DryRun, "dry-run", false, "Say what the command would do, and change nothing")
+	cmd.Flags().BoolVar(&s.DryRun, "dry-run", false, "Show what the command would do, and change nothing")
 }
 
-// Would ends a dry run with what the command would do next.
+// Would prints the result of a dry run: "Would <action>. Nothing was changed."
 func (s *Session) Would(format string, args ...any) error {
 	return s.Say(s.Out, "Would "+format+". Nothing was changed.\n", args...)
 }
 
-// Writer returns kube. In a dry run, the API server only checks what that client writes.
+// Writer returns kube, or with --dry-run a client that makes every write a server-side dry run.
 func (s *Session) Writer(kube client.Client) client.Client {
 	if s.DryRun {
 		return client.NewDryRunClient(kube)
@@ -25,5 +25,5 @@ func (s *Session) Writer(kube client.Client) client.Client {
 	return kube
 }
 
-// TimeoutFlag adds --timeout to a command that does long work.
+// TimeoutFlag adds --timeout to a long-running command.
 func (s *Session) TimeoutFlag(cmd *cobra.Command) { deadline.AddFlag(cmd, &s.Timeout) }

@@ -13,13 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// DecisionOwner owns the fields that must stay although no manifest has them. Flux removes those of managers that begin with kubectl.
+// DecisionOwner is the field manager for fields that must survive a GitOps sync although no manifest sets them.
+// Flux removes the fields of any manager whose name starts with "kubectl".
 const DecisionOwner = client.FieldOwner("etcd-plugin")
 
-// selfHealTime is how long a command looks whether its edit stays. Argo CD undoes one within seconds, Flux only at its next interval.
+// selfHealTime is how long a command watches for its edit being reverted. Argo CD reverts within seconds, Flux only at its next interval.
 const selfHealTime = 8 * time.Second
 
-// GitOpsTool returns the tool that applies the manifest of o again by itself, or an empty string.
+// GitOpsTool returns the name of the GitOps tool that manages o, or "".
 func GitOpsTool(o metav1.Object) string {
 	for _, f := range o.GetManagedFields() {
 		if tool := toolOf(f.Manager); tool != "" {
@@ -42,7 +43,7 @@ func toolOf(manager string) string {
 	return ""
 }
 
-// FieldManagers returns the tools that have set a field of the spec.
+// FieldManagers returns the field managers that own a top-level spec field.
 func FieldManagers(o metav1.Object, field string) (all []string) {
 	for _, f := range o.GetManagedFields() {
 		var set struct {
@@ -68,20 +69,20 @@ func IsInGit(o metav1.Object, field string) bool {
 // GitOpsWarning returns the warning for a command that edits the settings of o, or an empty string.
 func GitOpsWarning(o metav1.Object) string {
 	if tool := GitOpsTool(o); tool != "" {
-		return fmt.Sprintf("%s manages %s, and may undo this change: make it in Git too", tool, o.GetName())
+		return fmt.Sprintf("%s manages %s, and may revert this change: make it in Git too", tool, o.GetName())
 	}
 	return ""
 }
 
-// Undone returns the error of a command that no longer finds its edit in o.
+// Undone returns the error for an edit of o that has been reverted.
 func Undone(o metav1.Object) error {
 	if tool := GitOpsTool(o); tool != "" {
-		return fmt.Errorf("the change of %s was undone: %s manages it, so make the change in Git", o.GetName(), tool)
+		return fmt.Errorf("the change to %s was reverted: %s manages it, so make the change in Git", o.GetName(), tool)
 	}
-	return fmt.Errorf("the change of %s was undone or replaced by somebody else", o.GetName())
+	return fmt.Errorf("the change to %s was reverted or overwritten by another client", o.GetName())
 }
 
-// WatchEdit repeats check for some seconds if a GitOps tool manages o. It returns the first error.
+// WatchEdit polls check for selfHealTime if a GitOps tool manages o, to detect a revert. It returns the first error.
 func (s *Session) WatchEdit(ctx context.Context, o metav1.Object, check func() error) error {
 	if s.DryRun || GitOpsTool(o) == "" {
 		return nil

@@ -114,7 +114,7 @@ func (s *Session) render(r Result, output string) (string, error) {
 	return r.Text(s.Page(output == "wide")), nil
 }
 
-// unreadableInYAML matches what JSON leaves unescaped, and what a parser of YAML refuses or takes for a line break.
+// unreadableInYAML matches characters that JSON leaves unescaped, but that a YAML parser rejects or treats as a line break.
 var unreadableInYAML = regexp.MustCompile(`[\x7f-\x9f\x{fffe}\x{ffff}]`)
 
 // YAML encodes an object like yaml.Marshal, which fails for some control characters in a text, and changes others.
@@ -131,7 +131,9 @@ func YAML(object any) ([]byte, error) {
 // Page describes the page to render for: the width of the terminal, and whether to use colours.
 func (s *Session) Page(wide bool) ui.Page {
 	width, _, tty := ui.TerminalSize(s.Out)
-	coloured := s.colour == "always" || s.colour == "auto" && tty && s.Getenv("NO_COLOR") == "" && s.Getenv("TERM") != "dumb"
+	supportsColour := tty && s.Getenv("NO_COLOR") == "" && s.Getenv("TERM") != "dumb"
+	autoColour := s.colour == "auto" && supportsColour
+	coloured := s.colour == "always" || autoColour
 	return ui.Page{
 		Width: width, Colour: coloured, Wide: wide,
 		Kubeconfig: ptr.Deref(s.flags.KubeConfig, ""), Context: ptr.Deref(s.flags.Context, ""), Namespace: ptr.Deref(s.flags.Namespace, ""),

@@ -1,11 +1,11 @@
 package cli
 
-// RightsAnnotation is the annotation of a command with the Kubernetes rights that its user needs.
+// RightsAnnotation is the Cobra annotation that lists the RBAC permissions a command needs.
 const RightsAnnotation = "rights"
 
-// RequiresRights returns the annotations of a command that needs these rights. The reference page lists them.
+// RequiresRights returns the annotations of a command that needs these RBAC permissions. The reference page lists them.
 func RequiresRights(what string) map[string]string { return map[string]string{RightsAnnotation: what} }
 
-// ReadRights are the rights that a command needs to observe a cluster.
+// ReadRights are the RBAC permissions that a command needs to observe a cluster.
 const ReadRights = "`get` on `etcdclusters`, `list` on `etcdmembers` and core `pods`, `create` on core `pods/portforward`; for some " +
-	"clusters, also the rights that the beginning of this page lists"
+	"clusters, also the permissions listed at the top of this page"

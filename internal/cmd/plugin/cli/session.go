@@ -36,7 +36,7 @@ type Session struct {
 
 	flags  *genericclioptions.ConfigFlags
 	colour string
-	// credentials is the name of the Secret with a user of etcd. If it is empty, the plugin logs in like the operator.
+	// credentials names the Secret with an etcd user. If it is empty, the plugin uses the operator's credentials.
 	credentials string
 	// These functions connect to Kubernetes, members and stores, and read from them. Tests replace them.
 	Stream       Streamer
@@ -66,7 +66,7 @@ func (s *Session) Bind(root *cobra.Command) {
 	root.PersistentFlags().StringVar(&s.colour, "color", "auto",
 		"Colour of the output: auto (on a terminal, unless NO_COLOR is set), always or never")
 	root.SetIn(s.In)
-	root.SetOut(printable.Exact(s.Out)) // shells read the completions
+	root.SetOut(printable.Exact(s.Out)) // shell completions must not be escaped
 	root.SetErr(s.ErrOut)
 	root.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains([]string{"auto", "always", "never"}, s.colour) {
@@ -86,6 +86,6 @@ func (s *Session) addConnectionFlags(flags *pflag.FlagSet) {
 	flags.StringVarP(kubeconfig, "kubeconfig", "k", "", "Path to the kubeconfig file to use for CLI requests.")
 	flags.StringVar(&s.credentials, "credentials-secret", "",
 		"Secret with a username and a password for etcd, or with the password of a user in spec.auth (default: the operator's own). "+
-			"If the cluster requires client certificates, only exec and shell use it: the other commands log in as root, with the "+
+			"If the cluster requires client certificates, only exec and shell use it: the other commands authenticate as root, with the "+
 			"operator's certificate")
 }

@@ -59,13 +59,13 @@ func (m *Target) Find(ctx context.Context, args []string) (*remote.Observation, 
 		return nil, fmt.Errorf("%s is paused: set spec.replicas above 0 to resume it", key.Name)
 	}
 	if o.Planned.Standby.Wanted {
-		return nil, fmt.Errorf("%s is a standby, in which no etcd runs until it is promoted", key.Name)
+		return nil, fmt.Errorf("%s is a standby: etcd does not run until it is promoted", key.Name)
 	}
 	if o.Unreachable != nil {
 		return nil, fmt.Errorf("reach the members: %w", o.Unreachable)
 	}
 	if slices.Contains(o.State.Spares, o.State.Find(m.Pod)) {
-		return nil, fmt.Errorf("%s is the spare, which refuses most requests: choose one of %s", m.Pod, strings.Join(o.MemberNames(), ", "))
+		return nil, fmt.Errorf("%s is the spare, which rejects most requests: choose one of %s", m.Pod, strings.Join(o.MemberNames(), ", "))
 	}
 	if m.Pod != "" && o.State.Find(m.Pod) == nil {
 		return nil, o.NotAMember(m.Pod)

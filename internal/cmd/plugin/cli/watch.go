@@ -17,7 +17,7 @@ const (
 	resizeInterval = 200 * time.Millisecond
 )
 
-// Watch updates the output until ctx ends. On a terminal, it redraws the screen, and leaves the last output behind.
+// Watch updates the output until ctx is done. On a terminal, it redraws the screen, and leaves the last output behind.
 func (s *Session) Watch(ctx context.Context, p View, output string) error {
 	current, err := p(ctx)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *Session) redraw(ctx context.Context, p View, current Result, output str
 	refresh, resize := s.Clock.NewTicker(RefreshInterval), s.Clock.NewTicker(resizeInterval)
 	defer refresh.Stop()
 	defer resize.Stop()
-	lastErr := error(nil)
+	var lastErr error
 	for {
 		text, err := s.render(current, output)
 		if err != nil {
@@ -107,13 +107,14 @@ func (s *Session) redraw(ctx context.Context, p View, current Result, output str
 		if ctx.Err() != nil {
 			return current, nil
 		}
-		if lastErr = err; err == nil {
+		lastErr = err
+		if err == nil {
 			current = next
 		}
 	}
 }
 
-// waitForChange waits for the next update or for another size of the terminal. It returns false when ctx has ended.
+// waitForChange waits for the next refresh or a terminal resize. It returns false when ctx is done.
 func (s *Session) waitForChange(ctx context.Context, refresh, resize <-chan time.Time, width, height int) bool {
 	for {
 		select {

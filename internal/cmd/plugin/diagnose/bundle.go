@@ -112,7 +112,7 @@ func (b *bundle) collectPodLogs(ctx context.Context, reader client.Reader, c *v1
 	}
 }
 
-// worksFor reports whether a Pod is a member of c, a helper, or an agent of its backups. No single label covers all of these.
+// worksFor reports whether a Pod is a member, helper or backup Pod of c. No single label covers all of these.
 func worksFor(pod *corev1.Pod, c *v1alpha2.EtcdCluster) bool {
 	return pod.Labels[v1alpha2.LabelCluster] == c.Name || pod.Labels[v1alpha2.LabelClusterUID] == string(c.UID) ||
 		pod.Labels[v1alpha2.LabelSnapshotOf] == resource.SnapshotLabel(c.Name)
@@ -199,14 +199,14 @@ func (b *bundle) save(file string) error {
 	if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("write the archive: %w", err)
 	}
-	_, err := fmt.Fprintf(b.Out, "%s (%s) has:\n\n%s\nRead it before you pass it on: it has names and addresses.\n", file,
+	_, err := fmt.Fprintf(b.Out, "%s (%s) contains:\n\n%s\nReview it before sharing: it contains names and addresses.\n", file,
 		bytesize.Format(int64(archive.Len())), b.list())
 	return err
 }
 
 func (b *bundle) readme() string {
-	text := fmt.Sprintf("Support bundle of the etcd cluster %s in namespace %s, made on %s.\n\nThere are no values of Secrets in it, and no "+
-		"keys or values of the data.\n\n%s", b.key.Name, b.key.Namespace, b.Clock.Now().UTC().Format(time.RFC3339), b.list())
+	text := fmt.Sprintf("Support bundle of the etcd cluster %s in namespace %s, created at %s.\n\nIt contains no Secret values, and no "+
+		"etcd keys or values.\n\n%s", b.key.Name, b.key.Namespace, b.Clock.Now().UTC().Format(time.RFC3339), b.list())
 	if len(b.missing) > 0 {
 		text += "\nNot readable:\n  " + b.secrets.cutFrom(strings.Join(b.missing, "\n  ")) + "\n"
 	}
@@ -223,32 +223,32 @@ func (b *bundle) list() string {
 
 // collectObjects reads the objects of the namespace that matter for the cluster.
 func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
-	for _, of := range []struct {
+	for _, kind := range []struct {
 		name, about string
 		list        client.ObjectList
 	}{
 		{"etcdclusters", "clusters of the namespace", &v1alpha2.EtcdClusterList{}},
 		{"etcdmembers", "members", &v1alpha2.EtcdMemberList{}},
 		{"etcdsnapshots", "snapshots", &v1alpha2.EtcdSnapshotList{}},
-		{"etcdsnapshotschedules", "schedules of snapshots", &v1alpha2.EtcdSnapshotScheduleList{}},
+		{"etcdsnapshotschedules", "snapshot schedules", &v1alpha2.EtcdSnapshotScheduleList{}},
 		{"etcddefrags", "defragmentations", &v1alpha2.EtcdDefragList{}},
-		{"etcddefragpolicies", "policies for defragmentations", &v1alpha2.EtcdDefragPolicyList{}},
+		{"etcddefragpolicies", "defragmentation policies", &v1alpha2.EtcdDefragPolicyList{}},
 		{"pods", "Pods", &corev1.PodList{}},
-		{"persistentvolumeclaims", "claims", &corev1.PersistentVolumeClaimList{}},
+		{"persistentvolumeclaims", "PVCs", &corev1.PersistentVolumeClaimList{}},
 		{"services", "Services", &corev1.ServiceList{}},
-		{"poddisruptionbudgets", "disruption budgets", &policyv1.PodDisruptionBudgetList{}},
+		{"poddisruptionbudgets", "PDBs", &policyv1.PodDisruptionBudgetList{}},
 		{"secrets", "names and keys of Secrets, without their values", &corev1.SecretList{}},
 		{"configmaps", "names and keys of ConfigMaps, without their values", &corev1.ConfigMapList{}},
-		{"resourcequotas", "quotas", &corev1.ResourceQuotaList{}},
-		{"limitranges", "limits for Pods", &corev1.LimitRangeList{}},
+		{"resourcequotas", "ResourceQuotas", &corev1.ResourceQuotaList{}},
+		{"limitranges", "LimitRanges", &corev1.LimitRangeList{}},
 		{"events", "Events", &eventsv1.EventList{}},
 	} {
-		if err := reader.List(ctx, of.list, client.InNamespace(b.key.Namespace)); err != nil {
-			b.miss(of.name, err)
+		if err := reader.List(ctx, kind.list, client.InNamespace(b.key.Namespace)); err != nil {
+			b.miss(kind.name, err)
 			continue
 		}
-		objects, err := meta.ExtractList(of.list)
-		b.miss(of.name, err)
+		objects, err := meta.ExtractList(kind.list)
+		b.miss(kind.name, err)
 		var text strings.Builder
 		for _, o := range objects {
 			o, is := o.(client.Object)
@@ -257,11 +257,11 @@ func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
 			}
 			hideValues(o)
 			fields, err := b.secrets.hideIn(o)
-			b.miss(of.name, err)
+			b.miss(kind.name, err)
 			manifest, err := cli.YAML(fields)
-			b.miss(of.name, err)
+			b.miss(kind.name, err)
 			text.WriteString("---\n" + string(manifest))
 		}
-		b.add("objects/"+of.name+".yaml", of.about, []byte(text.String()))
+		b.add("objects/"+kind.name+".yaml", kind.about, []byte(text.String()))
 	}
 }

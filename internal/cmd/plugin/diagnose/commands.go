@@ -22,10 +22,10 @@ func doctorCommand(s *cli.Session) *cobra.Command {
 	var all, live bool
 	cmd := &cobra.Command{
 		Use:   "doctor [CLUSTER]",
-		Short: "Find what may go wrong with a cluster",
-		Long: fmt.Sprintf(`Find what may go wrong with a cluster: %d checks of its members, nodes, disks, network, certificates, versions and
+		Short: "Check a cluster for problems and risks",
+		Long: fmt.Sprintf(`Check a cluster for problems and risks: %d checks of its members, nodes, disks, network, certificates, versions and
 backups. Without a name, check all clusters of the namespace, and show the worst first. For more than %d clusters, use
-what the operator has recorded instead of asking their members.
+the recorded status instead of querying the members.
 
 Exit codes:
   0  no problem and no warning
@@ -34,8 +34,8 @@ Exit codes:
 		Example: `  kubectl etcd doctor demo
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
-		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, `list` on `etcdclusters`. Without these rights, " +
-			"some checks are left out: `list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
+		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
+			"some checks are skipped: `list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := examineAll(cmd.Context(), s, args, all, live)
@@ -50,7 +50,7 @@ Exit codes:
 	}
 	cli.OutputFlag(cmd, &output, "text", "json", "yaml")
 	cmd.Flags().BoolVarP(&all, "all-namespaces", "A", false, "Check the clusters of all namespaces")
-	cmd.Flags().BoolVar(&live, "live", false, "Ask the members of every cluster, however many clusters there are")
+	cmd.Flags().BoolVar(&live, "live", false, "Query the members of every cluster, however many clusters there are")
 	return cmd
 }
 
@@ -58,15 +58,14 @@ func supportBundleCommand(s *cli.Session) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "support-bundle CLUSTER",
-		Short: "Collect what others need to help you, in one file",
-		Long: `Collect what others need to help you, in one file: objects, Events, logs and metrics of a cluster, and the decision of
-the operator with its reason.
+		Short: "Collect diagnostics of a cluster into one file",
+		Long: `Collect diagnostics of a cluster into one file: objects, Events, logs, metrics, and the operator's current decision.
 
-The file has no values of Secrets, and no keys or values of the data: those are cut out of etcd's logs. The values of
-spec.env and spec.extraArgs, and the logins and queries of URLs, are cut out too. It has names and addresses, and the
-manifests of Pods. README.txt in it lists the content. Read it before you pass it on.`,
+The bundle contains no Secret values. etcd keys and values are redacted from the logs, as are the values of spec.env and
+spec.extraArgs, and credentials and query strings in URLs. It does contain names, addresses and Pod manifests.
+Its README.txt lists the contents. Review it before sharing.`,
 		Example: `  kubectl etcd support-bundle demo`,
-		Annotations: cli.RequiresRights(cli.ReadRights + ". Further rights add more to the file: `get` on core `pods/log`, `list` on core " +
+		Annotations: cli.RequiresRights(cli.ReadRights + ". Optional, for a fuller bundle: `get` on core `pods/log`, `list` on core " +
 			"`events`, `secrets`, `configmaps`, `persistentvolumeclaims`, `services`, `resourcequotas` and `limitranges`"),
 		Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -86,13 +86,13 @@ func (d *Report) noteError(doing string, err error) {
 	}
 }
 
-// readSurroundings reads the snapshot schedules, the ResourceQuotas and the autoscaler. Many users lack the rights for some of
-// these, so an error only becomes a note.
+// readSurroundings reads the snapshot schedules, ResourceQuotas and autoscaler. Many users lack permission for some of them,
+// so an error only becomes a note.
 func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	var quotas corev1.ResourceQuotaList
 	err := reader.List(ctx, &schedules, client.InNamespace(d.Namespace))
-	d.noteError("read the schedules of snapshots", err)
+	d.noteError("read the snapshot schedules", err)
 	subject.SchedulesKnown = err == nil
 	for i := range schedules.Items {
 		if schedules.Items[i].Spec.ClusterRef.Name == d.Name {
@@ -101,13 +101,14 @@ func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, sub
 	}
 	d.noteError("read the quotas of the namespace", reader.List(ctx, &quotas, client.InNamespace(d.Namespace)))
 	subject.Quotas = quotas.Items
-	// Most clusters have no autoscaler, so the lack of that right is not worth a note.
+	// Most clusters have no autoscaler, so a missing permission is not worth a note.
 	if subject.Autoscaler, err = autoscaler.Find(ctx, reader, subject.Cluster, subject.Now); !apierrors.IsForbidden(err) {
 		d.noteError("look for an autoscaler", err)
 	}
 }
 
-// readMovedServices looks in all namespaces if the user may, because a join can come from another one.
+// readMovedServices finds the Services that a join has redirected to the cluster. It searches all namespaces if permitted,
+// because the external etcd may have run in another one.
 func (d *Report) readMovedServices(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	services, err := observe.MovedServices(ctx, reader, subject.Cluster, "")
 	if apierrors.IsForbidden(err) {

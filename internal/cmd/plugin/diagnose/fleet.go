@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
 
-// maxLive is the largest number of clusters whose members are asked without --live. Each member takes two forwarded ports.
+// maxLive is the largest number of clusters whose members are queried without --live. Each member takes two forwarded ports.
 const maxLive = 10
 
 // examineAll checks the cluster that an argument names, or all of the namespace or of all namespaces.
@@ -69,7 +69,7 @@ func (l *ReportList) addClusters(ctx context.Context, s *cli.Session, obs *remot
 
 func (d *Report) rank() int {
 	if d.unreachable {
-		return 0 // it may be as bad as any
+		return 0 // an unknown state sorts as the worst
 	}
 	return doctor.Rank(d.Findings)
 }
@@ -95,9 +95,9 @@ func (d *Report) fail(err error) {
 	d.unreachable = true
 }
 
-// addRecorded asks no member, and needs no request for any single cluster.
+// addRecorded checks the clusters from their recorded status. It queries no member, and makes no per-cluster API request.
 func (l *ReportList) addRecorded(ctx context.Context, lists client.Reader, clusters []v1alpha2.EtcdCluster, now time.Time) {
-	l.Note = fmt.Sprintf("the state of these %d clusters is the one that the operator has recorded. To ask the members, and to check "+
+	l.Note = fmt.Sprintf("these %d clusters were checked from their recorded status. To query the members, and to check "+
 		"their clocks, history and zones, name a cluster or add --live", len(clusters))
 	for i := range clusters {
 		c := &clusters[i]

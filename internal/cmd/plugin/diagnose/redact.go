@@ -46,7 +46,7 @@ func keepOwnAnnotations(o client.Object) {
 	maps.DeleteFunc(o.GetAnnotations(), func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha2.GroupVersion.Group+"/") })
 }
 
-// hideSettings is for a Pod that belongs to no etcd cluster. It keeps only the names, images, ports and resources of the containers,
+// hideSettings redacts a Pod that belongs to no etcd cluster. It keeps only the names, images, ports and resources of the containers,
 // because arguments, URLs and probes can contain passwords.
 func hideSettings(pod *corev1.Pod) {
 	pod.Annotations = nil
@@ -58,7 +58,7 @@ func hideSettings(pod *corev1.Pod) {
 	}
 }
 
-// hideFlags cuts the values of the flags of etcd that may come from spec.extraArgs. A Pod may have flags that no spec has any more.
+// hideFlags redacts the values of etcd flags that may come from spec.extraArgs. An outdated Pod may have flags that the spec no longer has.
 func hideFlags(pod *corev1.Pod) {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		for _, words := range [][]string{c.Command, c.Args} {
@@ -76,7 +76,7 @@ func hideFlags(pod *corev1.Pod) {
 	}
 }
 
-// fieldsWithKeys are the fields of etcd's log that contain keys: requests that took long, and traces of them.
+// fieldsWithKeys are the fields of etcd's log that contain keys: slow requests and their traces.
 var fieldsWithKeys = []string{"request", "detail", "steps", "key", "range_end", "response"}
 
 // fieldsWithVariables are the fields in which etcd logs its arguments, and the environment variables that it uses or does not know.
@@ -85,7 +85,7 @@ var fieldsWithVariables = []string{"variable-value", "environment-variable", "ar
 // quotedKey matches keys and values in the text of a request.
 var quotedKey = regexp.MustCompile(`\b(key|range_end|value)(:|=) ?"([^"\\]|\\.)*"`)
 
-// cutKeys removes the keys and values of users from a line of etcd's log. Such a line is a timestamp, followed by a JSON object.
+// cutKeys removes user keys and values from a line of etcd's log. Such a line is a timestamp, followed by a JSON object.
 func cutKeys(line string) string {
 	cut := func(text string) string { return quotedKey.ReplaceAllString(text, `$1$2(cut)`) }
 	begin := strings.IndexByte(line, '{')

@@ -15,15 +15,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// minSecretLength spares values such as "1" or "true", which also occur by chance, when values are cut out of free text.
+// minSecretLength is the length of the shortest value that is redacted from free text. Values such as "1" or "true" occur by chance.
 const minSecretLength = 8
 
 var (
 	// encodedSettings matches variables and flags in the JSON of an annotation or argument.
 	encodedSettings = regexp.MustCompile(`"(env|extraArgs)":\s*(\[([^"\]]|"([^"\\]|\\.)*")*\]|\{([^"}]|"([^"\\]|\\.)*")*\})`)
-	// urlLogin also matches a password with a slash, because errors quote such invalid URLs.
+	// urlLogin matches credentials in a URL, even a password with a slash, because errors quote such invalid URLs.
 	urlLogin = regexp.MustCompile(`://([^\s"/:]*:[^\s",]*|[^\s"/]*)@`)
-	// urlQuery matches where signed URLs have their tokens. JSON may have an escaped "&" there.
+	// urlQuery matches a query string, which holds the token of a signed URL. In JSON, "&" may be escaped.
 	urlQuery = regexp.MustCompile(`(://[^\s"?]*)\?([^\s"'\\]|\\+u0026)+`)
 )
 
@@ -39,7 +39,7 @@ func (v *secretValues) hideIn(o client.Object) (any, error) {
 	}
 	_, isPod := o.(*corev1.Pod)
 	rewriteTexts(fields, "", func(path, text string) string {
-		if isSetting(path) && (!isPod || strings.Contains(text, "@")) { // of the other variables in Pods, only a proxy has a login
+		if isSetting(path) && (!isPod || strings.Contains(text, "@")) { // in Pods, only a proxy URL adds credentials
 			v.remember(path, text)
 		}
 		return text
@@ -77,7 +77,7 @@ func (v *secretValues) remember(path, value string) {
 	}
 }
 
-// cutFrom cuts the remembered values, and the logins and tokens in URLs. It begins with the longest value, which may contain another one.
+// cutFrom redacts the remembered values, and credentials and tokens in URLs. The longest value goes first, as it may contain another.
 func (v *secretValues) cutFrom(text string) string {
 	for _, value := range slices.SortedFunc(maps.Keys(v.replacements), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
 		text = strings.ReplaceAll(text, value, v.replacements[value])

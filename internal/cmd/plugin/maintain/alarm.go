@@ -33,11 +33,11 @@ func alarmCommand(s *cli.Session) *cobra.Command {
 				}
 				return nil
 			}))
-	disarmCmd := disarm.Command("disarm CLUSTER", "Disarm the alarm NOSPACE",
-		`Disarm the alarm NOSPACE, so that etcd accepts writes again. The operator does that by itself as soon as every member
-has room. Free some space first, or the alarm comes back: see "kubectl etcd defrag" and "kubectl etcd compact".
+	disarmCmd := disarm.Command("disarm CLUSTER", "Disarm the NOSPACE alarm",
+		`Disarm the NOSPACE alarm, so that etcd accepts writes again. The operator does this automatically as soon as every member
+has space. Free some space first, or the alarm comes back: see "kubectl etcd defrag" and "kubectl etcd compact".
 
-The alarm CORRUPT is not disarmed: the operator compares the data, and replaces the member that differs.`,
+The CORRUPT alarm is not disarmed: the operator compares the data, and replaces the member that differs.`,
 		"  kubectl etcd alarm disarm demo", func(ctx context.Context, o *remote.Observation) error { return disarmAlarms(ctx, s, o) })
 	s.DryRunFlag(disarmCmd)
 	cmd.AddCommand(disarmCmd)

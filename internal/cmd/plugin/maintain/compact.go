@@ -19,9 +19,9 @@ func compactCommand(s *cli.Session) *cobra.Command {
 	m := &cli.Target{Session: s}
 	var keep int64
 	var yes bool
-	cmd := m.Command("compact CLUSTER", "Drop the history of the keys",
-		`Drop the history of the keys: all values that were overwritten or deleted. The present values stay. Clients that watch
-or read older revisions get an error. Then "kubectl etcd defrag" returns the space to the volumes.
+	cmd := m.Command("compact CLUSTER", "Compact the key history",
+		`Compact the key history: discard all overwritten and deleted values. Current values are kept. Clients that watch or
+read a compacted revision get an error. Afterwards, "kubectl etcd defrag" returns the space to the volumes.
 
 If a continuous backup may still need this history, the command warns. On a terminal, it also asks first.
 
@@ -41,22 +41,22 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 			}
 			revision := status.Revision - keep
 			if revision < 1 {
-				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to drop.\n", ui.Number(status.Revision))
+				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to compact.\n", ui.Number(status.Revision))
 				return err
 			}
 			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
 			if m.DryRun {
-				return m.Would("drop the history before revision %s", ui.Number(revision))
+				return m.Would("compact the history before revision %s", ui.Number(revision))
 			}
-			if risksGap && !yes && m.IsInteractive() { // a script that stops here lets the database fill
-				if err := m.Confirm(ctx, "Drop the history anyway?"); err != nil {
+			if risksGap && !yes && m.IsInteractive() { // never block a script: the database could fill up
+				if err := m.Confirm(ctx, "Compact anyway?"); err != nil {
 					return err
 				}
 			}
 			if err := to.Compact(ctx, revision); err != nil && !errors.Is(err, etcd.ErrCompacted) {
 				return fmt.Errorf("compact revision %d: %w", revision, err)
 			}
-			_, err = fmt.Fprintf(m.Out, "The history before revision %s is dropped.\n", ui.Number(revision))
+			_, err = fmt.Fprintf(m.Out, "The history before revision %s is compacted.\n", ui.Number(revision))
 			return err
 		})
 	cmd.Flags().Int64Var(&keep, "keep", 0, "How many of the newest revisions to keep")
@@ -65,7 +65,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 	return cmd
 }
 
-// warnOfGaps names the archives that may lack changes before revision, and reports whether there are any.
+// warnOfGaps warns about each archive that may not have reached revision yet, and reports whether there is one.
 func warnOfGaps(ctx context.Context, m *cli.Target, c *v1alpha2.EtcdCluster, revision int64) (found bool) {
 	schedules, err := backup.SchedulesOf(ctx, m.Observer.Reader, c.Namespace, c.Name)
 	if err != nil { // many users may not list schedules

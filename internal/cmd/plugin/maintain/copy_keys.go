@@ -31,7 +31,7 @@ func copyKeysCommand(s *cli.Session) *cobra.Command {
 		Short: "Copy keys from one cluster to another, for example deleted ones from a restored snapshot",
 		Long: `Copy the keys that begin with a prefix from one cluster to another one in the same namespace.
 
-Keys that exist in the second cluster stay as they are, unless you add --overwrite. Keys with a lease are not copied: they
+Keys that already exist in TO are skipped, unless you add --overwrite. Keys with a lease are not copied: they
 would never expire.`,
 		Example: `  kubectl etcd copy-keys demo-old demo --prefix /app/
   kubectl etcd copy-keys demo-old demo --prefix /app/settings --overwrite`,
@@ -57,7 +57,7 @@ would never expire.`,
 			return errors.Join(err, k.Say(k.Out, "%s\n", k.summary(args[0], args[1])))
 		},
 	}
-	cmd.Flags().StringVar(&k.prefix, "prefix", "", `Beginning of the names of the keys; "" copies all keys`)
+	cmd.Flags().StringVar(&k.prefix, "prefix", "", `Key prefix; "" copies all keys`)
 	cmd.Flags().BoolVar(&k.overwrite, "overwrite", false, "Replace the values of keys that exist")
 	_ = cmd.MarkFlagRequired("prefix") // fails only for a flag that does not exist
 	s.DryRunFlag(cmd)
@@ -128,23 +128,23 @@ func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyCopier) error {
 	if err := to.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) { exists[string(kv.Key)] = true }); err != nil {
 		return err
 	}
-	var added, replaced, leftOut int64
+	var added, replaced, skipped int64
 	err := from.ReadPrefix(ctx, k.prefix, func(kv etcd.KeyValue) {
 		switch {
 		case kv.Lease != 0:
-			leftOut++
+			skipped++
 		case !exists[string(kv.Key)]:
 			added++
 		case k.overwrite:
 			replaced++
 		default:
-			leftOut++
+			skipped++
 		}
 	})
 	if err != nil {
 		return err
 	}
-	return k.Would("copy keys: %s new, %s overwritten, %s left out", ui.Number(added), ui.Number(replaced), ui.Number(leftOut))
+	return k.Would("copy keys: %s new, %s overwritten, %s skipped", ui.Number(added), ui.Number(replaced), ui.Number(skipped))
 }
 
 // summary says how many keys were copied.
@@ -152,15 +152,15 @@ func (k *keyCopy) summary(from, to string) string {
 	text := fmt.Sprintf("Keys from %s to %s: %s copied", from, to, ui.Number(k.copied))
 	switch {
 	case k.existing == 1:
-		text += "; 1 exists already and stays as it is"
+		text += "; 1 already exists and is unchanged"
 	case k.existing > 1:
-		text += fmt.Sprintf("; %s exist already and stay as they are", ui.Number(k.existing))
+		text += fmt.Sprintf("; %s already exist and are unchanged", ui.Number(k.existing))
 	}
 	switch {
 	case k.leased == 1:
-		text += "; 1 with a lease is left out"
+		text += "; 1 with a lease is skipped"
 	case k.leased > 1:
-		text += fmt.Sprintf("; %s with a lease are left out", ui.Number(k.leased))
+		text += fmt.Sprintf("; %s with a lease are skipped", ui.Number(k.leased))
 	}
 	return text
 }

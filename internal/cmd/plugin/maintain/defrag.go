@@ -27,16 +27,16 @@ type defragRequest struct {
 
 func defragCommand(s *cli.Session) *cobra.Command {
 	m := &defragRequest{Target: cli.Target{Session: s}}
-	cmd := m.Command("defrag CLUSTER", "Return the free space of the databases to the volumes",
-		`Return the free space of the databases to the volumes: one member after the other, and the leader last, after another
-member has taken over. A member answers no requests meanwhile, for a time that grows with its data.
+	cmd := m.Command("defrag CLUSTER", "Defragment the members, to reclaim disk space",
+		`Defragment the members, to reclaim disk space: one at a time, and the leader last, after a leadership transfer.
+A member serves no requests while it is defragmented. The duration grows with its data.
 
-The command creates an EtcdDefrag, and follows it. The operator then makes drains wait. In a cluster of three or more with
-over 64 MiB of data, it also takes each member out of the client Service first, and restarts its container, so that clients leave.
-If no operator runs, or you may not create that object, the command warns, and defragments the members itself.
+The command creates an EtcdDefrag, and waits for it. The operator blocks node drains meanwhile. With three or more members
+and over 64 MiB of data, it first removes each member from the client Service, and restarts its container to disconnect clients.
+If no operator runs, or you lack permission to create an EtcdDefrag, the command warns, and defragments the members itself.
 
-The command begins only if all members are healthy, none is being evicted or has to restart with new settings, no
-snapshot is being taken, and the operator defragments none. Each volume needs room for a copy of the data.`,
+The command starts only if all members are healthy, no eviction or rollout is pending, and no snapshot or other
+defragmentation is running. Each volume needs free space for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
@@ -75,7 +75,7 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 	if err := m.checkProbes(o); err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. So clients of the Service wait for each member, and you must drain no node.\n", obstacle)
+	_, _ = fmt.Fprintf(m.ErrOut, "Warning: %v. Defragmenting directly: client requests stall on each member. Do not drain nodes.\n", obstacle)
 	return m.defragmentDirectly(ctx, o)
 }
 
@@ -98,7 +98,7 @@ func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observ
 	return nil
 }
 
-// mayDefragment returns an error if it is unsafe to defragment now. A member answers no requests while it is defragmented.
+// mayDefragment returns an error if it is unsafe to defragment now. A member serves no requests while it is defragmented.
 func (m *defragRequest) mayDefragment(ctx context.Context, o *remote.Observation) error {
 	activities, err := observe.ReadActivities(ctx, m.Observer.Reader, o.Cluster)
 	if err != nil {
@@ -115,13 +115,13 @@ func (m *defragRequest) mayDefragment(ctx context.Context, o *remote.Observation
 
 // defragObstacle returns an error if one of the chosen members cannot be defragmented.
 func (m *defragRequest) defragObstacle(o *remote.Observation) error {
-	targets, standing := plan.SelectDefragTargets(o.Planned, plan.DefragRule{All: true})
-	if standing.Reason != "" {
-		return errors.New(standing.Message)
+	targets, blocked := plan.SelectDefragTargets(o.Planned, plan.DefragRule{All: true})
+	if blocked.Reason != "" {
+		return errors.New(blocked.Message)
 	}
 	for _, t := range targets {
 		if t.Fail != "" && (m.Pod == "" || m.Pod == t.Name) {
-			return fmt.Errorf("%s is not defragmented: %s", t.Name, t.Message)
+			return fmt.Errorf("%s cannot be defragmented: %s", t.Name, t.Message)
 		}
 	}
 	return nil
@@ -157,10 +157,11 @@ func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation
 
 // awaitAnswer waits until a member serves linearizable reads again. Only then may the next member be defragmented.
 func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, err error) {
-	const patience = time.Minute
-	failed := error(nil)
-	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
-		if failed = member.Read(ctx); failed == nil {
+	const timeout = time.Minute
+	var failed error
+	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, timeout, true, func(ctx context.Context) (bool, error) {
+		failed = member.Read(ctx)
+		if failed == nil {
 			status, failed = member.Status(ctx)
 		}
 		return failed == nil, nil

@@ -19,20 +19,20 @@ import (
 )
 
 const (
-	// keepDefragFor is how long the EtcdDefrag of the command stays after its end, in seconds.
+	// keepDefragFor is the ttlSecondsAfterFinished of the command's EtcdDefrag.
 	keepDefragFor = 3600
-	// defragPatience is longer than the probes allow for all members of a cluster.
+	// defragPatience exceeds the total time that the liveness probes allow for defragmenting all members.
 	defragPatience = 3 * time.Hour
-	// quietFor is how long a message has to stand to be printed. Many pass within a second while a member restarts.
+	// quietFor is how long a status message must persist before it is printed. Many last under a second while a member restarts.
 	quietFor = 30 * time.Second
 
-	noFurtherMember = "A member that has begun is finished, and no other begins"
+	noFurtherMember = "A running defragmentation finishes, and the remaining members are skipped"
 )
 
-// askOperator creates an EtcdDefrag. It returns an error if the operator cannot do the work.
+// askOperator builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
 func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
 	if o.OperatorAbsentFor > 0 || o.Planned.Disabled {
-		return nil, errors.New("no operator works on this cluster")
+		return nil, errors.New("no operator is reconciling this cluster")
 	}
 	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}
 	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(keepDefragFor))}
@@ -44,18 +44,18 @@ func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *
 	if err := kube.Create(ctx, trial, client.DryRunAll); err != nil {
 		return nil, fmt.Errorf("cannot create an EtcdDefrag: %s", remote.ShortError(err))
 	}
-	if len(trial.Spec.Members) != len(defrag.Spec.Members) {
+	if len(trial.Spec.Members) != len(defrag.Spec.Members) { // an older CRD prunes spec.members
 		return nil, errors.New("the operator is too old to defragment a single member")
 	}
 	return defrag, nil
 }
 
-// carryOut creates an EtcdDefrag and reports its progress. If the command ends first, it begins with no further member.
+// carryOut creates the EtcdDefrag and reports its progress. If the command is interrupted, it deletes the EtcdDefrag.
 func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	if err := createDefrag(ctx, kube, defrag); err != nil {
 		return fmt.Errorf("create an EtcdDefrag: %w", err)
 	}
-	_, _ = fmt.Fprintf(m.ErrOut, "The operator carries out EtcdDefrag %s.\n", defrag.Name)
+	_, _ = fmt.Fprintf(m.ErrOut, "The operator is running EtcdDefrag %s.\n", defrag.Name)
 	progress := &defragProgress{defragRequest: m, since: m.Clock.Now()}
 	err := m.Await(ctx, max(m.Timeout, defragPatience), func() (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(defrag), defrag); err != nil {
@@ -75,23 +75,23 @@ func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag
 	return nil
 }
 
-// createDefrag waits for the answer even if the command ends, because withdraw needs the generated name.
+// createDefrag waits for the response even if ctx is cancelled, because the cleanup needs the generated name.
 func createDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-	defer end()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
 	return kube.Create(ctx, defrag)
 }
 
 func (m *defragRequest) withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
-	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-	defer end()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
 	if err := client.IgnoreNotFound(kube.Delete(ctx, defrag)); err != nil {
-		return fmt.Errorf("it goes on until you delete it: %w", err)
+		return fmt.Errorf("the EtcdDefrag continues until you delete it: %w", err)
 	}
-	_, _ = fmt.Fprintf(m.ErrOut, "EtcdDefrag %s is withdrawn. %s.\n", defrag.Name, noFurtherMember)
+	_, _ = fmt.Fprintf(m.ErrOut, "EtcdDefrag %s is cancelled. %s.\n", defrag.Name, noFurtherMember)
 	return nil
 }
 
@@ -111,13 +111,15 @@ func (p *defragProgress) report(status v1alpha2.EtcdDefragStatus) {
 			continue
 		}
 		_ = p.printResult(member.Name, member.DBSizeBefore, member.DBSizeAfter, p.Clock.Since(p.since))
-		p.printed, p.since = append(p.printed, member.Name), p.Clock.Now()
+		p.printed = append(p.printed, member.Name)
+		p.since = p.Clock.Now()
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha2.ConditionReady)
 	switch {
 	case ready == nil:
 	case ready.Message != p.message:
-		p.message, p.messageSince = ready.Message, p.Clock.Now()
+		p.message = ready.Message
+		p.messageSince = p.Clock.Now()
 	case !p.messageSince.IsZero() && p.Clock.Since(p.messageSince) >= quietFor:
 		_, _ = fmt.Fprintln(p.ErrOut, p.message)
 		p.messageSince = time.Time{}

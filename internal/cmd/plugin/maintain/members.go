@@ -15,8 +15,8 @@ import (
 
 func membersCommand(s *cli.Session) *cobra.Command {
 	m := &cli.Target{Session: s}
-	return m.Command("members CLUSTER", "List the members as etcd knows them",
-		"List the members as etcd knows them, with their addresses. \"kubectl etcd status\" shows their health.",
+	return m.Command("members CLUSTER", "Show etcd's member list",
+		"Show etcd's member list, with peer and client URLs. \"kubectl etcd status\" shows member health.",
 		"  kubectl etcd members demo",
 		func(_ context.Context, o *remote.Observation) error {
 			if o.State.MemberList == nil {

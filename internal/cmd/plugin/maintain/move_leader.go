@@ -19,9 +19,9 @@ import (
 func moveLeaderCommand(s *cli.Session) *cobra.Command {
 	m, to := &cli.Target{Session: s}, ""
 	var cmd *cobra.Command
-	cmd = m.Command("move-leader CLUSTER", "Make another member the leader",
-		`Make another member the leader. Clients notice nothing. Without --to, the command chooses the member as the operator does.
-The operator may move the lead again later, for example before it restarts the leader.`,
+	cmd = m.Command("move-leader CLUSTER", "Transfer leadership to another member",
+		`Transfer leadership to another member. Clients are not affected. Without --to, the target is chosen as by the operator.
+The operator may transfer leadership again later, for example before it restarts the leader.`,
 		`  kubectl etcd move-leader demo
   kubectl etcd move-leader demo --to demo-c9qpd`, func(ctx context.Context, o *remote.Observation) error {
 			leader, chosen := o.State.Leader(), cmd.Flags().Changed("to")
@@ -31,13 +31,13 @@ The operator may move the lead again later, for example before it restarts the l
 			case leader == nil:
 				return fmt.Errorf("%[1]s has no leader: see kubectl etcd status %[1]s", o.Cluster.Name)
 			case m.Pod != "" && leader.Object.Name != m.Pod:
-				return m.Say(m.Out, "%s does not lead: nothing to do.\n", m.Pod)
+				return m.Say(m.Out, "%s is not the leader: nothing to do.\n", m.Pod)
 			case chosen:
 				return moveLeaderTo(ctx, s, o, o.State.Find(to))
 			}
 			return moveLeaderAway(ctx, s, o)
 		})
-	cmd.Flags().StringVar(&to, "to", "", "Name of the member that is to lead. It must be a healthy voter, and not slow unless the leader is")
+	cmd.Flags().StringVar(&to, "to", "", "Name of the new leader. It must be a healthy voter, and not slow unless the leader is")
 	cmd.Flags().Lookup("pod").Usage = "Name of a member's Pod: do nothing unless this member is the leader. " +
 		"The name of the cluster can then be left out"
 	cmd.Aliases = []string{"forfeit-leadership"}
@@ -46,13 +46,13 @@ The operator may move the lead again later, for example before it restarts the l
 }
 
 const (
-	leadMoved     = "%s leads now, instead of %s.\n"
-	leadWouldMove = "move the lead from %s to %s"
+	leadMoved     = "%s is now the leader, instead of %s.\n"
+	leadWouldMove = "transfer leadership from %s to %s"
 )
 
 func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) error {
 	if o.Planned.Voters() < 2 {
-		return errors.New("the leader is the only voter, so no other member can lead")
+		return errors.New("the leader is the only voter, so leadership cannot be transferred")
 	}
 	leader := o.State.Leader()
 	if s.DryRun {
@@ -64,7 +64,7 @@ func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) 
 	}
 	switch next, err := handOver(ctx, o, leader); {
 	case errors.Is(err, etcd.ErrNotLeader):
-		return s.Say(s.Out, "%s no longer leads: nothing to do.\n", leader.Object.Name)
+		return s.Say(s.Out, "%s is no longer the leader: nothing to do.\n", leader.Object.Name)
 	case err != nil:
 		return err
 	case next == "":
@@ -75,31 +75,31 @@ func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) 
 }
 
 func noOtherLeader(o *remote.Observation) error {
-	return fmt.Errorf("%s still leads, because no other voter is healthy: see kubectl etcd status %s",
+	return fmt.Errorf("%s is still the leader, because no other voter is healthy: see kubectl etcd status %s",
 		o.State.Leader().Object.Name, o.Cluster.Name)
 }
 
 func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to *observe.Member) error {
 	leader, name := o.State.Leader(), to.Object.Name
 	if to == leader {
-		return s.Say(s.Out, "%s leads already: nothing to do.\n", name)
+		return s.Say(s.Out, "%s is already the leader: nothing to do.\n", name)
 	}
 	if why := whyUnfitToLead(o, to); why != "" {
-		return fmt.Errorf("%s cannot lead, because it %s: see kubectl etcd status %s", name, why, o.Cluster.Name)
+		return fmt.Errorf("%s cannot become leader, because it %s: see kubectl etcd status %s", name, why, o.Cluster.Name)
 	}
 	if s.DryRun {
 		return s.Would(leadWouldMove, leader.Object.Name, name)
 	}
 	switch err := transfer(ctx, leader, to); {
 	case errors.Is(err, etcd.ErrNotLeader):
-		return fmt.Errorf("%s has lost the lead meanwhile: run the command again", leader.Object.Name)
+		return fmt.Errorf("%s has lost leadership meanwhile: run the command again", leader.Object.Name)
 	case err != nil:
 		return err
 	}
 	return s.Say(s.Out, leadMoved, name, leader.Object.Name)
 }
 
-// whyUnfitToLead returns what keeps a member from leading, or "". All writes wait while such a member fails to take over.
+// whyUnfitToLead returns why m cannot become leader, or "". A transfer to such a member would block all writes until it fails.
 func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	i := slices.Index(o.State.Members, m)
 	if i < 0 {

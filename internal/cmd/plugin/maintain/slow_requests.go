@@ -26,7 +26,7 @@ import (
 const (
 	// defaultSlowRequest is etcd's default for --warning-unary-request-duration, and the fixed value of 3.5.
 	defaultSlowRequest = 300 * time.Millisecond
-	// The limits of one log.
+	// Limits for reading one container log.
 	maxLogLines = 50_000
 	maxLogBytes = 64 << 20
 )
@@ -36,7 +36,7 @@ type SlowRequest struct {
 	Method   string `json:"method"`
 	Key      string `json:"key,omitempty"` // absent for transactions
 	RangeEnd string `json:"rangeEnd,omitempty"`
-	Bytes    int64  `json:"bytes"` // of request and answer
+	Bytes    int64  `json:"bytes"` // of request and response
 
 	from  netip.Addr // invalid if etcd does not know it
 	began time.Time
@@ -60,7 +60,8 @@ type requestStats struct {
 // into the output, whatever etcd logs.
 var leadingKeys = regexp.MustCompile(`^key: *("(?:[^"\\]|\\.)*")(?: +range_end: *("(?:[^"\\]|\\.)*"))?`)
 
-// parseSlowRequest returns false for other lines. At the level debug, etcd logs all requests, and only those above slow count.
+// parseSlowRequest parses a "request stats" line, and returns false for any other. At level debug, etcd logs all requests,
+// so only those that took longer than slow count.
 func parseSlowRequest(line []byte, slow time.Duration) (SlowRequest, bool) {
 	var stats requestStats
 	if json.Unmarshal(line, &stats) != nil || stats.Message != "request stats" {
@@ -68,7 +69,8 @@ func parseSlowRequest(line []byte, slow time.Duration) (SlowRequest, bool) {
 	}
 	took, badDuration := time.ParseDuration(stats.Took)
 	began, badTime := time.Parse("2006-01-02T15:04:05Z0700", stats.Began)
-	if badDuration != nil || badTime != nil || stats.Level == "debug" && took <= slow {
+	isFast := stats.Level == "debug" && took <= slow
+	if badDuration != nil || badTime != nil || isFast {
 		return SlowRequest{}, false
 	}
 	r := SlowRequest{Method: path.Base(stats.Method), Bytes: max(stats.RequestSize, 0) + max(stats.ResponseSize, 0), began: began, took: took}
@@ -82,7 +84,7 @@ func parseSlowRequest(line []byte, slow time.Duration) (SlowRequest, bool) {
 	return r, true
 }
 
-// loggedKey gives a quoted key one form: 3.5 and 3.6 log bytes in octal, and 3.7 in hexadecimal.
+// loggedKey normalizes a quoted key: 3.5 and 3.6 log bytes in octal, and 3.7 in hexadecimal.
 func loggedKey(quoted string) string {
 	key, _ := strconv.Unquote(quoted) // a key that cannot be read is left out
 	return escapeKey(key)
@@ -124,7 +126,7 @@ func (l *logSearch) readAll(ctx context.Context, members []corev1.Pod) error {
 			logs++
 			switch err := l.read(ctx, pod, previous); {
 			case apierrors.IsForbidden(err):
-				return fmt.Errorf("--clients needs the right to get pods/log in namespace %s: %w", pod.Namespace, err)
+				return fmt.Errorf("--clients needs permission to get pods/log in namespace %s: %w", pod.Namespace, err)
 			case err != nil:
 				failures = append(failures, err)
 				l.notes = append(l.notes, "cannot "+err.Error())
@@ -148,7 +150,7 @@ func (l *logSearch) logsOf(pod *corev1.Pod) []bool {
 	if ended == nil || l.Clock.Since(ended.FinishedAt.Time) > l.since {
 		return []bool{false}
 	}
-	l.notes = append(l.notes, fmt.Sprintf("etcd in %s ended %s ago (%s): the log lacks the requests that were running then",
+	l.notes = append(l.notes, fmt.Sprintf("etcd in %s exited %s ago (%s): the log lacks the requests that were running then",
 		pod.Name, ui.Between(ended.FinishedAt.Time, l.Clock.Now()), ui.OrDash(ended.Reason)))
 	if container.State.Waiting != nil { // until the next start, both logs are the same
 		return []bool{true}

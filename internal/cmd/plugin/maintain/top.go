@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
 
-// MemberLoad is what a member did in the last seconds.
+// MemberLoad is the load of a member during the last refresh interval.
 type MemberLoad struct {
 	Name   string `json:"name"`
 	Leader bool   `json:"leader,omitempty"`
@@ -32,14 +32,14 @@ type MemberLoad struct {
 	// SlowWrites is how many requests took more than 100 ms to apply, or more than spec.options.warningApplyDuration if that is set.
 	SlowWrites int `json:"slowWrites"`
 	Watchers   int `json:"watchers"`
-	// Lag is how many entries of the leader's log the member has not applied.
+	// Lag is how many entries of the leader's Raft log the member has not applied.
 	Lag int64 `json:"lag"`
 	// CPUMillicores is what etcd has used, and CPULimitMillicores its limit, if it has one.
 	CPUMillicores      int64 `json:"cpuMillicores"`
 	CPULimitMillicores int64 `json:"cpuLimitMillicores,omitempty"`
 	// LacksCPU is CPULimit or Overloaded if the durations include a wait for CPU.
 	LacksCPU fitness.Cause `json:"lacksCPU,omitempty"`
-	// The 99th percentiles of writing to the log and to the database, and the mean round trip to the other members. Each is absent if there
+	// The 99th percentiles of WAL fsync and backend commit latency, and the mean round trip to the other members. Each is absent if there
 	// was no such operation.
 	LogMilliseconds      float64 `json:"logMilliseconds,omitempty"`
 	DatabaseMilliseconds float64 `json:"databaseMilliseconds,omitempty"`
@@ -55,18 +55,18 @@ type ClusterLoad struct {
 	Members         []MemberLoad `json:"members"`
 }
 
-const topHelp = `Show what the members do now: requests, writes, slow disks and networks. The figures are those of the last two
-seconds. Until you stop it, the command updates them; without a terminal, or with --once, it shows them once.
+const topHelp = `Show the current load of the members: requests, writes, disk and network latency. The values cover the last two
+seconds, and refresh until you interrupt the command. Without a terminal, or with --once, they are printed once.
 
 Columns:
-  REQUESTS/S  requests of clients per second
+  REQUESTS/S  client requests per second
   WRITES/S    changes that the member applied per second
   SLOW        how many requests took more than 100 ms to apply (or more than spec.options.warningApplyDuration)
   WATCHERS    how many watches are open on the member
-  LAG         how many entries of the leader's log the member has not applied yet
-  CPU         millicores that etcd uses, and its limit; near the limit, the durations include the wait for CPU
-  LOG         duration of a write to the write-ahead log; etcd recommends at most 10 ms
-  DATABASE    duration of a write to the database; etcd recommends at most 25 ms
+  LAG         how many entries of the leader's Raft log the member has not applied yet
+  CPU         millicores that etcd uses, and its limit; near the limit, the latencies include the wait for CPU
+  LOG         WAL fsync latency; etcd recommends at most 10 ms
+  DATABASE    backend commit latency; etcd recommends at most 25 ms
   NETWORK     mean round trip to the other members; at most half the heartbeat interval is recommended
 LOG and DATABASE are 99th percentiles: one operation in a hundred takes longer. "-" means that there was no such operation.
 
@@ -91,7 +91,7 @@ func topCommand(s *cli.Session) *cobra.Command {
 	var f topFlags
 	cmd := &cobra.Command{
 		Use:   "top CLUSTER",
-		Short: "Show what the members do now: requests, writes, slow disks and networks",
+		Short: "Show the current load of the members: requests, writes, disk and network latency",
 		Long:  topHelp,
 		Example: `  kubectl etcd top demo
   kubectl etcd top demo -o json
@@ -120,7 +120,7 @@ func topCommand(s *cli.Session) *cobra.Command {
 		},
 	}
 	cli.OutputFlag(cmd, &f.output, "table", "json", "yaml")
-	cmd.Flags().BoolVar(&f.once, "once", false, "Show the figures once")
+	cmd.Flags().BoolVar(&f.once, "once", false, "Print once instead of refreshing")
 	cmd.Flags().BoolVar(&f.keys, "keys", false, "Show which keys are written now")
 	cmd.Flags().BoolVar(&f.clients, "clients", false, "Show which Pods sent slow requests")
 	cmd.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "With --keys: how long to watch")
@@ -148,7 +148,7 @@ func (f *topFlags) check(cmd *cobra.Command) error {
 	return f.grouping.check()
 }
 
-// notesText renders what the reader has to know about a result.
+// notesText renders the notes below a result.
 func notesText(notes []string, p ui.Page) string {
 	if len(notes) == 0 {
 		return ""
@@ -193,11 +193,11 @@ func loadView(ctx context.Context, m *cli.Target, args []string) (cli.View, erro
 	}, nil
 }
 
-// readCounters reads the counters of all members that answer.
+// readCounters reads the counters of all members that respond.
 func readCounters(ctx context.Context, m *cli.Target, o *remote.Observation) (map[string]etcd.Counters, error) {
 	all, err := remote.ForEachMember(ctx, o, m.ReadCounters)
 	if len(all) == 0 {
-		return nil, errors.Join(fmt.Errorf("no member of %[1]s has answered: see kubectl etcd status %[1]s", o.Cluster.Name), err)
+		return nil, errors.Join(fmt.Errorf("no member of %[1]s responded: see kubectl etcd status %[1]s", o.Cluster.Name), err)
 	}
 	return all, nil
 }
@@ -226,13 +226,13 @@ func loadOf(o *remote.Observation, before, now map[string]etcd.Counters) Cluster
 
 func millicores(cores float64) int64 { return int64(cores*1000 + 0.5) }
 
-// lackOfCPU takes an overload from the operator's verdict, because two seconds do not show one.
-func lackOfCPU(l etcd.Load, settings fitness.Settings, verdict fitness.Cause) fitness.Cause {
+// lackOfCPU returns why a member is short of CPU, or "". Overloaded comes from the recorded status: two seconds are too short to detect it.
+func lackOfCPU(l etcd.Load, settings fitness.Settings, recorded fitness.Cause) fitness.Cause {
 	switch {
 	case settings.CPULimit > 0 && l.CPU >= fitness.NearLimit*settings.CPULimit:
 		return fitness.CPULimit
-	case verdict == fitness.Overloaded:
-		return verdict
+	case recorded == fitness.Overloaded:
+		return recorded
 	}
 	return ""
 }
@@ -256,7 +256,7 @@ func (load ClusterLoad) cpuNotes() (notes []string) {
 		}
 	}
 	for _, cause := range slices.Sorted(maps.Keys(names)) {
-		notes = append(notes, fmt.Sprintf("the durations of %s include the wait for CPU: %s", strings.Join(names[cause], ", "), cause.Advice()))
+		notes = append(notes, fmt.Sprintf("the latencies of %s include the wait for CPU: %s", strings.Join(names[cause], ", "), cause.Advice()))
 	}
 	return notes
 }

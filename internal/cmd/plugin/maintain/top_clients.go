@@ -35,7 +35,7 @@ type SlowClient struct {
 	Sender   `json:",inline"`
 	Requests int         `json:"requests"`
 	Seconds  float64     `json:"seconds"`
-	Bytes    int64       `json:"bytes"` // of requests and answers
+	Bytes    int64       `json:"bytes"` // of requests and responses
 	Largest  SlowRequest `json:"largest"`
 }
 
@@ -100,17 +100,17 @@ func findMemberPods(ctx context.Context, s *cli.Session, kube client.Reader, nam
 	return c, pods.Items, nil
 }
 
-// podTenure is the time in which a Pod may have had its address. Kubernetes gives addresses to other Pods later.
+// podTenure is the period in which a Pod may have had its IP address. Kubernetes reuses the addresses of terminated Pods.
 type podTenure struct {
 	namespace, name string
-	from, until     time.Time // until is zero if the Pod has not ended
+	from, until     time.Time // until is zero if the Pod has not terminated
 }
 
-// addressBook knows the addresses of Pods, and of their nodes.
+// addressBook maps IP addresses to Pods and nodes.
 type addressBook struct {
 	pods  map[string][]podTenure
 	nodes map[string]string
-	only  string // the namespace, if the user may not list the Pods of all
+	only  string // the only namespace searched, if the user cannot list Pods cluster-wide
 }
 
 func (b *addressBook) read(ctx context.Context, kube client.Reader, namespace string) error {
@@ -131,7 +131,8 @@ func (b *addressBook) readPages(ctx context.Context, kube client.Reader) error {
 		for i := range page.Items {
 			b.add(&page.Items[i])
 		}
-		if next = page.Continue; next == "" {
+		next = page.Continue
+		if next == "" {
 			return nil
 		}
 	}
@@ -150,7 +151,7 @@ func (b *addressBook) add(pod *corev1.Pod) {
 	}
 }
 
-// endOf returns when a Pod has ended, or zero if it has not.
+// endOf returns when a Pod has terminated, or zero if it has not.
 func endOf(pod *corev1.Pod) (end time.Time) {
 	if !resource.HasEnded(pod) {
 		return end
@@ -164,7 +165,7 @@ func endOf(pod *corev1.Pod) (end time.Time) {
 	return end.Add(time.Second) // Kubernetes rounds times down
 }
 
-// senderOf returns who had the address of a request at its time.
+// senderOf returns the Pod or node that had the request's source address when the request began.
 func (b *addressBook) senderOf(r SlowRequest) Sender {
 	if !r.from.IsValid() {
 		return Sender{}
@@ -186,11 +187,11 @@ func (b *addressBook) explain(clients []SlowClient) (notes []string) {
 		case c.Pod != "":
 			continue
 		case c.Node != "":
-			note = "the address of a node stands for its Pods with hostNetwork, and for all clients behind its NAT"
+			note = "a node's address is shared by its hostNetwork Pods, and by all clients behind its NAT"
 		case c.isLocal():
 			note = "local requests come through port forwarding, etcd's HTTP gateway, a sidecar or a command in the member's Pod"
 		case b.only != "":
-			note = "you may not list the Pods of all namespaces, so only those of " + b.only + " are named"
+			note = "you lack permission to list Pods in all namespaces, so only those in " + b.only + " are named"
 		default:
 			note = "an address without a Pod belongs to a deleted Pod, to a client outside Kubernetes, or to a NAT"
 		}
@@ -218,7 +219,7 @@ func (s Sender) text() string {
 	return "(no Pod found)"
 }
 
-// groupBySender puts the client with the most data first. Time would mislead: under overload, the small requests of all others wait too.
+// groupBySender sums the requests per sender, sorted by bytes. Sorting by time would mislead: under overload, small requests are slow too.
 func groupBySender(requests []SlowRequest, book *addressBook) []SlowClient {
 	all := map[Sender]SlowClient{}
 	for _, r := range requests {

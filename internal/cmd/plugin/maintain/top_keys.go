@@ -22,7 +22,7 @@ import (
 const (
 	// maxWatchedBytes limits the load of "top --keys": a watch carries all values, through the API server.
 	maxWatchedBytes = 64 << 20
-	// revisionTimeout is how long the member may take to tell its revision.
+	// revisionTimeout is how long the member may take to report its revision.
 	revisionTimeout = 10 * time.Second
 )
 
@@ -35,7 +35,7 @@ type Writes struct {
 	Bytes   int64  `json:"bytes"` // of keys and values
 }
 
-// KeyLoad is the output of "top --keys". Its lists begin with the most changes.
+// KeyLoad is the output of "top --keys". Its lists are sorted by the number of changes, descending.
 type KeyLoad struct {
 	metav1.TypeMeta `json:",inline"`
 	Name            string   `json:"name"`
@@ -102,7 +102,7 @@ func (w *writeCounter) watch(ctx context.Context, s *cli.Session, from *observe.
 		return err
 	}
 	last, err := revisionOf(ctx, feed)
-	if written := last - first; written-w.revisions > max(written/5, 10) { // a few are always on their way
+	if written := last - first; written-w.revisions > max(written/5, 10) { // a few are always in flight
 		note := fmt.Sprintf("the watch fell behind: it got only %s of %s revisions", ui.Number(w.revisions), ui.Number(written))
 		w.notes = append(w.notes, note)
 	}
@@ -115,7 +115,7 @@ func revisionOf(ctx context.Context, feed etcd.Feed) (int64, error) {
 	return feed.Revision(ctx)
 }
 
-// runFor ends a call that runs until it fails. It returns nil if the call has lasted for the whole duration.
+// runFor runs a blocking call, and cancels it after duration. It returns an error only if the call fails earlier, or ctx is done.
 func runFor(ctx context.Context, s *cli.Session, duration time.Duration, call func(context.Context) error) (err error) {
 	running, stop := context.WithCancel(ctx)
 	var ended sync.WaitGroup

@@ -26,8 +26,8 @@ func usageCommand(s *cli.Session) *cobra.Command {
 		`Show which keys take the most space, grouped by the directories in their names. The command reads all keys from a follower,
 page by page, and prints no values. It has three tables:
 
-1. The sizes of the present keys and values, by directory.
-2. The parts of the member's database: present data, history and free space. "kubectl etcd compact" turns the history into
+1. The sizes of the current keys and values, by directory.
+2. The parts of the member's database: current data, history and free space. "kubectl etcd compact" turns the history into
 free space, and "kubectl etcd defrag" gives that back to the volume.
 3. The keys that were written most often since they were created. Each write adds to the history.`,
 		`  kubectl etcd usage demo
@@ -78,7 +78,7 @@ func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error)
 	case m.Pod != "":
 		return nil, fmt.Errorf("%s is not a healthy voter: see kubectl etcd status %s", m.Pod, o.Cluster.Name)
 	}
-	return nil, fmt.Errorf("no member answers: see kubectl etcd status %s", o.Cluster.Name)
+	return nil, fmt.Errorf("no member responds: see kubectl etcd status %s", o.Cluster.Name)
 }
 
 // keyGroup is the keys in one directory.
@@ -93,7 +93,7 @@ type rewrittenKey struct {
 	writes, bytes int64
 }
 
-// keyUsage describes the present keys. The largest group and the most rewritten key come first.
+// keyUsage describes the current keys. The largest group and the most rewritten key come first.
 type keyUsage struct {
 	bytes     int64
 	groups    []*keyGroup
@@ -144,7 +144,7 @@ func directoryOf(key string, depth int) string {
 	for i := 1; i < len(key) && depth > 0; i++ { // a slash at the beginning does not count
 		if key[i] == '/' {
 			end = i + 1
-			depth = depth - 1
+			depth--
 		}
 	}
 	return key[:end]
@@ -158,7 +158,7 @@ func escapeKey(key string) string {
 	return quoted[1 : len(quoted)-1]
 }
 
-// shortKey cuts an escaped key to the length that a table has room for.
+// shortKey truncates an escaped key for a table.
 func shortKey(key string) string {
 	const longest = 100
 	if letters := []rune(key); len(letters) > longest {
@@ -171,11 +171,11 @@ func usageText(groups []*keyGroup, most int, p ui.Page) string {
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "KEYS", Right: true}, {Head: "KEYS BELOW"}}}
 	var rest, all keyGroup
 	for i, group := range groups {
-		all.keys = all.keys + group.keys
-		all.bytes = all.bytes + group.bytes
+		all.keys += group.keys
+		all.bytes += group.bytes
 		if i >= most {
-			rest.keys = rest.keys + group.keys
-			rest.bytes = rest.bytes + group.bytes
+			rest.keys += group.keys
+			rest.bytes += group.bytes
 			continue
 		}
 		t.Add(ui.Cell{Text: bytesize.Format(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)},
@@ -188,16 +188,16 @@ func usageText(groups []*keyGroup, most int, p ui.Page) string {
 	return t.Render(p)
 }
 
-// databaseText splits the database of a member. etcd counts only the pages in use, so it cannot tell history from overhead.
-func databaseText(m *observe.Member, present int64, p ui.Page) string {
-	inUse := max(m.Answer.Status.DBSizeInUse, present) // the keys were read after the sizes
+// databaseText breaks down a member's database size. etcd counts only the pages in use, so it cannot tell history from overhead.
+func databaseText(m *observe.Member, current int64, p ui.Page) string {
+	inUse := max(m.Answer.Status.DBSizeInUse, current) // the keys were read after the sizes
 	file := max(m.Answer.Status.DBSize, inUse)
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "SHARE", Right: true}, {Head: "DATABASE OF " + m.Object.Name}}}
 	add := func(bytes int64, what string) {
 		t.Add(ui.Cell{Text: bytesize.Format(bytes)}, ui.Cell{Text: ui.Percent(bytes, file)}, ui.Cell{Text: what})
 	}
-	add(present, "present keys and values")
-	add(inUse-present, "history and overhead: a compaction frees the history")
+	add(current, "current keys and values")
+	add(inUse-current, "history and overhead: a compaction frees the history")
 	add(file-inUse, "free: new writes use it, a defragmentation returns it")
 	add(file, "(whole file)")
 	return t.Render(p)
@@ -205,7 +205,7 @@ func databaseText(m *observe.Member, present int64, p ui.Page) string {
 
 func rewrittenText(keys []rewrittenKey, p ui.Page) string {
 	if len(keys) == 0 {
-		return "No present key was written more than once.\n"
+		return "No current key was written more than once.\n"
 	}
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "WRITES", Right: true}, {Head: "MOST REWRITTEN KEYS"}}}
 	for _, key := range keys {

@@ -19,12 +19,12 @@ func verifyDataCommand(s *cli.Session) *cobra.Command {
 	m := &cli.Target{Session: s}
 	cmd := m.Command("verify CLUSTER", "Compare the data of the members",
 		`Compare the data of the members now. Up to 64 MiB, each member computes a hash. With more, the command reads all keys
-of each voter in small pages, so that writes go on. That takes long over a slow connection.
+of each voter in small pages, so that writes are not blocked. This takes long over a slow connection.
 
 Exit codes:
   0  all members hold the same data
   1  error, some members could not be compared, or no majority has the same data
-  2  a member holds other data than the majority. "kubectl etcd explain" says what the operator does about it`,
+  2  a member's data differs from the majority's. "kubectl etcd explain" says what the operator does about it`,
 		"  kubectl etcd verify demo", func(ctx context.Context, o *remote.Observation) error {
 			if refusal := plan.MayInterrupt(o.Planned, plan.Member{}, plan.Comparison); !refusal.Allowed() {
 				return fmt.Errorf("cannot compare the data now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
@@ -34,7 +34,7 @@ Exit codes:
 			}
 			return compareData(ctx, o, s.Out)
 		})
-	cmd.Flags().BoolP("yes", "y", false, "Has no effect: the command asks nothing")
+	cmd.Flags().BoolP("yes", "y", false, "Has no effect: the command never prompts")
 	cmd.Flags().Lookup("pod").Usage = "Find the cluster by the name of a member's Pod; all members are compared"
 	s.TimeoutFlag(cmd)
 	return cmd

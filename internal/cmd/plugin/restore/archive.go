@@ -23,12 +23,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-const archiveHelp = `With --until or --until-revision, the data comes from the archive of a continuous backup: that of the cluster, of the
-one in --like, or at the prefix in --from. A prefix alone, which ends in a slash, stands for the end of its archive.
-Without --like, a new cluster gets the spec that the archive has recorded, so the bucket and its keys are enough.
-Writers of the bucket can change that spec. So the command shows it with its risks, and asks on a terminal.`
+const archiveHelp = `--until and --until-revision do a point-in-time recovery from a continuous backup: the archive of the cluster, of the
+cluster in --like, or at the prefix in --from. A prefix alone, with a trailing slash, restores the latest archived state.
+Without --like, a new cluster gets the spec recorded in the archive, so you need only the bucket and its keys. Anyone who
+can write to the bucket can change that spec, so the command shows it with its risks, and prompts on a terminal.`
 
-// pointFlags select a point of an archive.
+// pointFlags select a restore point in an archive.
 type pointFlags struct {
 	time, timeline string
 	revision       int64
@@ -39,7 +39,7 @@ func (f *pointFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.time, "until", "", `Time to restore from an archive, such as 2026-12-27T09:41:07Z or "10m ago"`)
 	flags.Int64Var(&f.revision, "until-revision", 0, "Last revision to restore from an archive")
-	flags.StringVar(&f.timeline, "timeline", "", `Timeline of the archive, if several fit; "kubectl etcd archive" lists them`)
+	flags.StringVar(&f.timeline, "timeline", "", `Timeline of the archive, if several match; "kubectl etcd archive" lists them`)
 	flags.BoolVar(&f.standby, "standby", false, `Keep following the archive, and serve only after "kubectl etcd promote"`)
 	cmd.MarkFlagsMutuallyExclusive("until", "until-revision", "standby")
 	cmd.MarkFlagsMutuallyExclusive("in-place", "standby")
@@ -96,7 +96,7 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 		return nil, err
 	default:
 		r.notePoint(target)
-		if !r.point.standby || len(r.archived.PassedOver) > 0 { // the manifest of a standby has to outlast the timeline
+		if !r.point.standby || len(r.archived.PassedOver) > 0 { // a standby's manifest must survive a timeline change
 			until.Timeline = r.archived.Timeline
 		}
 		if target.Time.Nanosecond() != 0 { // the API has whole seconds
@@ -116,7 +116,7 @@ func (r *restoreRequest) requireEncryption(at *v1alpha2.SnapshotLocation) error 
 	return nil
 }
 
-// archivedPoint is what the plugin has read about a point.
+// archivedPoint is a restore point that the plugin has resolved in the archive.
 type archivedPoint struct {
 	archive.Plan
 	origin client.ObjectKey // the EtcdCluster of its timeline
@@ -164,7 +164,7 @@ func (r *restoreRequest) namedCluster() client.ObjectKey {
 	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
 }
 
-// missingKey returns a key of a plan that is not among keys, or "".
+// missingKey returns the name of an encryption key that the plan needs and keys lacks, or "".
 func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 	needed := []encryption.KeyName{encryption.KeyName(p.Record.Artifact.EncryptedFor)}
 	for _, s := range p.Segments {
@@ -180,7 +180,7 @@ func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 
 func (r *restoreRequest) notePoint(target archive.Target) {
 	p := r.archived
-	r.note("the point is revision %s of timeline %s, which the cluster had at %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
+	r.note("the restore point is revision %s of timeline %s, as of %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
 	if !p.UncertainUntil.IsZero() {
 		r.note("the archiver was catching up or had a wrong clock until %s, so writes from before %s may be missing: --until-revision is exact",
 			ui.Time(p.UncertainUntil), ui.Time(target.Time))
@@ -189,12 +189,12 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 		r.note("%s", pluginarchive.PassedOverText(end))
 	}
 	if p.NewerSnapshot != "" {
-		r.note("this leaves out a snapshot that is newer than the archive: --from %s chooses it", ui.ShellWord(p.NewerSnapshot))
+		r.note("the restore ignores a snapshot that is newer than the archive: --from %s selects it", ui.ShellWord(p.NewerSnapshot))
 	}
 }
 
-// archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. A schedule with the same prefix saves
-// the flags of the store.
+// archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. If a schedule has the same prefix,
+// its endpoint and credentials are used, so the user can omit the store flags.
 func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
 	name := r.namedCluster().Name
 	known, err := archivesOf(ctx, r.kube, r.namedCluster())
@@ -209,12 +209,12 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 		return at, fmt.Errorf("%s has no continuous backup: add --like CLUSTER, or --from with the prefix of an archive, such as "+
 			"s3://bucket/prefix/", name)
 	case len(known) > 1:
-		return at, fmt.Errorf("%s has several archives: choose one, as with %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
+		return at, fmt.Errorf("%s has several archives: choose one, such as %s or %s", name, choiceOf(known, 0), choiceOf(known, 1))
 	}
 	return known[0], r.CheckNoStore()
 }
 
-// listedLocation returns the archive that the status lists. If it has no schedule any more, its snapshots show where it is.
+// listedLocation returns the location of an archive in status.quorumLoss. If the schedule was deleted, it uses the base snapshots.
 func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
 		return known[i], nil
@@ -226,11 +226,11 @@ func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.Sn
 	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	for i := range list.Items {
 		s := &list.Items[i]
-		if place := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBase(s) && r.isListed(place) {
-			return place, nil
+		if dir := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBase(s) && r.isListed(dir) {
+			return dir, nil
 		}
 	}
-	return at, fmt.Errorf("no schedule or snapshot of %s leads to %s any more: choose other data", r.cluster.Name, r.from)
+	return at, fmt.Errorf("no schedule or snapshot of %s refers to %s any more: choose another source", r.cluster.Name, r.from)
 }
 
 func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
@@ -239,13 +239,13 @@ func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1a
 	case len(named) == 1:
 		return named[0], nil
 	case len(named) > 1:
-		return at, fmt.Errorf("%s is in several stores: choose one, as with %s or %s", r.from, choiceOf(named, 0), choiceOf(named, 1))
+		return at, fmt.Errorf("%s is in several stores: choose one, such as %s or %s", r.from, choiceOf(named, 0), choiceOf(named, 1))
 	}
 	if backup.IsLocation(r.from) {
 		at, err = r.Parse(r.from, nil)
 	}
 	if err == nil && !task.InBucket(at) {
-		err = fmt.Errorf("%s is no archive: remove --from, or name the prefix of a continuous backup, such as s3://bucket/prefix/", r.from)
+		err = fmt.Errorf("%s is not an archive: remove --from, or name the prefix of a continuous backup, such as s3://bucket/prefix/", r.from)
 	}
 	return task.FolderOf(at), err
 }
@@ -254,7 +254,7 @@ func withURI(all []v1alpha2.SnapshotLocation, uri string) []v1alpha2.SnapshotLoc
 	return slices.DeleteFunc(slices.Clone(all), func(at v1alpha2.SnapshotLocation) bool { return task.URI(at) != uri })
 }
 
-// choiceOf returns the flags that tell one archive from the others.
+// choiceOf returns the flags that distinguish archive i from the others.
 func choiceOf(all []v1alpha2.SnapshotLocation, i int) string {
 	if uri := task.URI(all[i]); len(withURI(all, uri)) == 1 {
 		return "--from " + ui.ShellWord(uri)
@@ -288,7 +288,9 @@ func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) err
 	plan.notes = r.notes
 	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
 	if p := r.archived; p != nil {
-		if plan.data.ClusterID, plan.data.Revision = p.Timeline, p.Revision; p.Timeline == plan.cluster.Status.ClusterID {
+		plan.data.ClusterID = p.Timeline
+		plan.data.Revision = p.Revision
+		if p.Timeline == plan.cluster.Status.ClusterID {
 			plan.data.WrittenAt = &metav1.Time{Time: p.WholeAt()}
 			plan.loss = "all writes after " + ui.Time(p.WholeAt())
 		}
@@ -306,7 +308,7 @@ func targetText(until *v1alpha2.ArchiveTarget) string {
 	return "the end of the archive"
 }
 
-// sourceFlags returns the flags that select the same data again, also after "10m ago" has come to mean another time. until may be nil.
+// sourceFlags returns the flags that select this source in a suggested command. Times are absolute, unlike "10m ago". until may be nil.
 func sourceFlags(at v1alpha2.SnapshotLocation, until *v1alpha2.ArchiveTarget) string {
 	text, until := backup.FlagsFor(at), cmp.Or(until, &v1alpha2.ArchiveTarget{})
 	if until.Time != nil {

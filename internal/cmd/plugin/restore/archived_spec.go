@@ -17,14 +17,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// useArchivedSpec gives the new cluster the spec that the archive has recorded, and makes up for the Secrets that are gone.
+// useArchivedSpec gives the new cluster the spec recorded in the archive, and replaces the Secrets that no longer exist.
 func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 	record, origin := r.archived.Record, r.archived.origin
 	spec, err := record.ClusterSpec()
 	if err != nil {
 		return fmt.Errorf("%w: add --like CLUSTER to use another spec", err)
 	}
-	r.isSpecRecorded = true // also without one: removing it is enough to turn TLS and authentication off
+	r.isSpecRecorded = true // even if spec is nil: an attacker could remove it to disable TLS and authentication
 	if spec == nil {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
 		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)
@@ -33,7 +33,7 @@ func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 	}
 	spec.Version = cmp.Or(spec.Version, upload.VersionFor(record.Artifact.EtcdVersion))
 	r.takeSpec(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: origin.Namespace, Name: origin.Name}, Spec: *spec})
-	r.note("the spec is that of %s, as the archive has recorded it; schedules are not part of it", origin)
+	r.note("the spec is that of %s, as recorded in the archive; it does not include schedules", origin)
 	if tls := r.cluster.Spec.TLS; tls != nil {
 		r.replaceCertificates(ctx, tls)
 	}
@@ -56,29 +56,31 @@ func (r *restoreRequest) isGone(ctx context.Context, ref *corev1.LocalObjectRefe
 // replaceCertificates lets the operator issue the certificates whose Secrets are gone.
 func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
 	if tls.Peer != nil && r.isGone(ctx, tls.Peer.SecretRef) {
-		r.note("Secret %s does not exist, so the operator issues the certificates of peers", tls.Peer.SecretRef.Name)
+		r.note("Secret %s does not exist, so the operator issues the peer certificates", tls.Peer.SecretRef.Name)
 		tls.Peer.SecretRef = nil
 		tls.Peer.Auto = &v1alpha2.PeerAutoTLS{}
 	}
 	c := cmp.Or(tls.Client, &v1alpha2.ClientTLS{})
 	if r.isGone(ctx, c.ServerSecretRef) || r.isGone(ctx, c.OperatorClientSecretRef) {
 		r.note("a Secret of tls.client does not exist, so the operator issues these certificates: clients need its new CA")
-		if c.Auto = (&v1alpha2.ClientAutoTLS{}); c.OperatorClientSecretRef == nil {
+		c.Auto = &v1alpha2.ClientAutoTLS{}
+		if c.OperatorClientSecretRef == nil {
 			c.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 		}
 		c.ServerSecretRef = nil
 		c.OperatorClientSecretRef = nil
 	}
 	if ca := c.AdditionalCASecretRef; ca != nil && r.isGone(ctx, &corev1.LocalObjectReference{Name: ca.Name}) {
-		r.note("Secret %s does not exist, so tls.client.additionalCASecretRef is left out", ca.Name)
+		r.note("Secret %s does not exist, so tls.client.additionalCASecretRef is omitted", ca.Name)
 		c.AdditionalCASecretRef = nil
 	}
-	if c.CertManager != nil || tls.Peer != nil && tls.Peer.CertManager != nil {
+	peersUseCertManager := tls.Peer != nil && tls.Peer.CertManager != nil
+	if c.CertManager != nil || peersUseCertManager {
 		r.note("no member starts until cert-manager and the issuers in spec.tls exist")
 	}
 }
 
-// replacePassword prepares a Secret with a new password if that of a user is gone. Several users may share a Secret.
+// replacePassword prepares a Secret with a new password if the user's Secret is missing. Several users may share a Secret.
 func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *corev1.LocalObjectReference, key string) {
 	if !r.isGone(ctx, ref) {
 		return

@@ -31,17 +31,17 @@ pvc://claim/file, or a file on this machine, as ./old.db. A file is sent to the 
 of the API server; it can come from "kubectl etcd snapshot save" or "etcdctl snapshot save".
 
 The new cluster gets the spec of the cluster that the snapshot was taken from, if that still exists, or of the one in
---like. A cluster that waits for a decision about its data, for example after a backup tool has brought it back, keeps
-its spec and starts from the snapshot.
+--like. An existing cluster that is waiting for its initial data, for example after a backup tool has recreated it, keeps
+its spec and bootstraps from the snapshot.
 
 ` + volumesHelp + "\n\n" + archiveHelp + "\n\n" + inPlaceHelp,
 		Example: restoreExamples,
 		Annotations: cli.RequiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
-			"or `patch` on `etcdclusters` for a cluster that waits; " +
+			"or `patch` on `etcdclusters` for a cluster that waits for initial data; " +
 			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
 			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
-			"for an archive the rights of `archive`, and `create` on core `secrets` for passwords that are gone"),
+			"for an archive the permissions of `archive`, and `create` on core `secrets` for missing passwords"),
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			r.apply = (r.apply || r.yes) && !s.DryRun
@@ -70,7 +70,7 @@ its spec and starts from the snapshot.
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
-	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and do not ask before a cluster gets the spec that an archive has recorded")
+	flags.BoolVarP(&r.yes, "yes", "y", false, "Like --apply, and skip the confirmation of a spec that comes from an archive")
 	s.DryRunFlag(cmd)
 	s.TimeoutFlag(cmd)
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")
@@ -92,34 +92,34 @@ const restoreExamples = `  kubectl etcd restore demo-2 --from nightly-20261121-0
   kubectl etcd restore demo --in-place --until-revision 48211 --apply
   kubectl etcd restore demo --from s3://backup/demo/ --region eu-west-1 --credentials s3 --encryption backup-keys --apply`
 
-const inPlaceHelp = `With --in-place, the command shows a plan to replace the data of an existing cluster, and --apply carries it out. The
-cluster keeps its name, Services, certificates and users, and does not serve for some seconds. "--from previous" brings
-the replaced data back. With "--from present", the cluster keeps its data, and the password of etcd's user root is reset
-to the one that the operator knows. Both need volumes: for a cluster in memory, the way back is a snapshot.
+const inPlaceHelp = `With --in-place, the command shows a plan to replace the data of an existing cluster, and --apply executes it. The
+cluster keeps its name, Services, certificates and users, and is unavailable for some seconds. "--from previous" undoes
+the last restore. "--from present" keeps the current data, and resets etcd's root password to the one that the operator
+knows. Both need persistent volumes: for an in-memory cluster, only a snapshot can undo a restore.
 
-The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late. A
-second restore replaces one that can still be withdrawn. --cancel, --expect, --force, --node-off and --valid-for need
+After Ctrl-C, the request stays active until --valid-for expires. --cancel cancels it, and fails if it is too late. A
+second restore replaces one that can still be cancelled. --cancel, --expect, --force, --node-off and --valid-for need
 --in-place.`
 
 func recoverCommand(s *cli.Session) *cobra.Command {
 	r, drill := &recoverRequest{Session: s}, false
 	cmd := &cobra.Command{
 		Use:   "recover CLUSTER",
-		Short: "Show what is left after a loss of quorum, and recover the cluster",
-		Long: `Show what is left of a cluster that has lost its quorum, and the plan of a recovery: its source, the writes that it
-may lose, and the other copies of the data. With --yes, recover the cluster, or follow the recovery that runs already.
+		Short: "Recover a cluster from quorum loss, or preview the plan",
+		Long: `Show the members of a cluster that has lost its quorum, and the recovery plan: the data source, the possible data loss,
+and the other copies of the data. With --yes, recover the cluster, or wait for a recovery that is already running.
 
-The operator prepares a new member with the newest data, stops the old members, and forms the cluster again. The
-cluster keeps its name, Services, certificates and users. Data on the old volumes is set aside. While a member may have
+The operator prepares a new member with the newest data, stops the old members, and bootstraps the cluster again. The
+cluster keeps its name, Services, certificates and users. The old PVCs are retained for a while. If a member may have
 newer data, the command uses a snapshot only if --expect or --from names it.
 
-The request stays after Ctrl-C, until --valid-for has passed. --cancel withdraws it, and fails if that is too late.
+After Ctrl-C, the request stays active until --valid-for expires. --cancel cancels it, and fails if it is too late.
 
-A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is switched
-off, name it with --node-off. Only --force gives up members that could come back, with the data that only they have.
+A cluster whose members can still come back is not recovered: repair them instead. If you know that a node is powered
+off, name it with --node-off. Only --force abandons members that could come back, and any data that only they have.
 
-With --drill, the command tries this on a copy of a cluster that serves. It creates the copy from a snapshot, deletes
-the volumes of a majority, recovers it, compares its data, and deletes it. This needs as much room as the cluster itself.`,
+--drill tests the recovery on a copy of an available cluster. It creates the copy from a snapshot, deletes the PVCs of a
+majority, recovers the copy, compares its data, and deletes it. The copy needs as much capacity as the cluster itself.`,
 		Example: `  kubectl etcd recover demo
   kubectl etcd recover demo --yes
   kubectl etcd recover demo --yes --node-off worker-2 --node-off worker-3
@@ -127,7 +127,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
   kubectl etcd recover demo --cancel
   kubectl etcd recover demo --drill`,
 		Annotations: cli.RequiresRights("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
-			"also `patch` on `etcdclusters`. With `--drill`, the rights of `snapshot save` and of " +
+			"also `patch` on `etcdclusters`. With `--drill`, the permissions of `snapshot save` and of " +
 			"`restore` with a file; also `patch` and `delete` on `etcdclusters`, `get`, `patch` and `delete` on core `persistentvolumeclaims`, " +
 			"and `delete` on core `pods`"),
 		Args:              cobra.ExactArgs(1),
@@ -150,7 +150,7 @@ the volumes of a majority, recovers it, compares its data, and deletes it. This 
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&drill, "drill", false, "Try a recovery on a copy of the cluster")
+	flags.BoolVar(&drill, "drill", false, "Test a recovery on a copy of the cluster")
 	flags.BoolVarP(&r.yes, "yes", "y", false, "Recover the cluster")
 	s.DryRunFlag(cmd)
 	flags.StringVar(&r.from, "from", "", "EtcdSnapshot, or volume or archive that the plan lists, to use instead of the newest data")

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// consentFlags are the flags that "recover" and "restore --in-place" share.
+// consentFlags confirm the risks of a request, limit its validity, or cancel it. "recover" and "restore --in-place" share them.
 type consentFlags struct {
 	force, cancel bool
 	nodesOff      []string
@@ -25,13 +25,13 @@ var usualValidity = optionalDuration{Duration: plan.ConsentTimeout}
 
 func (f *consentFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.nodesOff, "node-off", nil, "Node that is switched off, although Kubernetes only sees that it does not respond")
+	flags.StringArrayVar(&f.nodesOff, "node-off", nil, "Node that you know is powered off, while Kubernetes only sees it as unreachable")
 	flags.BoolVar(&f.force, "force", false,
-		"Give up members that could come back and data in memory that cannot be saved, and stop members early if no node has room")
-	flags.StringVar(&f.expect, "expect", "", "Change nothing unless the source of the plan has this name")
+		"Abandon members that could come back and in-memory data that cannot be saved, and stop members early if no node has capacity")
+	flags.StringVar(&f.expect, "expect", "", "Abort unless the plan's data source has this name")
 	f.validFor = usualValidity
 	flags.Var(&f.validFor, "valid-for", "Time after which the request expires, unless members have begun to stop"+growsWithQuota)
-	flags.BoolVar(&f.cancel, "cancel", false, "Withdraw the recovery or restore that waits or runs")
+	flags.BoolVar(&f.cancel, "cancel", false, "Cancel the pending or running recovery or restore")
 }
 
 // text returns the flags that a suggested command has to repeat.
@@ -58,14 +58,14 @@ func (f *consentFlags) shapesRequest() bool {
 func (f *consentFlags) check(from string) error {
 	switch {
 	case f.cancel && (from != "" || f.shapesRequest()):
-		return errors.New("--cancel withdraws whichever request is open: remove --from, --expect, --force, --node-off and --valid-for")
+		return errors.New("--cancel applies to whichever request is active: remove --from, --expect, --force, --node-off and --valid-for")
 	case f.validFor.Duration < time.Second || f.validFor.Duration > 24*time.Hour:
 		return errors.New("--valid-for must be between 1s and 24h")
 	}
 	return nil
 }
 
-// addTo returns a request with the consent of the flags added.
+// addTo returns the request with --force and --node-off merged in.
 func (f *consentFlags) addTo(request v1alpha2.RecoverySpec) v1alpha2.RecoverySpec {
 	request.Force = request.Force || f.force
 	request.NodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.NodesOff, f.nodesOff))))

@@ -9,18 +9,18 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// standApart changes a copied spec so that the new cluster can run beside its original, and gets none of its clients.
+// standApart changes a copied spec so that the new cluster can run beside the original without receiving its client traffic.
 func (r *restoreRequest) standApart(original string) {
 	spec := &r.cluster.Spec
 	spec.HeadlessService = ""
 	switch service := spec.ClientService; {
 	case service == nil:
-	case r.point.standby: // it is meant to take the clients over
+	case r.point.standby: // a standby keeps hosts and annotations for a failover
 		service.NodePort = 0
 	case len(service.Hosts)+len(service.Annotations) > 0:
 		// Annotations may claim a DNS name or an address. Without them, a private load balancer could become public.
 		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: service.Port, TrafficDistribution: service.TrafficDistribution}
-		r.note("clientService has only its port, because the names and addresses belong to %s: add the rest to replace it", original)
+		r.note("clientService keeps only its port, because its hosts and addresses belong to %s: add them to replace that cluster", original)
 	default:
 		service.NodePort = 0
 	}
@@ -34,19 +34,20 @@ func (r *restoreRequest) standApart(original string) {
 	}
 }
 
-// podSelectors returns the selectors that place members. With the original's name in them, each cluster would keep the other off its nodes.
+// podSelectors returns the selectors of spread constraints and anti-affinity terms. If they kept the original's name, the members of
+// the two clusters would repel each other.
 func podSelectors(spec *v1alpha2.EtcdClusterSpec) (all []*metav1.LabelSelector) {
 	for _, c := range spec.TopologySpreadConstraints {
 		all = append(all, c.LabelSelector)
 	}
-	var apart corev1.PodAntiAffinity
+	var antiAffinity corev1.PodAntiAffinity
 	if spec.Affinity != nil && spec.Affinity.PodAntiAffinity != nil {
-		apart = *spec.Affinity.PodAntiAffinity
+		antiAffinity = *spec.Affinity.PodAntiAffinity
 	}
-	for _, term := range apart.RequiredDuringSchedulingIgnoredDuringExecution {
+	for _, term := range antiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
 		all = append(all, term.LabelSelector)
 	}
-	for _, term := range apart.PreferredDuringSchedulingIgnoredDuringExecution {
+	for _, term := range antiAffinity.PreferredDuringSchedulingIgnoredDuringExecution {
 		all = append(all, term.PodAffinityTerm.LabelSelector)
 	}
 	return slices.DeleteFunc(all, func(s *metav1.LabelSelector) bool { return s == nil })
@@ -55,7 +56,7 @@ func podSelectors(spec *v1alpha2.EtcdClusterSpec) (all []*metav1.LabelSelector) 
 // renaming replaces the name of a cluster in the values of labels.
 type renaming struct{ from, to string }
 
-// isOwn reports whether a label stands for the original. Every member has the name etcd, whatever its cluster is called.
+// isOwn reports whether a label identifies the original cluster. app.kubernetes.io/name is "etcd" for every cluster, so it never does.
 func (n renaming) isOwn(key, value string) bool {
 	return value == n.from && key != "app.kubernetes.io/name"
 }

@@ -107,14 +107,14 @@ func (r *recoverRequest) restoreOfCopy(original string) *restoreRequest {
 	}
 }
 
-// deleteCopy ends a drill, and adds the fate of the copy to its error.
+// deleteCopy cleans up after a drill, and adds to failure whether the copy was deleted.
 func (r *recoverRequest) deleteCopy(ctx context.Context, failure error) error {
 	copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
 	if err := client.IgnoreNotFound(r.kube.Delete(ctx, copied)); err != nil {
-		return errors.Join(failure, fmt.Errorf("the copy may be left: delete EtcdCluster %s: %w", r.key.Name, err))
+		return errors.Join(failure, fmt.Errorf("the copy may still exist: delete EtcdCluster %s: %w", r.key.Name, err))
 	}
 	if failure != nil {
-		return fmt.Errorf("the drill ends, and leaves no copy: %w", failure)
+		return fmt.Errorf("the drill failed, and left no copy behind: %w", failure)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (r *recoverRequest) deleteCopy(ctx context.Context, failure error) error {
 func (r *recoverRequest) copyCluster(ctx context.Context, original types.NamespacedName, restore *restoreRequest) error {
 	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {
-		return fmt.Errorf("create a folder for the snapshot: %w", err)
+		return fmt.Errorf("create a directory for the snapshot: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	observer, err := r.NewObserver()

@@ -29,5 +29,5 @@ func (d *optionalDuration) of(c *v1alpha2.EtcdCluster) time.Duration {
 	return d.Duration + observe.ExtraRestoreTime(c)
 }
 
-// growsWithQuota ends the help of such a flag.
+// growsWithQuota is the suffix for the help text of such a flag.
 const growsWithQuota = "; the default grows with a quota above 2 GiB"

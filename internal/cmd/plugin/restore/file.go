@@ -27,7 +27,7 @@ func isFile(from string) bool {
 
 // hintAtFile adds a hint to the error about an EtcdSnapshot if a file has its name. The snapshots of k3s and RKE2 have no extension.
 func hintAtFile(err error, from string) error {
-	if info, missing := os.Stat(from); missing == nil && !info.IsDir() {
+	if info, statErr := os.Stat(from); statErr == nil && !info.IsDir() {
 		return fmt.Errorf("%w; for the file of this name, use --from %s", err, ui.ShellWord("./"+from))
 	}
 	return err
@@ -54,7 +54,7 @@ func (r *restoreRequest) specForFile() error {
 	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
 	upload.MakeRoom(&r.cluster.Spec, r.file.DatabaseBytes)
 	if r.file.AuthEnabled {
-		r.requireCertificates("the snapshot has authentication on")
+		r.requireCertificates("the snapshot has authentication enabled")
 	}
 	return nil
 }

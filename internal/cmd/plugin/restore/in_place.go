@@ -25,10 +25,10 @@ import (
 // These values of --from stand for volumes instead of a snapshot.
 const (
 	previousData = "previous" // the data that the last recovery has replaced
-	presentData  = "present"  // the data of the present members
+	presentData  = "present"  // the data of the current members
 )
 
-// beforeRestore follows the name of the cluster in the name of the snapshot that is taken before a restore.
+// beforeRestore is the infix in the name of a safety snapshot, as in demo-before-restore-20261121-020000.
 const beforeRestore = "-before-restore-"
 
 func (r *restoreRequest) checkFlags() error {
@@ -38,7 +38,7 @@ func (r *restoreRequest) checkFlags() error {
 	case r.inPlace && r.likeCluster+r.version != "":
 		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
 	case r.consent.cancel && r.point != pointFlags{}:
-		return errors.New("--cancel withdraws whichever request is open: remove --until, --until-revision and --timeline")
+		return errors.New("--cancel applies to whichever request is active: remove --until, --until-revision and --timeline")
 	case r.from == "" && !r.consent.cancel && !r.usesArchive():
 		return errors.New(`required flag(s) "from" not set`)
 	}
@@ -87,14 +87,14 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	return recovery.follow(ctx, c, plan.ask.Token, true)
 }
 
-// makeWay withdraws the restore that a new one replaces.
+// makeWay cancels the restore that a new one replaces.
 func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
 	if err := checkRequestInGit(c); err != nil {
 		return nil, err
 	}
 	c, err := r.withdrawAll(ctx, c)
 	if err == nil && openRequest(c) != nil {
-		err = fmt.Errorf("another request has come meanwhile: see kubectl etcd status %s", c.Name)
+		err = fmt.Errorf("another request was made meanwhile: see kubectl etcd status %s", c.Name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the new restore was not requested: %w", err)
@@ -102,7 +102,7 @@ func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (
 	return c, nil
 }
 
-// noteOpenRequest adds a note about an earlier request, and reports whether the restore has to withdraw that first.
+// noteOpenRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
 func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
 	c, open := plan.cluster, openRequest(plan.cluster)
 	switch active := resource.ActiveRecovery(c); {
@@ -114,9 +114,9 @@ func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
 	case active != nil && !observe.CanCancel(active):
 		return false, tooLate(c)
 	case !isRestore(open.Token):
-		return false, fmt.Errorf("a %s is requested already: first withdraw it with: %s", requestName(open), cancelCommand(c.Name, open.Token))
+		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s", requestName(open), cancelCommand(c.Name, open.Token))
 	}
-	plan.notes = append(plan.notes, "this restore withdraws and replaces the "+requestName(open))
+	plan.notes = append(plan.notes, "this restore cancels and replaces the "+requestName(open))
 	return true, nil
 }
 
@@ -162,7 +162,7 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	return plan, nil
 }
 
-// useSnapshot makes the snapshot in --from the source of the plan. One that the cluster cannot use becomes a source with a problem.
+// useSnapshot makes the snapshot in --from the source of the plan. If it is unusable, plan.data.Problem says why.
 func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
 	if isFile(r.from) {
 		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
@@ -179,7 +179,8 @@ func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) er
 			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", plan.cluster.Name, backup.FlagsFor(task.Exact(r.snapshot)))
 		}
 	}
-	if plan.notes = r.notes; plan.data.Problem != "" {
+	plan.notes = r.notes
+	if plan.data.Problem != "" {
 		return nil
 	}
 	if err == nil {
@@ -215,7 +216,8 @@ func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan)
 		}
 		data := snapshotCopy(c, s)
 		usable := data.Problem == ""
-		if byUsability[usable]++; byUsability[usable] > offeredSnapshots {
+		byUsability[usable]++
+		if byUsability[usable] > offeredSnapshots {
 			more++
 		} else {
 			plan.copies = append(plan.copies, data)
@@ -248,7 +250,7 @@ func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan
 	return nil
 }
 
-// usePresentData makes the volumes of the present voters the source of the plan.
+// usePresentData makes the volumes of the current voters the source of the plan.
 func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan) error {
 	c := plan.cluster
 	if isInMemory(c) {
@@ -267,10 +269,11 @@ func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan)
 	if len(names) == 0 {
 		return fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
 	}
-	if plan.useVolumes("the present data", names); c.Status.QuorumLoss == nil {
+	plan.useVolumes("the current data", names)
+	if c.Status.QuorumLoss == nil {
 		plan.loss = "none, if the operator can read a majority of these volumes"
 	}
-	plan.notes = append(plan.notes, "root gets the password that the operator knows")
+	plan.notes = append(plan.notes, "the root password is reset to the one that the operator knows")
 	return nil
 }
 
@@ -279,8 +282,8 @@ func (plan *recoveryPlan) useVolumes(what string, names []string) {
 	plan.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
 }
 
-// planSnapshot returns the snapshot to take before the data is replaced, because the old volumes keep that data only for a while. It
-// returns nil if none is needed or possible. For a cluster in memory, the operator takes it.
+// planSnapshot returns the safety snapshot to take before the data is replaced, because the old PVCs are retained only for a while.
+// It returns nil if none is needed or possible. For an in-memory cluster, the operator takes the snapshot.
 func (r *restoreRequest) planSnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
 	const none = ". No snapshot is taken first, because "
 	c := plan.cluster
@@ -288,7 +291,7 @@ func (r *restoreRequest) planSnapshot(ctx context.Context, plan *recoveryPlan) *
 		return nil
 	}
 	if !serves(c) {
-		plan.saving = none + c.Name + " does not serve"
+		plan.saving = none + c.Name + " is unavailable"
 		return nil
 	}
 	spec, err := backup.DefaultSpec(ctx, r.kube, client.ObjectKeyFromObject(c))
@@ -308,12 +311,12 @@ func (r *restoreRequest) savePresentData(ctx context.Context, o *v1alpha2.EtcdSn
 		return nil
 	}
 	if err := r.kube.Create(ctx, o); err != nil {
-		return fmt.Errorf("save the present data: %w", err)
+		return fmt.Errorf("save the current data: %w", err)
 	}
 	if _, err := backup.AwaitSnapshot(ctx, r.Session, r.kube, o, time.Hour); err != nil {
-		return fmt.Errorf("the snapshot of the present data did not complete, so the restore was not started: %w", err)
+		return fmt.Errorf("the snapshot of the current data did not complete, so the restore was not started: %w", err)
 	}
-	return r.Say(r.ErrOut, "The present data is saved as EtcdSnapshot %s.\n", o.Name)
+	return r.Say(r.ErrOut, "The current data is saved as EtcdSnapshot %s.\n", o.Name)
 }
 
 func serves(c *v1alpha2.EtcdCluster) bool {
@@ -324,7 +327,7 @@ func isInMemory(c *v1alpha2.EtcdCluster) bool {
 	return c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 }
 
-// keptSeconds returns how long data that was set aside stays.
+// keptSeconds returns how long the PVCs of replaced members are retained.
 func keptSeconds(c *v1alpha2.EtcdCluster) int64 {
 	return ptr.Deref(c.Spec.Storage.ReplacedVolumeTTLSeconds, 24*60*60)
 }

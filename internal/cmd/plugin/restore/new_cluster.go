@@ -47,16 +47,16 @@ type restoreRequest struct {
 	file     *upload.File                   // nil unless --from is a file on this machine
 	volumes  []corev1.PersistentVolumeClaim // nil unless --from names retained volumes
 	cluster  *v1alpha2.EtcdCluster          // the new cluster
-	model    string                         // the existing cluster whose spec it has, if any
+	model    string                         // the existing cluster whose spec was copied, if any
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
 
 	archived       *archivedPoint   // nil unless an archive was read
 	passwords      []*corev1.Secret // to create with the cluster
-	mayHaveCreated bool
-	isSpecRecorded bool // the bucket has chosen the spec
+	mayHaveCreated bool             // true unless the creation has certainly failed
+	isSpecRecorded bool             // the spec comes from the archive, so it is untrusted
 
-	isListed func(v1alpha2.SnapshotLocation) bool // finds the archive that the status lists; nil unless --from names one
+	isListed func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
 }
 
 func (r *restoreRequest) run(ctx context.Context) error {
@@ -76,7 +76,8 @@ func (r *restoreRequest) run(ctx context.Context) error {
 		return err
 	}
 	r.cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: restore}
-	if r.cluster.Spec.Standby = r.point.standby; r.point.standby {
+	r.cluster.Spec.Standby = r.point.standby
+	if r.point.standby {
 		r.note("as a standby, it follows the archive, and serves no clients until it is promoted")
 	}
 	if r.adjust != nil {
@@ -104,13 +105,13 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	return r.finish(ctx)
 }
 
-// create does not stop between the cluster and its passwords, because a second run would not add them.
+// create creates the cluster and its password Secrets. It ignores Ctrl-C in between, because a rerun would not add the Secrets.
 func (r *restoreRequest) create(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
-	defer end()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
+	defer cancel()
 	if err := r.createCluster(ctx); err != nil {
 		return err
 	}
@@ -129,7 +130,7 @@ func (r *restoreRequest) tryCreation(ctx context.Context) error {
 func (r *restoreRequest) createCluster(ctx context.Context) error {
 	created := r.cluster.DeepCopy()
 	err := r.Writer(r.kube).Create(ctx, created)
-	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the answer to a successful request can get lost
+	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the response to a successful request can get lost
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("EtcdCluster %s already exists: %s", r.cluster.Name, r.adviseForExisting())
@@ -148,7 +149,7 @@ func (r *restoreRequest) adviseForExisting() string {
 		return "use another name, because a file can only be restored into a new cluster"
 	}
 	if r.volumes != nil {
-		return "it does not wait for its first data, so use another name, with --from " + volumePrefix + strings.Join(pvcNames(r.volumes), ",")
+		return "it is not waiting for initial data, so use another name, with --from " + volumePrefix + strings.Join(pvcNames(r.volumes), ",")
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	if backup.IsLocation(r.from) {
@@ -250,7 +251,7 @@ func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) e
 	if etcdVersion != "" {
 		command += " --version " + ui.ShellWord(etcdVersion)
 	}
-	return fmt.Errorf("the verification of %s failed, its data is not the data that was saved: %s; to restore it anyway, use its location: %s",
+	return fmt.Errorf("the verification of %s failed, its data differs from what was saved: %s; to restore it anyway, use its location: %s",
 		from.Name, finding, command)
 }
 
@@ -258,7 +259,7 @@ func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) e
 func (r *restoreRequest) otherNamespaceLocation(namespace string) (*v1alpha2.RestoreSpec, error) {
 	at := task.Exact(r.snapshot)
 	if at.PVC != nil {
-		return nil, fmt.Errorf("%s is on the claim %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to a "+
+		return nil, fmt.Errorf("%s is on PVC %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to a "+
 			"bucket first",
 			r.snapshot.Name, at.PVC.ClaimName, namespace)
 	}
@@ -311,7 +312,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	return nil
 }
 
-// takeSpec copies a spec, without what belongs only to the model.
+// takeSpec copies the spec of model, except for fields that apply only to that cluster.
 func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
@@ -329,7 +330,7 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 }
 
 // noteSecrets adds notes about Secrets in the copied spec that may not fit the new cluster: certificates for the DNS names of the old
-// cluster, and a password of root that differs from the one in the snapshot.
+// cluster, and a root password that differs from the one in the snapshot.
 func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 	if tls := model.Spec.TLS; tls != nil {
 		var secrets []string
@@ -350,7 +351,7 @@ func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 	}
 }
 
-// plainSpec creates a spec from the facts that are known about the snapshot.
+// plainSpec derives a minimal spec from the data source.
 func (r *restoreRequest) plainSpec() error {
 	spec := &r.cluster.Spec
 	if r.file != nil {
@@ -362,7 +363,7 @@ func (r *restoreRequest) plainSpec() error {
 	if r.snapshot == nil || r.snapshot.Status.Artifact == nil {
 		if r.version == "" {
 			return errors.New("the version of etcd in this snapshot is unknown: add --version VERSION, or --like CLUSTER " +
-				"to copy the spec of a cluster; the prefix of an archive needs a slash at its end")
+				"to copy the spec of a cluster; an archive prefix needs a trailing slash")
 		}
 		r.note("the size of the snapshot is unknown: set storage.size as in the old cluster; the default is 1Gi")
 		return nil
@@ -375,16 +376,16 @@ func (r *restoreRequest) plainSpec() error {
 
 // checkVersion returns an error if the new cluster would run an older minor version of etcd than the snapshot comes from.
 func (r *restoreRequest) checkVersion() error {
-	of := ""
+	sourceVersion := ""
 	switch {
 	case r.file != nil:
-		of = r.file.ClusterVersion
+		sourceVersion = r.file.ClusterVersion
 	case r.archived != nil:
-		of = r.archived.Record.Artifact.EtcdVersion
+		sourceVersion = r.archived.Record.Artifact.EtcdVersion
 	case r.snapshot != nil && r.snapshot.Status.Artifact != nil:
-		of = r.snapshot.Status.Artifact.EtcdVersion
+		sourceVersion = r.snapshot.Status.Artifact.EtcdVersion
 	}
-	taken, known := etcdversion.Parse(of)
+	taken, known := etcdversion.Parse(sourceVersion)
 	if !known {
 		return nil // the operator checks the snapshot itself
 	}
@@ -398,11 +399,11 @@ func (r *restoreRequest) checkVersion() error {
 	return nil
 }
 
-// notesText returns the notes, each on one line that starts with before. A second line would not be a comment in a manifest.
-func (r *restoreRequest) notesText(before string) string {
+// notesText returns the notes, each on one line that starts with prefix. A second line would not be a comment in a manifest.
+func (r *restoreRequest) notesText(prefix string) string {
 	var out strings.Builder
 	for _, remark := range r.notes {
-		out.WriteString(before + printable.Line(remark) + ".\n")
+		out.WriteString(prefix + printable.Line(remark) + ".\n")
 	}
 	return out.String()
 }

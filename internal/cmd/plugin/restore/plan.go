@@ -20,17 +20,18 @@ type recoveryPlan struct {
 	data    *v1alpha2.RecoveryData  // the source; nil if there is none
 	copies  []v1alpha2.RecoveryData // all known copies, possibly with the source
 	loss    string                  // set if the possible loss does not follow from data
-	saving  string                  // says whether the plugin takes a snapshot first
-	joins   bool                    // ask was made before this call
+	saving  string                  // a sentence on whether the plugin takes a safety snapshot
+	joins   bool                    // the request already exists, and this command waits for it
 	notes   []string
 	next    string // the command that carries out the plan
 }
 
-// newPlan returns the plan that the status has for a request that names no data.
+// newPlan returns the default plan, with the data source that status.quorumLoss proposes.
 func newPlan(c *v1alpha2.EtcdCluster, ask v1alpha2.RecoverySpec) *recoveryPlan {
 	plan := &recoveryPlan{cluster: c, ask: ask}
 	if loss := c.Status.QuorumLoss; loss != nil {
-		if plan.data = loss.Data; loss.Data != nil {
+		plan.data = loss.Data
+		if loss.Data != nil {
 			plan.copies = append(plan.copies, *loss.Data)
 		}
 		plan.copies = append(plan.copies, loss.Others...)
@@ -50,10 +51,11 @@ func (plan *recoveryPlan) others() []v1alpha2.RecoveryData {
 }
 
 func (plan *recoveryPlan) uses(name string) bool {
-	return plan.data != nil && plan.data.Name == name || slices.Contains(plan.ask.Volumes, name)
+	isSource := plan.data != nil && plan.data.Name == name
+	return isSource || slices.Contains(plan.ask.Volumes, name)
 }
 
-// membersIn returns the members that a loss of quorum has left in one of these states.
+// membersIn returns the members in status.quorumLoss that have one of these states.
 func (plan *recoveryPlan) membersIn(states ...v1alpha2.RemainingState) (names []string) {
 	for _, m := range cmp.Or(plan.cluster.Status.QuorumLoss, &v1alpha2.QuorumLossStatus{}).Members {
 		if slices.Contains(states, m.State) {
@@ -77,7 +79,8 @@ func (plan *recoveryPlan) newerDataWarning() string {
 		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
 	}
 	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
-	if data.Kind == v1alpha2.DataInSnapshot || data.Kind == "" && !ofMember && len(plan.ask.Volumes) == 0 { // earlier operators set no kind
+	looksLikeSnapshot := data.Kind == "" && !ofMember && len(plan.ask.Volumes) == 0 // earlier operators set no kind
+	if data.Kind == v1alpha2.DataInSnapshot || looksLikeSnapshot {
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""
@@ -85,11 +88,15 @@ func (plan *recoveryPlan) newerDataWarning() string {
 
 // surpasses reports whether the data of each of these members is known, and older than the source.
 func (plan *recoveryPlan) surpasses(members []string) bool {
-	return !slices.ContainsFunc(members, func(member string) bool {
-		return !slices.ContainsFunc(plan.copies, func(d v1alpha2.RecoveryData) bool {
+	for _, member := range members {
+		isOlderCopy := func(d v1alpha2.RecoveryData) bool {
 			return strings.HasSuffix(d.Name, member) && d.Problem == "" && d.Revision > 0 && d.Revision < plan.data.Revision
-		})
-	})
+		}
+		if !slices.ContainsFunc(plan.copies, isOlderCopy) {
+			return false
+		}
+	}
+	return true
 }
 
 // check returns an error if the source cannot be used, or is not the expected one.
@@ -98,7 +105,7 @@ func (plan *recoveryPlan) check(expect string) error {
 	case expect != "" && data == nil:
 		return fmt.Errorf("the source is no longer %s, and there is no other one: nothing was changed", expect)
 	case expect != "" && !plan.uses(expect):
-		return fmt.Errorf("the source is %s now, not %s: nothing was changed. To agree to this plan, use: %s", data.Name, expect, plan.next)
+		return fmt.Errorf("the source is %s now, not %s: nothing was changed. To confirm this plan, use: %s", data.Name, expect, plan.next)
 	case data != nil && data.Problem != "":
 		return fmt.Errorf("%s cannot be used: %s", data.Name, data.Problem)
 	}
@@ -150,50 +157,50 @@ func (plan *recoveryPlan) noSourceText() string {
 	return "none: no member has data, and the operator knows no snapshot"
 }
 
-// oldDataText says what happens to the present data, and how to get it back.
+// oldDataText says what happens to the current data, and how to get it back.
 func (plan *recoveryPlan) oldDataText(p ui.Page) string {
 	c := plan.cluster
 	switch loss := c.Status.QuorumLoss; {
 	case loss != nil && len(loss.Members) > 0 && len(plan.survivors()) == 0:
-		return p.Field("Old data", "no member has any left, so there is no way back", ui.Plain)
+		return p.Field("Old data", "no member has any left, so this cannot be undone", ui.Plain)
 	case isInMemory(c):
 		return plan.memoryText(p)
 	case keptSeconds(c) == 0:
-		return p.Field("Old data", "all members stop, and new ones replace them. The present data is then deleted, because "+
-			"storage.replacedVolumeTTLSeconds is 0"+plan.saving, ui.Yellow) + p.Field("Way back", "only from a snapshot", ui.Yellow)
+		return p.Field("Old data", "all members stop, and new ones replace them. The current data is then deleted, because "+
+			"storage.replacedVolumeTTLSeconds is 0"+plan.saving, ui.Yellow) + p.Field("Undo", "only from a snapshot", ui.Yellow)
 	}
-	return p.Field("Old data", "all members stop, and new ones replace them. The present data stays on the old volumes for "+
-		ui.Seconds(keptSeconds(c))+plan.saving, ui.Plain) + p.CommandField("Way back", restoreCommandLine(c.Name, previousData), ui.Plain)
+	return p.Field("Old data", "all members stop, and new ones replace them. The current data stays on the old volumes for "+
+		ui.Seconds(keptSeconds(c))+plan.saving, ui.Plain) + p.CommandField("Undo", restoreCommandLine(c.Name, previousData), ui.Plain)
 }
 
 func (plan *recoveryPlan) memoryText(p ui.Page) string {
-	const ends = "all members end, and their data in memory with them"
+	const dataLost = "all members stop, and their in-memory data is lost"
 	c := plan.cluster
 	if serves(c) && c.Status.QuorumLoss == nil {
-		failure := "If that fails, no member ends"
+		failure := "If that fails, no member is stopped"
 		if plan.ask.Force {
-			failure = "If that fails, the restore goes on without a way back"
+			failure = "If that fails, the restore continues, and cannot be undone"
 		}
-		return p.Field("Old data", ends+". The operator first takes a snapshot, which lacks later writes. "+failure, ui.Yellow) +
-			p.CommandField("Way back", restoreCommandLine(c.Name, c.Name+beforeRestore+"NUMBER"), ui.Plain)
+		return p.Field("Old data", dataLost+". The operator first takes a snapshot, which lacks later writes. "+failure, ui.Yellow) +
+			p.CommandField("Undo", restoreCommandLine(c.Name, c.Name+beforeRestore+"NUMBER"), ui.Plain)
 	}
-	out := p.Field("Old data", ends, ui.Yellow)
+	out := p.Field("Old data", dataLost, ui.Yellow)
 	if running := plan.membersIn(v1alpha2.MemberRunning); len(running) > 0 {
-		return out + p.Field("Way back", "none. To keep a copy, save it first:", ui.Yellow) +
+		return out + p.Field("Undo", "not possible. To keep a copy, save it first:", ui.Yellow) +
 			p.CommandField("", fmt.Sprintf("kubectl etcd snapshot save %[1]s %[1]s.db --member %[2]s", c.Name, ui.ShellWord(running[0])), ui.Plain)
 	}
-	return out + p.Field("Way back", "none", ui.Yellow)
+	return out + p.Field("Undo", "not possible", ui.Yellow)
 }
 
-// consentText says what --force and --node-off agree to.
+// consentText explains the risks that --force and --node-off accept.
 func (plan *recoveryPlan) consentText(p ui.Page) (out string) {
 	if plan.ask.Force {
-		out += p.Field("Force", "members that could come back are given up, with the data that only they have. If no node has room for "+
+		out += p.Field("Force", "members that could come back are abandoned, with any data that only they have. If no node has capacity for "+
 			"one more member, all stop before the new one is ready", ui.Yellow)
 	}
 	if nodes := plan.ask.NodesOff; len(nodes) > 0 {
-		out += p.Field("Nodes off", strings.Join(nodes, ", ")+": the operator neither reads nor stops the members there. One that still "+
-			"ran would serve old data", ui.Yellow)
+		out += p.Field("Nodes off", strings.Join(nodes, ", ")+": the operator neither reads nor stops the members there. One that is still "+
+			"running would serve old data", ui.Yellow)
 	}
 	return out
 }
@@ -207,13 +214,13 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 		advice = c.Name + " is paused: set spec.replicas above 0, and then use:"
 	case plan.needsForce() && len(plan.ask.NodesOff) == 0:
 		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
-			"If their nodes will not come back, delete these nodes, or name them with --node-off. To give the members up, add --force", ui.Bold)
+			"If their nodes will not come back, delete these nodes, or name them with --node-off. To abandon the members, add --force", ui.Bold)
 	case plan.data == nil && !plan.joins:
 		advice = "name the location of any snapshot:"
 		command = restoreCommandLine(c.Name, "LOCATION")
 		if len(plan.survivors()) > 0 {
 			advice = "members still have data: see what the operator waits for, with kubectl etcd status " + c.Name +
-				". To do without their data, " + advice
+				". To discard their data, " + advice
 		}
 	case plan.needsForce():
 		advice = "the operator accepts this only if no majority can come back without these nodes:"
@@ -223,7 +230,7 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 	return p.Field("Next", advice, ui.Bold) + p.CommandField("", command, ui.Bold)
 }
 
-// needsForce reports whether the plan gives up a quorum that could come back, without the consent to that.
+// needsForce reports whether the plan abandons a quorum that could come back, without --force to confirm that.
 func (plan *recoveryPlan) needsForce() bool {
 	loss := plan.cluster.Status.QuorumLoss
 	return loss != nil && !loss.Permanent && !plan.ask.Force && !isRestore(plan.ask.Token)

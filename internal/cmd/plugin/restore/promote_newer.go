@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// findNewer adds the timelines of the standby's own site, which its Pod cannot see. They have newer data if this cluster was promoted
-// before, and was then created again from its old manifest.
+// findNewer adds newer timelines from the standby's own backups, which the standby Pod cannot see. They exist if this cluster was
+// promoted earlier, and then recreated from its old manifest.
 func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
 	own := archive.Outline{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
 	if since := p.Comparison.Since; since != nil {
@@ -35,12 +35,12 @@ func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster,
 
 // archivedTimelines lists the archives of the cluster's schedules.
 func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
-	places, err := archivesOf(ctx, r.kube, client.ObjectKeyFromObject(c))
+	locations, err := archivesOf(ctx, r.kube, client.ObjectKeyFromObject(c))
 	if err != nil {
 		p.unchecked = append(p.unchecked, "whether the archives of this site have newer data: "+remote.ShortError(err))
 	}
-	for _, at := range places {
-		at.EncryptionSecretRef = nil // names need no key
+	for _, at := range locations {
+		at.EncryptionSecretRef = nil // listing needs no encryption key
 		from, release, err := pluginarchive.Open(ctx, r.Session, c.Namespace, at)
 		if err == nil {
 			var found []archive.Outline
@@ -55,7 +55,7 @@ func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.Etcd
 	return all
 }
 
-// savedTimelines returns what the EtcdSnapshots of the cluster show. That works without access to the store.
+// savedTimelines derives timelines from the cluster's EtcdSnapshots, which needs no access to the object store.
 func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
 	var list v1alpha2.EtcdSnapshotList
 	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {

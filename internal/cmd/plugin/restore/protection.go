@@ -7,7 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// requireCertificates gives a spec without a model TLS. With its certificate, the operator is root without knowing a password.
+// requireCertificates enables mutual TLS in a generated spec. The operator's client certificate authenticates it as root, so it needs
+// no password for the restored data.
 func (r *restoreRequest) requireCertificates(why string) {
 	r.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{
 		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
@@ -15,7 +16,8 @@ func (r *restoreRequest) requireCertificates(why string) {
 	r.note("%s, so the cluster gets TLS, and its clients need certificates", why)
 }
 
-// noteOpenness names the protections that c lacks, unless it has the spec of the data's source.
+// noteOpenness adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
+// If the data comes from that same cluster, the restore exposes nothing new, and there is no note.
 func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
 	if r.isSpecRecorded || r.isSource(model) { // warningsText describes a recorded spec
 		return
@@ -29,7 +31,7 @@ func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
 	lacks.add(resource.RootLoginOf(c) == "", "authentication")
 	lacks.add(c.Spec.NetworkPolicy == nil, "a NetworkPolicy")
 	if len(lacks) > 0 {
-		r.note("unless %s has the manifest of the data's source, it may be more open. Its spec does not require: %s",
+		r.note("%s may be less protected than the source cluster. Its spec does not require: %s",
 			c.Name, strings.Join(lacks, ", "))
 	}
 }

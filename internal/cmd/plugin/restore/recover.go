@@ -59,7 +59,7 @@ func (r *recoverRequest) run(ctx context.Context) error {
 	return r.carryOut(ctx, plan)
 }
 
-// getSettled returns the cluster. With --yes, it first waits for the end of a request that was just withdrawn, instead of joining it.
+// getSettled returns the cluster. With --yes, it first waits for a just-cancelled request to finish, so as not to attach to it.
 func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
 	if c, err := r.get(ctx); err != nil || !r.yes || !isRequestEnding(c) {
 		return c, err
@@ -67,13 +67,14 @@ func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster,
 	return r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
 }
 
-// isRequestEnding reports whether the operator still has to end the last request, or to replace the token that it has used.
+// isRequestEnding reports whether the operator has yet to process a cancellation, or to issue a new token after the last request.
 func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
 	loss := c.Status.QuorumLoss
-	return isBeingWithdrawn(c) || loss != nil && openRequest(c) == nil && recorded(c, loss.Token) != nil
+	tokenUsed := loss != nil && openRequest(c) == nil && recorded(c, loss.Token) != nil
+	return isBeingWithdrawn(c) || tokenUsed
 }
 
-// plan returns the plan of the request that is open, or else that of a new one.
+// plan returns the plan of the active request, or else that of a new one.
 func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
 	if open := openRequest(c); open != nil {
 		plan, err = r.planToJoin(c, open)
@@ -93,7 +94,7 @@ func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (pla
 	return plan, nil
 }
 
-// planToJoin returns the plan of an open request. Nodes that are off, and --force, can still be added to it.
+// planToJoin returns the plan of an active request. --node-off and --force can still be added to it.
 func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
 	plan := newPlan(c, r.addTo(*open))
 	plan.joins = true
@@ -103,11 +104,11 @@ func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.Reco
 		plan.data = cmp.Or(plan.findCopy(name), &v1alpha2.RecoveryData{Name: name})
 	}
 	if r.from != "" && !plan.uses(r.from) {
-		return nil, fmt.Errorf("a %s is requested already, and does not use %s: follow it without --from, or first withdraw it with: %s",
+		return nil, fmt.Errorf("a %s is already requested, and does not use %s: follow it without --from, or first cancel it with: %s",
 			requestName(open), r.from, cancelCommand(c.Name, open.Token))
 	}
 	if r.validFor.isSet {
-		plan.notes = append(plan.notes, "--valid-for does not change a request that was made before")
+		plan.notes = append(plan.notes, "--valid-for does not change an existing request")
 		r.validFor = usualValidity
 	}
 	return plan, nil
@@ -131,26 +132,28 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 		}
 		return restore.useSnapshot(ctx, plan)
 	case !plan.uses(r.from):
-		return fmt.Errorf("%s is a member in memory, and the operator chooses among those itself: remove --from", r.from)
+		return fmt.Errorf("%s is an in-memory member, and the operator chooses among those itself: remove --from", r.from)
 	}
 	return nil
 }
 
-// listedArchive returns the prefix of an archive in the status, and a test for its store. If several stores have that prefix, each name
-// but the first has the host.
+// listedArchive parses the name of an archive in status.quorumLoss. It returns the URI, and a predicate that matches the location.
+// If several object stores have the same URI, all but the first are named "s3://bucket/prefix/ at HOST".
 func (plan *recoveryPlan) listedArchive(name string) (uri string, isAt func(v1alpha2.SnapshotLocation) bool) {
 	uri, _, _ = strings.Cut(name, "/ at ")
 	uri = strings.TrimSuffix(uri, "/") + "/"
 	return uri, func(at v1alpha2.SnapshotLocation) bool {
 		withHost := observe.ArchiveNameWithHost(at)
-		return name == withHost || name == task.URI(at) && plan.findCopy(withHost) == nil
+		listedWithoutHost := name == task.URI(at) && plan.findCopy(withHost) == nil
+		return name == withHost || listedWithoutHost
 	}
 }
 
-// show prints the plan, in a preview with the next step. It returns an error if the plan must not be carried out.
+// show prints the plan, and in a preview also the next step. It returns an error if the plan must not be carried out.
 func (r *recoverRequest) show(plan *recoveryPlan) error {
 	refusal := plan.check(r.expect)
-	if r.yes || refusal != nil && r.output == "text" {
+	showsRefusal := refusal != nil && r.output == "text"
+	if r.yes || showsRefusal {
 		return cmp.Or(r.Print(cli.Result{Text: func(p ui.Page) string { return plan.text(p) + "\n" }}, "text"), refusal)
 	}
 	preview := cli.Result{Object: plan.cluster.Status.Recovery, Text: func(p ui.Page) string {
@@ -166,8 +169,9 @@ func (r *recoverRequest) show(plan *recoveryPlan) error {
 
 func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
 	if !plan.joins || r.force || len(r.nodesOff) > 0 {
-		if warning := plan.newerDataWarning(); warning != "" && r.expect+r.from+namedSource(&plan.ask) == "" {
-			return fmt.Errorf("%s, so nothing was changed. Repair the members, or agree to the backup with: %s", warning, plan.next)
+		sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&plan.ask) != ""
+		if warning := plan.newerDataWarning(); warning != "" && !sourceConfirmed {
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s", warning, plan.next)
 		}
 		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
 			return err

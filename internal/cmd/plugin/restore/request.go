@@ -22,10 +22,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// This file submits, follows and cancels a recovery request. The plugin writes the request to spec.recovery, and the operator
+// records it in status.recovery. A token identifies the request in both.
+
 const (
 	// refusalPatience is how long a refusal by the operator has to last until follow treats it as final.
 	refusalPatience = 10 * time.Second
-	// answerPatience is the longest wait for the operator's answer to a withdrawal.
+	// answerPatience is the longest wait for the operator to acknowledge a cancellation.
 	answerPatience = 2 * time.Minute
 )
 
@@ -41,7 +44,7 @@ func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
 	return c.Spec.Recovery != nil && c.Spec.Recovery.Token == token
 }
 
-// openRequest returns a copy of the newest request that waits or runs, or nil.
+// openRequest returns a copy of the newest pending or running request, or nil.
 func openRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	switch active := resource.ActiveRecovery(c); {
 	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
@@ -52,16 +55,19 @@ func openRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	return nil
 }
 
-// isBeingWithdrawn reports whether the open request was withdrawn, and the operator has not answered yet.
+// isBeingWithdrawn reports whether the active request was cancelled, and the operator has not acknowledged that yet.
 func isBeingWithdrawn(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
-	return observe.CanCancel(r) && observe.UnrecordedRequest(c) == nil &&
-		(openRequest(c).Cancel || r.FollowsSpec && !isInSpec(c, r.Request.Token))
+	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
+		return false
+	}
+	removedFromSpec := r.FollowsSpec && !isInSpec(c, r.Request.Token)
+	return openRequest(c).Cancel || removedFromSpec
 }
 
 func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
 
-// edit reads the cluster, lets change alter spec.recovery, and writes it. If the cluster has changed in between, edit begins again.
+// edit reads the cluster, lets change alter spec.recovery, and patches it. It retries on conflict.
 func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdCluster) error) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c, err := r.get(ctx)
@@ -72,20 +78,20 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 		if err := change(changed); err != nil || equality.Semantic.DeepEqual(c.Spec.Recovery, changed.Spec.Recovery) {
 			return err
 		}
-		// The operator takes a request without timeoutSeconds for one of an earlier plugin, whose removal is no withdrawal.
-		if asked := changed.Spec.Recovery; asked != nil && asked.TimeoutSeconds == nil {
-			asked.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
+		// Without timeoutSeconds, the operator assumes an older plugin, and does not treat removing the request as a cancellation.
+		if request := changed.Spec.Recovery; request != nil && request.TimeoutSeconds == nil {
+			request.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
 		}
 		return kube.Patch(ctx, r.kube, c, changed, cli.DecisionOwner)
 	})
 }
 
-// request writes ask into spec.recovery, unless another request has come or gone since the plan was made for seen.
+// request sets spec.recovery. It fails if another request has started or finished since seen, the cluster that the plan is based on.
 func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster, ask *v1alpha2.RecoverySpec) error {
 	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
 		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, ask.Token) == nil
 		if otherHasRun || isBeingWithdrawn(c) || !equality.Semantic.DeepEqual(openRequest(c), openRequest(seen)) {
-			return fmt.Errorf("another request has come or ended meanwhile: see kubectl etcd status %s", c.Name)
+			return fmt.Errorf("another request has started or finished meanwhile: see kubectl etcd status %s", c.Name)
 		}
 		if err := checkRequestInGit(c); err != nil && !isInSpec(c, ask.Token) {
 			return err
@@ -99,7 +105,7 @@ func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster
 	return nil
 }
 
-// checkRequestInGit refuses to replace a request of the manifest. The next sync would merge both, and if the API refuses the result,
+// checkRequestInGit refuses to replace a request that is in Git. The next sync would merge both, and if the API refuses the result,
 // a forced sync deletes the cluster.
 func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
 	if c.Spec.Recovery == nil || !cli.IsInGit(c, "recovery") {
@@ -124,7 +130,7 @@ func (r *recoverRequest) takeBack(ctx context.Context, token string) error {
 }
 
 // follow prints what the operator does until the cluster serves again. If the operator refuses a request that this command has made,
-// follow takes it back: otherwise it could take effect later, when nobody expects it.
+// follow removes it: otherwise it could take effect later, when nobody expects it.
 func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, isOwn bool) error {
 	began := r.Clock.Now()
 	c, refusal, err := r.awaitOutcome(ctx, c, token)
@@ -132,18 +138,18 @@ func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, to
 	case err != nil:
 		return fmt.Errorf("%w\n%s", err, r.staysText(c, token))
 	case refusal != "" && isOwn:
-		return errors.Join(fmt.Errorf("the operator does not recover %s: %s", c.Name, refusal), r.takeBack(ctx, token))
+		return errors.Join(fmt.Errorf("the operator refuses to recover %s: %s", c.Name, refusal), r.takeBack(ctx, token))
 	case refusal != "":
-		return fmt.Errorf("the operator does not recover %s: %s\n%s", c.Name, refusal, r.staysText(c, token))
+		return fmt.Errorf("the operator refuses to recover %s: %s\n%s", c.Name, refusal, r.staysText(c, token))
 	case recovery == nil:
-		return fmt.Errorf("somebody has withdrawn or replaced the request: see kubectl etcd status %s", c.Name)
+		return fmt.Errorf("the request was cancelled or replaced by another client: see kubectl etcd status %s", c.Name)
 	case recovery.Phase == v1alpha2.RecoveryFailed:
 		return errors.Join(errors.New(recovery.Message), r.takeBack(ctx, token))
 	}
 	return errors.Join(r.Say(r.Out, "%s", recoveredText(c, r.Clock.Since(began), r.wayBack(ctx, c))), r.takeBack(ctx, token))
 }
 
-// awaitOutcome waits until a request has ended or is refused. It always returns the last state of the cluster that it has seen.
+// awaitOutcome waits until a request has finished or is refused. It always returns the last state of the cluster that it has seen.
 func (r *recoverRequest) awaitOutcome(
 	ctx context.Context, c *v1alpha2.EtcdCluster, token string,
 ) (last *v1alpha2.EtcdCluster, refusal string, err error) {
@@ -155,20 +161,22 @@ func (r *recoverRequest) awaitOutcome(
 		if err != nil {
 			return false, err
 		}
-		if c = read; hasEnded(c, token) {
+		c = read
+		if hasEnded(c, token) {
 			return true, nil
 		}
 		s := cmp.Or(observe.SummarizeRequest(c), &observe.RequestSummary{Message: cmp.Or(status.PublishedAnswer(c).Message, text)})
 		text = s.Message
 		line.Update(text, "")
-		if s.State != observe.RequestNoEffect || c.Spec.Recovery != nil && !isInSpec(c, token) {
+		replaced := c.Spec.Recovery != nil && !isInSpec(c, token)
+		if s.State != observe.RequestNoEffect || replaced {
 			notRefusedAt = r.Clock.Now()
 		} else if r.Clock.Since(notRefusedAt) > refusalPatience {
 			refusal = text
 		}
 		return refusal != "", nil
 	}, func() error {
-		return fmt.Errorf("the recovery of %s has not ended after %s: %s", r.key.Name, timeout, text)
+		return fmt.Errorf("the recovery of %s did not finish within %s: %s", r.key.Name, timeout, text)
 	})
 	return c, refusal, err
 }
@@ -179,10 +187,11 @@ func hasEnded(c *v1alpha2.EtcdCluster, token string) bool {
 	if r == nil {
 		return !isInSpec(c, token) || c.Spec.Recovery.Cancel
 	}
-	return r.Phase == v1alpha2.RecoveryFailed || r.ServingSince != nil && serves(c)
+	recovered := r.ServingSince != nil && serves(c)
+	return recovered || r.Phase == v1alpha2.RecoveryFailed
 }
 
-// cancelRequests is --cancel.
+// cancelRequests implements --cancel.
 func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 	c, err := r.get(ctx)
 	if err != nil {
@@ -195,18 +204,18 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 		_, err := r.withdrawAll(ctx, c)
 		return err
 	}
-	text, last := c.Name+" has no request that waits or runs.\n", c.Status.Recovery
-	if asked := c.Spec.Recovery; asked != nil {
-		if err := r.takeBack(ctx, asked.Token); err != nil {
+	text, last := c.Name+" has no pending or running request.\n", c.Status.Recovery
+	if request := c.Spec.Recovery; request != nil {
+		if err := r.takeBack(ctx, request.Token); err != nil {
 			return err
 		}
 		text = text + "spec.recovery had no effect any more, and is removed.\n"
-		last = recorded(c, asked.Token)
+		last = recorded(c, request.Token)
 	}
 	switch {
 	case last == nil:
 	case last.Phase == v1alpha2.RecoveryFailed:
-		text += "The last one has not replaced the data: " + last.Message + "\n"
+		text += "The last request did not replace the data: " + last.Message + "\n"
 	default:
 		return tooLate(c)
 	}
@@ -215,14 +224,14 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 
 func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
 	last := c.Status.Recovery
-	isMeant := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
-	if isMeant && resource.IsFinal(last) {
+	targetsLast := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
+	if targetsLast && resource.IsFinal(last) {
 		return tooLate(c)
 	}
-	return r.Would("withdraw the request of %s", c.Name)
+	return r.Would("cancel the request of %s", c.Name)
 }
 
-// withdrawAll withdraws the open request of c, and the one that it was about to replace. It returns the cluster after that.
+// withdrawAll cancels the active request of c, and the one that it was about to replace. It returns the updated cluster.
 func (r *recoverRequest) withdrawAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
 	open, earlier := openRequest(c), resource.ActiveRecovery(c)
 	c, err := r.withdraw(ctx, open)
@@ -232,11 +241,11 @@ func (r *recoverRequest) withdrawAll(ctx context.Context, c *v1alpha2.EtcdCluste
 	return c, err
 }
 
-// withdraw withdraws one request, and waits for the operator's answer. It returns an error unless the withdrawal was in time.
+// withdraw cancels one request, and waits for the operator to acknowledge it. It returns an error unless the cancellation was in time.
 func (r *recoverRequest) withdraw(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
 	token := request.Token
 	if err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, token) }); err != nil {
-		return nil, fmt.Errorf("withdraw the request: %w", err)
+		return nil, fmt.Errorf("cancel the request: %w", err)
 	}
 	c, err := r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool {
 		if recovery := recorded(c, token); recovery != nil {
@@ -245,7 +254,7 @@ func (r *recoverRequest) withdraw(ctx context.Context, request *v1alpha2.Recover
 		return c.Status.ObservedGeneration >= c.Generation
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w\nThe withdrawal stays in spec.recovery, and it is unknown whether it was in time. Ask again with: %s",
+		return nil, fmt.Errorf("%w\nThe cancellation stays in spec.recovery, and it is unknown whether it was in time. Check again with: %s",
 			err, cancelCommand(r.key.Name, token))
 	}
 	if recovery := recorded(c, token); recovery != nil && recovery.Phase != v1alpha2.RecoveryFailed {
@@ -269,29 +278,31 @@ func setCancel(c *v1alpha2.EtcdCluster, token string) error {
 	case open.Token != token:
 		return fmt.Errorf("another request has replaced it meanwhile: see kubectl etcd status %s", c.Name)
 	default:
-		open.Cancel, c.Spec.Recovery = true, open
+		open.Cancel = true
+		c.Spec.Recovery = open
 	}
 	return nil
 }
 
-func (r *recoverRequest) awaitAnswer(ctx context.Context, answered func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
-	line, patience := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, answerPatience)
+func (r *recoverRequest) awaitAnswer(ctx context.Context, isDone func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
+	line, timeout := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, answerPatience)
 	defer line.End()
-	err = r.Await(ctx, patience, func() (done bool, err error) {
+	err = r.Await(ctx, timeout, func() (done bool, err error) {
 		if c, err = r.get(ctx); err != nil {
 			return false, err
 		}
-		if done = answered(c); !done {
-			line.Update("waiting for the operator to end the request", "")
+		done = isDone(c)
+		if !done {
+			line.Update("waiting for the operator to finish the request", "")
 		}
 		return done, nil
 	}, func() error {
-		return fmt.Errorf("the operator has not answered within %s: see kubectl etcd status %s", patience, r.key.Name)
+		return fmt.Errorf("the operator did not respond within %s: see kubectl etcd status %s", timeout, r.key.Name)
 	})
 	return c, err
 }
 
-// wayBack returns the command that brings back the data from before a restore, or "" if none is known to work.
+// wayBack returns the command that undoes a restore, or "" if none is known to work.
 func (r *recoverRequest) wayBack(ctx context.Context, c *v1alpha2.EtcdCluster) string {
 	if !isInMemory(c) {
 		if c.Status.Recovery.LostSince != nil || keptSeconds(c) == 0 {

@@ -25,7 +25,7 @@ func noLossText(c *v1alpha2.EtcdCluster) string {
 		"To go back to earlier data, use: kubectl etcd restore %[1]s --in-place --from SNAPSHOT\n", c.Name)
 }
 
-// remainingPaint is the colour of what is left of a member.
+// remainingPaint is the colour of each member state after quorum loss.
 var remainingPaint = map[v1alpha2.RemainingState]ui.Paint{
 	v1alpha2.MemberRunning: ui.Green, v1alpha2.MemberStartable: ui.Yellow, v1alpha2.MemberLost: ui.Red,
 }
@@ -36,7 +36,7 @@ func quorumLossText(c *v1alpha2.EtcdCluster, p ui.Page) string {
 		return ""
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "%s has lost its quorum since %s.\n\n", p.Paint(c.Name, ui.Bold), ui.Time(loss.Since.Time))
+	fmt.Fprintf(&out, "%s has had no quorum since %s.\n\n", p.Paint(c.Name, ui.Bold), ui.Time(loss.Since.Time))
 	t := &ui.Table{Fold: true, Columns: []ui.Column{{Head: "MEMBER"}, {Head: "STATE"}, {Head: "PROBLEM"}}}
 	for _, m := range loss.Members {
 		t.Add(ui.Cell{Text: m.Name}, ui.Cell{Text: strings.ToLower(string(m.State)), Paint: remainingPaint[m.State]},
@@ -106,7 +106,7 @@ func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, wayBack string) 
 		text += "To get the replaced data back: " + wayBack + "\n"
 	}
 	if remote.WantedMembers(c) > 1 {
-		text += "The other members join now. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+		text += "The other members are joining. Follow them with: kubectl etcd status " + c.Name + " -w\n"
 	}
 	return text
 }
@@ -134,7 +134,7 @@ func requestName(request *v1alpha2.RecoverySpec) string {
 	return name
 }
 
-// staysText says what becomes of a request that the command no longer follows.
+// staysText explains what happens to a request after the command has stopped waiting for it.
 func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string {
 	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
 	validity := r.validFor.of(c)
@@ -145,27 +145,27 @@ func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string
 	switch recovery := recorded(c, token); {
 	case recovery == nil:
 	case !observe.CanCancel(recovery):
-		return "The operator continues, and the request can no longer be withdrawn.\n" + follow
+		return "The operator continues, and the request can no longer be cancelled.\n" + follow
 	case recovery.ExpiresAt != nil:
 		until = ui.Time(recovery.ExpiresAt.Time)
 	}
-	return fmt.Sprintf("The request stays, and the operator may still replace the data. It is valid until %s.\nWithdraw it with: %s\n%s",
+	return fmt.Sprintf("The request stays active, and the operator may still replace the data. It is valid until %s.\nCancel it with: %s\n%s",
 		until, cancelCommand(c.Name, token), follow)
 }
 
 func withdrawnText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
-	text := fmt.Sprintf("The %s is withdrawn in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
+	text := fmt.Sprintf("The %s was cancelled in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
 	if recorded(c, request.Token) == nil {
 		return text + "If a manifest has the request, remove it there too: its token is still valid.\n"
 	}
 	if !serves(c) {
-		text += "Members that it has stopped start again. Follow it with: kubectl etcd status " + c.Name + " -w\n"
+		text += "The stopped members are restarting. Follow them with: kubectl etcd status " + c.Name + " -w\n"
 	}
 	return text
 }
 
 func tooLate(c *v1alpha2.EtcdCluster) error {
 	r := c.Status.Recovery
-	return fmt.Errorf("it is too late to withdraw the %s that began at %s: its phase is %s, and the previous members never start again. "+
+	return fmt.Errorf("it is too late to cancel the %s that began at %s: its phase is %s, and the previous members never start again. "+
 		"See kubectl etcd status %s", requestName(&r.Request), ui.Time(r.StartedAt.Time), r.Phase, c.Name)
 }

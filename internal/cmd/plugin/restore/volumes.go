@@ -23,14 +23,14 @@ import (
 // These values of --from stand for volumes of a deleted cluster.
 const (
 	allVolumes   = "volumes" // those of the previous cluster with the same name
-	volumePrefix = "volume/" // followed by names of PVCs, with commas
+	volumePrefix = "volume/" // followed by comma-separated PVC names
 )
 
-const volumesHelp = `"--from volumes" uses the volumes that a deleted cluster with the same name has left, and "--from volume/PVC,PVC" those
+const volumesHelp = `"--from volumes" uses the retained PVCs of a deleted cluster with the same name, and "--from volume/PVC,PVC" those
 that you name. The operator copies the one with the newest data, and needs no old password. Members that still run
 after "kubectl delete --cascade=orphan" are stopped first.`
 
-// usesVolumes reports whether --from names volumes. An EtcdSnapshot that it names comes first.
+// usesVolumes reports whether --from names volumes. An EtcdSnapshot with the same name takes precedence.
 func (r *restoreRequest) usesVolumes(ctx context.Context) bool {
 	key := client.ObjectKey{Namespace: r.cluster.Namespace, Name: r.from}
 	if name, isNamed := strings.CutPrefix(r.from, volumePrefix); isNamed {
@@ -72,7 +72,7 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 		return nil, fmt.Errorf("%w\nTo list the volumes, run: kubectl -n %s get pvc -l %s", err, r.cluster.Namespace, v1alpha2.LabelMember)
 	}
 	names := pvcNames(r.volumes)
-	r.note("the operator copies the newest data on %s, and changes nothing there", strings.Join(names, ", "))
+	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
 	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
 		r.note("the last writes may be only on another of %s", strings.Join(pvcNames(last), ", "))
 	}
@@ -114,7 +114,7 @@ func lastVolumes(
 	groups := slices.Collect(maps.Values(byUID))
 	switch len(groups) {
 	case 0:
-		return nil, fmt.Errorf("no member of a cluster %s has left a volume: name others with --from volume/PVC", cluster)
+		return nil, fmt.Errorf("there is no retained PVC of a cluster named %s: name others with --from volume/PVC", cluster)
 	case 1:
 		return groups[0], nil
 	}
@@ -134,7 +134,7 @@ func useOf(pvcs []corev1.PersistentVolumeClaim, members []v1alpha2.EtcdMember) s
 		switch m := &members[i]; {
 		case !slices.Contains(pvcNames(pvcs), resource.PVCNameOf(m)), resource.IsCopiedMember(m):
 		case metav1.GetControllerOf(m) != nil:
-			return "in use by the present cluster"
+			return "in use by the current cluster"
 		default:
 			return "in use by orphaned members"
 		}
@@ -146,7 +146,7 @@ func namedVolumes(all []corev1.PersistentVolumeClaim, names []string) (named []c
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(c corev1.PersistentVolumeClaim) bool { return c.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("no volume of a member has the name %q", name)
+			return nil, fmt.Errorf("there is no member PVC named %q", name)
 		}
 		named = append(named, all[i])
 		if all[i].Labels[v1alpha2.LabelClusterUID] != named[0].Labels[v1alpha2.LabelClusterUID] {
@@ -175,11 +175,11 @@ func (r *restoreRequest) specForVolumes() error {
 	spec.Storage.StorageClassName = pvc.StorageClassName
 	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
 		"if you have the old manifest, apply it with deletionProtection before this command")
-	r.requireCertificates("the data may have authentication on")
+	r.requireCertificates("the data may have authentication enabled")
 	return nil
 }
 
-// confirmVolumes keeps a cluster that was just created from asking what to do about the volumes that it starts from.
+// confirmVolumes confirms the initial data of a new cluster. Otherwise the operator would find the retained PVCs, and wait for a decision.
 func (r *restoreRequest) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
 	if r.volumes == nil || r.DryRun {
 		return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// dispatch chooses the kind of restore. A cluster that waits for its first data has none to replace, so --in-place makes no difference.
+// dispatch chooses the kind of restore. A cluster that waits for its initial data has none to replace, so --in-place is irrelevant.
 func (r *restoreRequest) dispatch(ctx context.Context) error {
 	if waiting := r.waitingCluster(ctx); waiting != nil && !r.consent.cancel && !r.point.standby {
 		return r.startWaiting(ctx, waiting)
@@ -30,7 +30,7 @@ func (r *restoreRequest) dispatch(ctx context.Context) error {
 	return r.run(ctx)
 }
 
-// waitingCluster returns the named cluster if it exists and waits for a decision about its first data, otherwise nil.
+// waitingCluster returns the named cluster if it exists and waits for a decision about its initial data, otherwise nil.
 func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdCluster {
 	c := &v1alpha2.EtcdCluster{}
 	if r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), c) != nil {
@@ -43,7 +43,7 @@ func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 	return c
 }
 
-// startWaiting gives a waiting cluster its first data.
+// startWaiting gives a waiting cluster its initial data.
 func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.EtcdCluster) error {
 	if err := r.checkKeepsSpec(waiting); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 		waiting.Name, r.from, r.notesText("Note: "))
 }
 
-// checkKeepsSpec refuses what contradicts the manifest of a waiting cluster.
+// checkKeepsSpec rejects flags that contradict the manifest of a waiting cluster.
 func (r *restoreRequest) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
 	switch {
 	case r.likeCluster != "" && r.likeCluster != c.Name:
@@ -94,7 +94,7 @@ func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
 	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
 }
 
-// choose writes the choice into an annotation, which no manifest has. It fails if the cluster has started meanwhile.
+// choose records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started meanwhile.
 func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c := &v1alpha2.EtcdCluster{}
@@ -122,8 +122,8 @@ func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster,
 	})
 }
 
-// hasOlderCRD reports whether the installation knows no choice in the annotation. Its CRD also prunes restore.volumes, and a dry run shows
-// that without the right to read CRDs.
+// hasOlderCRD reports whether the operator is too old to read a data source from the annotation. Its CRD also prunes restore.volumes,
+// which a dry run detects without permission to read CRDs.
 func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
 	trial := c.DeepCopy()
 	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
@@ -131,10 +131,11 @@ func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluste
 	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
 }
 
-// chooseInSpec is for older operators. It refuses under GitOps, where a forced sync of the earlier manifest would delete the cluster.
+// chooseInSpec writes the data source to spec.bootstrap, for older operators. It refuses under GitOps, where a forced sync of the
+// earlier manifest would delete the cluster.
 func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	if tool := cli.GitOpsTool(c); tool != "" {
-		return fmt.Errorf("this operator takes it only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
+		return fmt.Errorf("this operator reads the source only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
 			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)
 	}
 	decided := c.DeepCopy()
@@ -144,6 +145,6 @@ func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdClust
 	if err := kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner); err != nil {
 		return err
 	}
-	r.note("the operator is older than this plugin, so the choice is in spec.bootstrap: change your manifest too")
+	r.note("the operator is older than this plugin, so the source is in spec.bootstrap: change your manifest too")
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 )
 
-// ReadSchedules adds what only the schedules of the cluster show.
+// ReadSchedules adds the backup state from the cluster's snapshot schedules: archives, problems, and when the first snapshot is due.
 func (s *Cluster) ReadSchedules(ctx context.Context, from client.Reader, now time.Time) {
 	if s.ClusterID == "" {
 		return
@@ -55,7 +55,10 @@ func (s *Cluster) findFirstSnapshot(schedules []v1alpha2.EtcdSnapshotSchedule, n
 	for i := range schedules {
 		schedule := &schedules[i]
 		due := backup.NextRun(schedule, now)
-		if due.IsZero() || !first.IsZero() && !due.Before(first) {
+		if due.IsZero() {
+			continue
+		}
+		if !first.IsZero() && !due.Before(first) {
 			continue
 		}
 		first = due
@@ -64,7 +67,7 @@ func (s *Cluster) findFirstSnapshot(schedules []v1alpha2.EtcdSnapshotSchedule, n
 		case len(schedule.Status.Active) > 0:
 			s.firstSnapshot = "schedule " + schedule.Name + " is taking the first one"
 		case schedule.Status.ConsecutiveFailures > 0:
-			s.firstSnapshot = "schedule " + schedule.Name + " has failed, and tries again in " + ui.Between(now, due)
+			s.firstSnapshot = "schedule " + schedule.Name + " has failed, and retries in " + ui.Between(now, due)
 		default:
 			s.firstSnapshot = "schedule " + schedule.Name + " takes the first one in " + ui.Between(now, due)
 		}

@@ -29,14 +29,14 @@ func Of(o *remote.Observation) Cluster {
 	s := Recorded(o.Cluster, o.At)
 	s.Members = buildMembers(o)
 	if o.State != nil {
-		r, turns := buildRollout(o, s.Operator)
+		r, states := buildRollout(o, s.Operator)
 		s.Rollout = r
-		for i, turn := range turns {
-			s.Members[i].Turn = turn
+		for i, state := range states {
+			s.Members[i].Turn = state
 		}
 	}
 	s.Notes = append(s.Notes, operatorAbsentNote(o)...)
-	if o.Unreachable != nil && s.Join.isLearning() { // a learner takes no clients, and only the operator knows the outside members
+	if o.Unreachable != nil && s.Join.isLearning() { // a learner serves no clients, and only the operator reaches external members
 		return s
 	}
 	if o.Unreachable != nil {
@@ -60,7 +60,8 @@ func Of(o *remote.Observation) Cluster {
 			s.MembersReady++
 		}
 	}
-	if s.Leader = ""; o.State.Leader() != nil {
+	s.Leader = ""
+	if o.State.Leader() != nil {
 		s.Leader = o.State.Leader().Object.Name
 	}
 	s.setFigures(o)
@@ -69,12 +70,13 @@ func Of(o *remote.Observation) Cluster {
 	return s
 }
 
-// expectedInstead returns here if the operator should have reported that, and has not.
-func expectedInstead(reported, here Answer) *Answer {
-	if reported.followsFromMeasurements() || here.Reason == reported.Reason && here.Outlook == reported.Outlook {
+// expectedInstead returns the decision that the plugin has computed if the operator has reported a different one, otherwise nil.
+func expectedInstead(reported, computed Answer) *Answer {
+	agrees := computed.Reason == reported.Reason && computed.Outlook == reported.Outlook
+	if agrees || reported.followsFromMeasurements() {
 		return nil
 	}
-	return &here
+	return &computed
 }
 
 // Recorded returns the status that the operator has recorded in the EtcdCluster.
@@ -163,7 +165,7 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 		return Operator{Behind: "cannot " + err.Error()}
 	}
 	if kube.OwnerOf(c) == "" {
-		return Operator{Behind: "no running installation of the operator selects this cluster"}
+		return Operator{Behind: "no running operator installation selects this cluster"}
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || c.Status.ObservedGeneration == 0 {
@@ -177,7 +179,7 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 		o.Outlook = progress.Stalled.String()
 	}
 	if c.Status.ObservedGeneration != c.Generation {
-		o.Behind = fmt.Sprintf("the operator has not seen the latest change of the spec: it is generation %d, last seen %d",
+		o.Behind = fmt.Sprintf("the operator has not seen the latest spec: generation %d, observed %d",
 			c.Generation, c.Status.ObservedGeneration)
 	}
 	return o
@@ -193,8 +195,7 @@ func answerOf(d plan.Decision) Answer {
 	return Answer{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
 }
 
-// setFigures sets the figures of the cluster from the members that have answered: the lowest versions, the largest database and the
-// newest revision.
+// setFigures aggregates over the members that responded: the lowest versions, the largest database and the newest revision.
 func (s *Cluster) setFigures(o *remote.Observation) {
 	s.Version = ""
 	s.StorageVersion = ""
@@ -272,10 +273,10 @@ func buildNotes(o *remote.Observation, statusAgeSeconds *int64) []string {
 		}
 	}
 	if len(old) > 0 {
-		out = append(out, fmt.Sprintf("the figures of %s are %s", strings.Join(old, ", "), statusAge(statusAgeSeconds)))
+		out = append(out, fmt.Sprintf("the values for %s are %s", strings.Join(old, ", "), statusAge(statusAgeSeconds)))
 	}
 	if len(o.Unreadable) > 0 {
-		out = append(out, fmt.Sprintf("you may not read all objects of these kinds, so they are assumed to be correct: %s",
+		out = append(out, fmt.Sprintf("you lack permission to read these kinds, so they are assumed to be correct: %s",
 			strings.Join(o.Unreadable, ", ")))
 	}
 	return out

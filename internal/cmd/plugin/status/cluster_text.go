@@ -23,7 +23,7 @@ func (s Cluster) Text(p ui.Page) string {
 	case last != nil:
 		out.WriteString(p.Field("Backup", last.sentence(), ui.Plain))
 	case s.Join != nil:
-		out.WriteString(p.Field("Backup", "none yet; snapshots wait for the end of the join", ui.Plain))
+		out.WriteString(p.Field("Backup", "none yet; snapshots begin after the join", ui.Plain))
 	case s.firstSnapshot != "":
 		out.WriteString(p.Field("Backup", "none yet; "+s.firstSnapshot, ui.Plain))
 	case s.ClusterID != "" && !s.BackupMissing:
@@ -73,7 +73,7 @@ func headlineText(s Cluster, p ui.Page) string {
 		parts = parts[:1]
 	case q.Voters == 0 || s.Health == Paused:
 	case q.Healthy < q.MustAgree && s.Health == Unknown:
-		parts[1].Text = fmt.Sprintf("%d of %d voters answer a read", q.Healthy, q.Voters)
+		parts[1].Text = fmt.Sprintf("%d of %d voters serve reads", q.Healthy, q.Voters)
 	case q.Healthy < q.MustAgree:
 		parts = append(parts, ui.Cell{Text: fmt.Sprintf("quorum %d of %d, only %d healthy", q.MustAgree, q.Voters, q.Healthy), Paint: ui.Red})
 	default:
@@ -86,7 +86,8 @@ func headlineText(s Cluster, p ui.Page) string {
 	used := ui.Width(s.Name) + ui.Width(s.Namespace) + len(" ()")
 	for _, part := range parts {
 		between := "   "
-		if used += len(between) + ui.Width(part.Text); p.Width > 0 && used > p.Width {
+		used += len(between) + ui.Width(part.Text)
+		if p.Width > 0 && used > p.Width {
 			between = "\n" + strings.Repeat(" ", ui.Margin)
 			used = ui.Margin + ui.Width(part.Text)
 		}
@@ -103,7 +104,7 @@ func membersReady(s Cluster) string {
 		return ui.Plural(len(s.Members), "member")
 	}
 	if s.MembersReady > s.MembersWanted {
-		return fmt.Sprintf("%s ready, %d wanted", ui.Plural(s.MembersReady, "member"), s.MembersWanted)
+		return fmt.Sprintf("%s ready, %d desired", ui.Plural(s.MembersReady, "member"), s.MembersWanted)
 	}
 	return fmt.Sprintf("%d/%d members ready", s.MembersReady, s.MembersWanted)
 }
@@ -157,7 +158,7 @@ func operatorText(out *strings.Builder, o Operator, here *Answer, p ui.Page) {
 	}
 }
 
-// Field renders the answer as a line with this name, in the colour of its outlook.
+// Field renders the summary as a line with this name, in the colour of its outlook.
 func (a Answer) Field(name string, p ui.Page) string {
 	return p.Field(name, a.sentence(), statusPaint(a.Outlook))
 }
@@ -190,8 +191,8 @@ func memberTable(s Cluster, p ui.Page) string {
 	if r := s.Rollout; r != nil && r.FromVersion != r.ToVersion {
 		t.Columns[3].Priority = 0 // never drop the column VERSION during an upgrade
 	}
-	turns := slices.ContainsFunc(s.Members, func(m Member) bool { return m.Turn != "" })
-	if turns {
+	inRollout := slices.ContainsFunc(s.Members, func(m Member) bool { return m.Turn != "" })
+	if inRollout {
 		t.Columns = append(t.Columns, ui.Column{Head: "UPDATE"})
 	}
 	if p.Wide {
@@ -199,7 +200,7 @@ func memberTable(s Cluster, p ui.Page) string {
 	}
 	for _, m := range s.Members {
 		row := memberRow(m, s.Source == Live, p.Wide)
-		if turns {
+		if inRollout {
 			row = append(row, ui.Cell{Text: ui.OrDash(string(m.Turn)), Paint: paintOfTurn(m.Turn)})
 		}
 		if p.Wide {
@@ -210,8 +211,8 @@ func memberTable(s Cluster, p ui.Page) string {
 	return t.Render(p)
 }
 
-// memberRow renders one member. live is true if the plugin has reached the cluster. A member that did not answer then has only the older
-// figures from the status, so they are dimmed.
+// memberRow renders one member. live is true if the plugin has reached the cluster. The values of an unreachable member then come from
+// the recorded status, and are dimmed.
 func memberRow(m Member, live, wide bool) []ui.Cell {
 	figures := ui.Plain
 	if live && m.Source != Live {
@@ -265,7 +266,9 @@ func stateDetails(m Member) (details string) {
 func shortID(id string) string { return id[:min(len(id), 8)] }
 
 // stateTexts are the words that tables show for some values of Member.State. JSON and YAML keep the original values, which scripts compare.
-var stateTexts = map[string]string{"parked": "paused", "parking": "pausing", "not itself": "wrong identity", "not let in": "access denied"}
+var stateTexts = map[string]string{
+	"parked": "paused", "parking": "pausing", "not itself": "wrong identity", "not let in": "access denied",
+}
 
 func statePaint(state string) ui.Paint {
 	switch state {

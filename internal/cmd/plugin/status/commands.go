@@ -28,7 +28,7 @@ const exitCodes = `Exit codes:
   0  healthy, or paused or a standby as requested
   1  error
   2  degraded: it serves, but a member has failed or is slow, an alarm is raised, or the spec needs your attention
-  3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members can be asked
+  3  unavailable: it does not serve linearizable reads and writes; or unknown: too few members are reachable
 With several clusters, the worst one counts.`
 
 func statusCommand(s *cli.Session) *cobra.Command {
@@ -37,11 +37,11 @@ func statusCommand(s *cli.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status [CLUSTER]",
 		Short: "Show the state of a cluster, or a line for each cluster",
-		Long: `Show the state of a cluster: its members, as they answer now, and what the operator does and why. Without a name, show
-a line for each cluster, the worst first, from the status that the operator has written.
+		Long: `Show the state of a cluster: the live state of its members, and what the operator is doing and why. Without a name,
+list the clusters from their recorded status, least healthy first.
 
-LAG is how many entries of the leader's log a member has not applied yet. The line "Expected" appears if the operator
-should have reported something else by now, according to its own rules. "kubectl etcd explain" shows the details.
+LAG is the number of Raft entries that a member has not applied yet, compared with the leader. "Expected" appears if the
+operator's rules give a different decision than the operator last reported. "kubectl etcd explain" shows the details.
 
 ` + exitCodes,
 		Example: `  kubectl etcd status demo
@@ -49,7 +49,7 @@ should have reported something else by now, according to its own rules. "kubectl
   kubectl etcd status -A
   kubectl etcd status demo -o json | jq .health`,
 		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, or for completion, `list` on `etcdclusters`. To show when the " +
-			"first snapshot comes, `list` on `etcdsnapshotschedules`"),
+			"first snapshot is due, `list` on `etcdsnapshotschedules`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,8 +72,8 @@ func explainCommand(s *cli.Session) *cobra.Command {
 		Short: "Explain what the operator does with a cluster, and which changes it refuses",
 		Long: `Explain what the operator does with a cluster and why, and which changes it refuses.
 
-The plugin runs the operator's own rules on what it sees. So it also shows what the operator would do while it is not
-running, and whether the decision that the operator last reported differs from the plugin's result.`,
+The plugin evaluates the operator's rules on its own observation. So it works while the operator is down, and shows
+whether the operator's last reported decision differs.`,
 		Example:           `  kubectl etcd explain demo`,
 		Annotations:       cli.RequiresRights(cli.ReadRights),
 		Args:              cobra.ExactArgs(1),

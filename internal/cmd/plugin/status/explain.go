@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// overdueSeconds is how long the operator may take for a step that is due. It covers the longest pause between two
-// reconcile passes (30 s) and a change of the leader among the operator's replicas.
+// overdueSeconds is how long the operator may take for a step that is due. It covers the longest requeue interval (30 s)
+// and a leader election among the operator's replicas.
 const overdueSeconds = 60
 
 // Explain evaluates the operator's rules on an observation. It is pure.
@@ -36,8 +36,8 @@ func Explain(o *remote.Observation) Explanation {
 	e.Notes = append(measurementNotes(o.Planned), buildNotes(o, e.OperatorAgeSeconds)...)
 	e.Decision = DecisionOf(o.Decision)
 	e.Verdicts = buildVerdicts(o.Planned)
-	here := answerOf(o.Decision)
-	e.Agrees = e.Operator.Behind == "" && here.Outlook == e.Operator.Outlook && here.Reason == e.Operator.Reason
+	computed := answerOf(o.Decision)
+	e.Agrees = e.Operator.Behind == "" && computed.Outlook == e.Operator.Outlook && computed.Reason == e.Operator.Reason
 	if !e.Agrees {
 		e.Difference = explainDifference(e)
 	}
@@ -57,18 +57,18 @@ func DecisionOf(d plan.Decision) *Decision {
 func explainDifference(e Explanation) string {
 	switch {
 	case e.Operator.followsFromMeasurements():
-		return "that step follows from the operator's measurements, which this command does not have"
+		return "that step is based on the operator's measurements, which this command does not have"
 	case e.OperatorAgeSeconds == nil:
 		return "the operator has not reported anything yet: it is starting, not running, or not responsible for this namespace"
 	case e.Decision.Step != "" && *e.OperatorAgeSeconds > overdueSeconds:
 		return fmt.Sprintf("a step is due, but the operator has not reported anything for %s: "+
-			"it is not running, lacks permissions, or gets other answers from Kubernetes and etcd than this command: see its log",
+			"it is not running, lacks permissions, or sees a different state than this command; check its logs",
 			ui.Seconds(*e.OperatorAgeSeconds))
 	case e.Operator.Outlook == progress.Progressing.String():
 		return "the operator is making changes, and may be between two steps"
 	}
-	return "the operator checks at least every 30 s: if its decision still differs in a minute, it is not running, or gets other " +
-		"answers from Kubernetes and etcd than this command"
+	return "the operator reconciles at least every 30 s: if its decision still differs in a minute, it is not running, or sees a " +
+		"different state than this command"
 }
 
 // stepText names a step with its arguments, for example "Promote demo-abc12". It is empty if there is no step.

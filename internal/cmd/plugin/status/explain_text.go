@@ -45,13 +45,13 @@ func decisionText(out *strings.Builder, d Decision, p ui.Page) {
 func nextText(d Decision) string {
 	switch {
 	case d.Step != "" && d.RecheckSeconds == 0:
-		return "checks again immediately after the step"
+		return "reconciles again immediately after the step"
 	case d.Step != "":
-		return fmt.Sprintf("checks again %gs after the step", d.RecheckSeconds)
+		return fmt.Sprintf("reconciles again %gs after the step", d.RecheckSeconds)
 	case d.Outlook == progress.Stalled.String():
-		return fmt.Sprintf("needs your help; checks again in %gs, or when something changes", d.RecheckSeconds)
+		return fmt.Sprintf("needs manual action; reconciles again in %gs, or when something changes", d.RecheckSeconds)
 	}
-	return fmt.Sprintf("checks again in %gs, or when something changes", d.RecheckSeconds)
+	return fmt.Sprintf("reconciles again in %gs, or when something changes", d.RecheckSeconds)
 }
 
 // publishedText renders the last decision that the operator has published, and how it differs from the one that the plugin has just made.

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// notServing is the state of a member that runs, but fails its clients.
+// notServing is the state of a member that runs, but fails client requests.
 const notServing = "not serving"
 
 var slowStates = map[fitness.Cause]string{
@@ -37,8 +37,8 @@ func degradedIfUnfit(h Health, c *v1alpha2.EtcdCluster) Health {
 	return h
 }
 
-// showVerdict puts the operator's verdict into the state of m, unless that has a worse problem. A member that loses packets answers a
-// read now and then, so one answer does not make it "ok".
+// showVerdict sets m.State from the gray failure that the operator has recorded, unless the state shows a worse problem.
+// A member with packet loss serves an occasional read, so one successful probe does not make it "ok".
 func (m *Member) showVerdict() {
 	switch {
 	case m.State == v1alpha2.FailureNotServing, m.State == "ok" && m.NotServing != "":
@@ -48,7 +48,7 @@ func (m *Member) showVerdict() {
 	}
 }
 
-// failingState describes a member that runs without serving, before the operator has a verdict. It returns "" for any other member.
+// failingState describes a member that runs without serving, before the operator has recorded a failure. It returns "" for other members.
 func failingState(p plan.Member, quorumServes bool) string {
 	hasHadClients := p.Ready || p.WasReady()
 	switch {
@@ -62,7 +62,7 @@ func failingState(p plan.Member, quorumServes bool) string {
 	return ""
 }
 
-// followsFromMeasurements reports whether a is a step that depends on a comparison of the members' speed, which the status does not have.
+// followsFromMeasurements reports whether the decision depends on the operator's latency measurements, which are not in the status.
 func (a Answer) followsFromMeasurements() bool {
 	return slices.Contains([]string{reasons.RelievingLeader, reasons.WithholdingClients, reasons.FreeingClients}, a.Reason)
 }
@@ -72,14 +72,14 @@ func measurementNotes(c plan.Cluster) (notes []string) {
 	if slow := plan.MembersSlow(c); slow.Holds && c.Want > 0 {
 		note := slow.Message
 		if !c.ManualReplacement && !fitness.Cause(slow.Reason).IsCPUStarvation() {
-			note += ". A member that stays far slower than a majority loses the lead and its clients. The decision above leaves that out, " +
-				"because only the operator measures"
+			note += ". A member that stays far slower than a majority loses leadership and client traffic. The decision above ignores this, " +
+				"because only the operator measures latency"
 		}
 		notes = append(notes, note)
 	}
 	for _, m := range c.Members {
 		if m.StuckNow {
-			notes = append(notes, "the decision assumes that "+m.Name+" is still stuck. The operator measures that again before each step")
+			notes = append(notes, "the decision assumes that "+m.Name+" is still stuck. The operator rechecks that before each step")
 		}
 	}
 	return notes

@@ -29,7 +29,8 @@ func (h Health) ExitCode() int {
 	}
 }
 
-// worstFirst orders clusters by their health, and degraded ones by the further failures that they tolerate.
+// worstFirst sorts clusters by health, and degraded ones by how many more failures they tolerate.
+// Otherwise, on a tie, clusters that the operator is not reconciling come first.
 func worstFirst(a, b Cluster) int {
 	if a.Health == Degraded && b.Health == Degraded {
 		return a.Quorum.MayFail - b.Quorum.MayFail
@@ -43,7 +44,7 @@ func worstFirst(a, b Cluster) int {
 // recorded status.
 type healthInputs struct {
 	available plan.Condition
-	unknown   bool // too few members answer, although Kubernetes reports a majority as ready
+	unknown   bool // too few members respond, although Kubernetes reports a majority as ready
 	degraded  bool
 	status    progress.Status
 	reason    string // of the operator's decision
@@ -66,7 +67,7 @@ func clusterHealth(v healthInputs) Health {
 	return Healthy
 }
 
-// healthWithoutQuorum tells a cluster that does not serve from one that cannot be asked.
+// healthWithoutQuorum classifies a cluster that is not Available: it may be a standby, starting, unreachable, or really down.
 func healthWithoutQuorum(v healthInputs) Health {
 	switch {
 	case v.reason == v1alpha2.ReasonStandby:
@@ -104,7 +105,7 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Hea
 }
 
 // stalledIfSecretMissing turns Healthy into Stalled if the cluster lacks a Secret or a valid certificate that only
-// people can provide.
+// the user can provide.
 func stalledIfSecretMissing(h Health, c *v1alpha2.EtcdCluster) Health {
 	for _, condition := range c.Status.Conditions {
 		switch condition.Reason {

@@ -16,11 +16,11 @@ type Join struct {
 	Stage string `json:"stage"`
 	// Reached is true if all work of that stage is done.
 	Reached bool `json:"reached"`
-	// Outside are the members of etcd that the operator does not run.
+	// Outside lists the external members, which the operator does not manage.
 	Outside []v1alpha2.OutsideMember `json:"outside,omitempty"`
 }
 
-// setJoin adds an open join to the recorded status, and its voters to the quorum.
+// setJoin adds a join in progress to the status, and counts the external voters in the quorum.
 func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 	if !resource.IsJoining(c) {
 		return
@@ -32,7 +32,8 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 		if m.Role != v1alpha2.MemberRoleVoter {
 			continue
 		}
-		if voters++; m.Healthy {
+		voters++
+		if m.Healthy {
 			healthy++
 		}
 	}
@@ -43,7 +44,7 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 	s.showJoin()
 }
 
-// showJoin turns the health Healthy into that of a join.
+// showJoin adjusts Health during a join. A cluster that serves is Joining, Degraded or Stalled, never Healthy.
 func (s *Cluster) showJoin() {
 	if s.Health == Unavailable && s.servesOldClients() {
 		s.Health = Healthy
@@ -59,13 +60,13 @@ func (s *Cluster) showJoin() {
 	}
 }
 
-// servesOldClients reports whether etcd serves at its old addresses. The cluster's own Service comes late in a join.
+// servesOldClients reports whether etcd still serves at the external members' addresses. The cluster's own Service is used only later.
 func (s *Cluster) servesOldClients() bool {
-	isBeforeStops := s.Join != nil && s.Join.Stage != string(v1alpha2.JoinOwn)
-	return isBeforeStops && s.Quorum.Healthy >= s.Quorum.MustAgree && len(s.Alarms) == 0
+	externalMembersRun := s.Join != nil && s.Join.Stage != string(v1alpha2.JoinOwn)
+	return externalMembersRun && s.Quorum.Healthy >= s.Quorum.MustAgree && len(s.Alarms) == 0
 }
 
-// isLearning reports whether the cluster has no voter of its own, and should have none.
+// isLearning reports whether the join is in stage Learn, in which all voters are external.
 func (j *Join) isLearning() bool { return j != nil && j.Stage == string(v1alpha2.JoinLearn) }
 
 // learnerText says how far the learner of a join is behind the leader.
@@ -75,19 +76,19 @@ func learnerText(members []Member) string {
 			return "learner at most " + ui.Number(max(*m.Lag, unrecordedLag)) + " entries behind"
 		}
 	}
-	return "no learner follows"
+	return "no healthy learner"
 }
 
-// unrecordedLag is the lag up to which the operator does not write each change into the status.
+// unrecordedLag is the threshold below which the operator does not update a member's lag in the status.
 const unrecordedLag = 1000
 
 func (j *Join) text(p ui.Page) string {
 	if j == nil {
 		return ""
 	}
-	progress := "on the way to the stage "
+	progress := "moving to stage "
 	if j.Reached {
-		progress = "in the stage "
+		progress = "in stage "
 	}
 	text := p.Field("Join", progress+j.Stage, ui.Yellow)
 	for _, m := range j.Outside {
@@ -97,9 +98,9 @@ func (j *Join) text(p ui.Page) string {
 			state = "not healthy"
 			paint = ui.Red
 		case m.MayStop:
-			state = "may be the next to stop"
+			state = "can be stopped next"
 		}
-		text += p.Field("Outside", fmt.Sprintf("%s (%s) at %s: %s", m.Name, m.Role, cmp.Or(m.ClientURL, m.PeerURL), state), paint)
+		text += p.Field("External", fmt.Sprintf("%s (%s) at %s: %s", m.Name, m.Role, cmp.Or(m.ClientURL, m.PeerURL), state), paint)
 	}
 	return text
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// buildMembers describes each member for the output of "status". The figures come from the member itself if it has answered, and
-// otherwise from the last status that the operator has written.
+// buildMembers describes each member for "status". It uses live values if the member responded, otherwise the recorded status.
 func buildMembers(o *remote.Observation) []Member {
 	if o.State == nil {
 		out := []Member{}
@@ -83,7 +82,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	return m
 }
 
-// setLiveFigures replaces recorded figures by those that were just observed.
+// setLiveFigures overwrites the recorded values with the observed ones.
 func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
 	m.Healthy = p.Healthy()
 	m.Trouble = p.Problem
@@ -109,7 +108,8 @@ func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p pl
 	if m.Database.QuotaBytes == 0 { // etcd 3.5 does not report it
 		m.Database.QuotaBytes = configuredQuota(o.Cluster)
 	}
-	if m.Lag = nil; o.State.Leader() != nil {
+	m.Lag = nil
+	if o.State.Leader() != nil {
 		m.Lag = new(lagBehind(o.State.Leader().Answer.Status.RaftIndex, st.RaftAppliedIndex))
 	}
 	m.Alarms = o.State.Alarms(st.MemberID)
@@ -169,7 +169,7 @@ func failureReason(p plan.Member, from *observe.Member) string {
 	return p.LossReason
 }
 
-// unreachableState describes a member that did not answer, or that answered with another identity than the recorded one.
+// unreachableState describes a member that did not respond, or that responded with the wrong identity.
 func unreachableState(p plan.Member, from *observe.Member) string {
 	switch {
 	case from.Answer.Status != nil:

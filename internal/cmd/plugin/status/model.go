@@ -13,19 +13,19 @@ type Health string
 
 // The values of Health.
 const (
-	Healthy     Health = "Healthy"     // all voters answer
+	Healthy     Health = "Healthy"     // all voters respond
 	Paused      Health = "Paused"      // its members are stopped, because the spec has replicas 0
 	Standby     Health = "Standby"     // it follows an archive, and serves after its promotion
 	Degraded    Health = "Degraded"    // it serves, but a member has failed or is slow, or an alarm is raised
-	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without help
-	Joining     Health = "Joining"     // it joins a running etcd, whose voters all answer
+	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without manual action
+	Joining     Health = "Joining"     // it is joining an external etcd, and all voters respond
 	Forming     Health = "Forming"     // it has not formed yet
 	Starting    Health = "Starting"    // its members are starting
 	Unavailable Health = "Unavailable" // it does not serve linearizable reads and writes
-	Unknown     Health = "Unknown"     // too few members can be asked, or the operator has not seen it yet
+	Unknown     Health = "Unknown"     // too few members are reachable, or the operator has not seen it yet
 )
 
-// Source is where figures come from.
+// Source is where the values come from.
 type Source string
 
 // The values of Source.
@@ -81,11 +81,11 @@ type Cluster struct {
 	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
 	// Standby says how far a standby has followed its archive.
 	Standby *v1alpha2.StandbyStatus `json:"standby,omitempty"`
-	// TwoPrimaries is set while the former primary of a promoted cluster runs, and AccessKept while its users differ from spec.auth.
+	// TwoPrimaries warns of split brain: the former primary of a promoted cluster still runs.
+	// AccessKept is set while the users inherited from the primary differ from spec.auth.
 	TwoPrimaries string `json:"twoPrimaries,omitempty"`
 	AccessKept   string `json:"accessKept,omitempty"`
-	// FromHere is the result of the operator's rules on what the plugin sees. It is absent if the operator has reported
-	// the same.
+	// FromHere is the decision that the plugin has computed from its own observation. It is absent if the operator reported the same.
 	FromHere *Answer  `json:"fromHere,omitempty"`
 	Members  []Member `json:"members"`
 	Spare    Spare    `json:"spare,omitzero"`
@@ -94,9 +94,9 @@ type Cluster struct {
 	// Notes say which information is missing, and why.
 	Notes []string `json:"notes,omitempty"`
 
-	// firstSnapshot says when the first snapshot comes. It is empty if there is one already, or if this is unknown.
+	// firstSnapshot says when the first snapshot is due. It is empty if there is one already, or if this is unknown.
 	firstSnapshot    string
-	scheduleProblems []string // of those that are not ready
+	scheduleProblems []string // one message for each schedule that is not Ready
 }
 
 // ClusterList is the output of "status" for several clusters, from the status that the operator has written.
@@ -109,7 +109,7 @@ type ClusterList struct {
 type Quorum struct {
 	Voters  int `json:"voters"`
 	Healthy int `json:"healthy"`
-	// MustAgree is the number of voters that are a majority.
+	// MustAgree is the quorum size.
 	MustAgree int `json:"mustAgree"`
 	// MayFail is how many healthy voters can fail before the cluster becomes unavailable.
 	MayFail int `json:"mayFail"`
@@ -133,7 +133,7 @@ type LastSnapshot struct {
 	Verified bool `json:"verified"`
 }
 
-// Answer is what the operator's rules say about a cluster. The operator reports it in the conditions, and the plugin computes it too.
+// Answer summarizes a decision of the operator's rules. The operator reports it in the conditions, and the plugin computes it too.
 type Answer struct {
 	// Outlook is the status of the cluster: fulfilled, working, waiting or stuck.
 	Outlook string `json:"outlook,omitempty"`
@@ -144,7 +144,7 @@ type Answer struct {
 // Operator is what the operator has last reported about the cluster.
 type Operator struct {
 	Answer `json:",inline"`
-	// Behind is set if the operator has not seen the current spec, and says which generation it has seen.
+	// Behind explains why the report may be stale: the operator has not seen the current spec, or is not running.
 	Behind string `json:"behind,omitempty"`
 }
 
@@ -155,7 +155,7 @@ type Member struct {
 	ID string `json:"id,omitempty"`
 	// Role is leader, follower, learner or unlisted; or voter if the leader is unknown.
 	Role string `json:"role"`
-	// State describes the member in one or two words, for people. It is "ok" if there is no problem.
+	// State describes the member in one or two words. It is "ok" if there is no problem.
 	State string `json:"state"`
 	// Trouble describes the problem of the member.
 	Trouble string `json:"trouble,omitempty"`
@@ -163,17 +163,17 @@ type Member struct {
 	// Slow and NotServing are the causes that the operator has found, for example SlowDisk and NoLeader.
 	Slow       string `json:"slow,omitempty"`
 	NotServing string `json:"notServing,omitempty"`
-	// WithoutClients is true if the client Service leaves the member out. It is absent if the Pods could not be read.
+	// WithoutClients is true if the client Service does not route to the member. It is absent if the Pods could not be read.
 	WithoutClients bool `json:"withoutClients,omitempty"`
 	// Ready is true if the Pod of the member is ready.
 	Ready bool `json:"ready"`
-	// Source of the figures below.
+	// Source of the values below.
 	Source           Source `json:"source"`
 	Version          string `json:"version,omitempty"`
 	StorageVersion   string `json:"storageVersion,omitempty"`
 	RaftIndex        uint64 `json:"raftIndex,omitempty"`
 	RaftAppliedIndex uint64 `json:"raftAppliedIndex,omitempty"`
-	// Lag is how many entries of the leader's log the member has not applied yet.
+	// Lag is how many entries of the leader's Raft log the member has not applied yet.
 	Lag      *int64    `json:"lag,omitempty"`
 	Term     uint64    `json:"term,omitempty"`
 	Database *Database `json:"database,omitempty"`
@@ -221,7 +221,7 @@ type Decision struct {
 	Step string `json:"step,omitempty"`
 	// Refusal is the invariant that forbids the step of the rule, with the numbers. It is empty if none does.
 	Refusal string `json:"refusal,omitempty"`
-	// RecheckSeconds is the time until the operator checks the cluster again if nothing changes.
+	// RecheckSeconds is the time until the operator reconciles again if nothing changes.
 	RecheckSeconds float64 `json:"recheckSeconds"`
 }
 

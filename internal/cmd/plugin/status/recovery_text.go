@@ -5,10 +5,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// requestStates has the words and the colour for each state of a request.
+// requestStates has the words and the colour for each state of a recovery request.
 var requestStates = map[observe.RequestState]ui.Cell{
-	observe.RequestWaiting: {Text: "waits", Paint: ui.Yellow}, observe.RequestRunning: {Text: "runs", Paint: ui.Yellow},
-	observe.RequestFailed: {Text: "has failed", Paint: ui.Red}, observe.RequestNoEffect: {Text: "has no effect", Paint: ui.Red},
+	observe.RequestWaiting: {Text: "pending", Paint: ui.Yellow}, observe.RequestRunning: {Text: "running", Paint: ui.Yellow},
+	observe.RequestFailed: {Text: "failed", Paint: ui.Red}, observe.RequestNoEffect: {Text: "has no effect", Paint: ui.Red},
 }
 
 // RecoveryText renders the request for a recovery or a restore in place, if there is one.
@@ -22,7 +22,7 @@ func RecoveryText(s *observe.RequestSummary, cluster string, p ui.Page) string {
 		out += p.Field("", "the request is valid until "+ui.Time(s.ExpiresAt.Time), ui.Plain)
 	}
 	if s.CanCancel {
-		out += p.CommandField("", "withdraw it with: kubectl etcd recover "+cluster+" --cancel", ui.Plain)
+		out += p.CommandField("", "cancel it with: kubectl etcd recover "+cluster+" --cancel", ui.Plain)
 	}
 	return out
 }

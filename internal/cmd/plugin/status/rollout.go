@@ -20,13 +20,13 @@ const (
 	RolloutRolling  RolloutPhase = "Rolling"  // some members have the new settings, or are getting them
 	RolloutAwaiting RolloutPhase = "Awaiting" // Pods have to be deleted by hand: spec.updateStrategy is OnDelete
 	RolloutFailed   RolloutPhase = "Failed"   // a member failed to start, and all members keep their earlier settings
-	RolloutStopped  RolloutPhase = "Stopped"  // it does not continue without help
+	RolloutStopped  RolloutPhase = "Stopped"  // stalled until the user acts
 )
 
 // Rollout is the progress of rolling out the spec to the members.
 type Rollout struct {
 	Phase RolloutPhase `json:"phase"`
-	// Updated is how many of the Members run with the settings of the spec.
+	// Updated is how many of the Members run with the desired configuration.
 	Updated int `json:"updated"`
 	Members int `json:"members"`
 	// FromVersion is the version that all members ran last, ToVersion the version in the spec.
@@ -42,10 +42,10 @@ type Rollout struct {
 	cluster string // its name, for commands
 }
 
-// Turn says where one member stands in a rollout: whether it has had its turn, has it now, or still waits for it.
+// Turn is the progress of one member in a rollout, shown in the column UPDATE.
 type Turn string
 
-// The values of Turn.
+// The values of UpdateState.
 const (
 	TurnDone   Turn = "done"
 	TurnNow    Turn = "now"        // its Pod is being replaced, or it is joining or leaving
@@ -68,7 +68,7 @@ func recordedRollout(c *v1alpha2.EtcdCluster, published Operator) *Rollout {
 	return r
 }
 
-// buildRollout returns the rollout according to the objects of the members, and the turn of each member.
+// buildRollout derives the rollout from the EtcdMembers and Pods, and returns the update state of each member.
 func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) {
 	r := &Rollout{Members: len(o.State.Members), FromVersion: o.Cluster.Status.Version, ToVersion: o.Cluster.Spec.Version}
 	turns, outdated := make([]Turn, r.Members), false
@@ -81,7 +81,8 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) 
 			r.Updated++
 		}
 	}
-	if len(r.Changes) == 0 && !outdated || remote.WantedMembers(o.Cluster) == 0 {
+	upToDate := len(r.Changes) == 0 && !outdated
+	if upToDate || remote.WantedMembers(o.Cluster) == 0 {
 		return nil, nil
 	}
 	r.setPhase(o.Cluster, published)
@@ -97,8 +98,8 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) 
 	return r, turns
 }
 
-// turnOf returns the turn of member i. differs is true if its EtcdMember lacks settings of the cluster's spec. All such members get
-// TurnLater here, and so do outdated members in memory; markNext then picks the next one.
+// turnOf returns the update state of member i. differs is true if its EtcdMember lacks the desired configuration.
+// Such members and outdated in-memory members get UpdateLater here; markNext then picks the next one.
 func turnOf(o *remote.Observation, i int, differs bool) Turn {
 	switch p := o.Planned.Members[i]; {
 	case differs, p.PodOutdated && p.CannotRestart:
@@ -160,7 +161,11 @@ func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
 func markNext(members []plan.Member, turns []Turn) {
 	next := -1
 	for i, p := range members {
-		if turns[i] == TurnLater && (next < 0 || members[next].Leader() && !p.Leader()) {
+		if turns[i] != TurnLater {
+			continue
+		}
+		precedesLeader := next >= 0 && members[next].Leader() && !p.Leader()
+		if next < 0 || precedesLeader {
 			next = i
 		}
 	}
@@ -169,10 +174,11 @@ func markNext(members []plan.Member, turns []Turn) {
 	}
 }
 
-// keepOnlyFailedTurn clears all turns, except that of the member that failed.
+// keepOnlyFailedTurn clears the update state of all members except the one that failed.
 func (r *Rollout) keepOnlyFailedTurn(members []plan.Member, turns []Turn) {
 	for i, p := range members {
-		if turns[i] = ""; r.Failed != nil && p.Name == r.Failed.Member {
+		turns[i] = ""
+		if r.Failed != nil && p.Name == r.Failed.Member {
 			turns[i] = TurnFailed
 		}
 	}

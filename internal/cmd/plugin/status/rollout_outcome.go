@@ -12,38 +12,45 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// NotSeenYet is the text until the operator acts on the change. It also appears after the last member is updated, until
-// the operator has recorded that.
-const NotSeenYet = "waiting for the operator to see the change"
+// RolloutProgress is the state of a rollout for a command that waits for it.
+type RolloutProgress struct {
+	Done bool
+	// Unobserved is true until the operator acts on the change. It is true again after the last member is updated, until the operator
+	// has recorded that.
+	Unobserved bool
+	Text       string
+}
 
-// RolloutOutcome describes the progress of a rollout. It returns an error if the rollout does not continue without
-// help.
-func RolloutOutcome(c *v1alpha2.EtcdCluster) (done bool, text string, err error) {
+// RolloutOutcome describes the progress of a rollout. It returns an error if the rollout needs manual action.
+func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
 	o := PublishedAnswer(c)
 	r := recordedRollout(c, o)
+	unobserved := RolloutProgress{Unobserved: true, Text: "waiting for the operator to see the change"}
 	switch {
 	case o.Behind != "" || isOtherFailure(c, o):
-		return false, NotSeenYet, nil
+		return unobserved, nil
 	case remote.WantedMembers(c) == 0:
-		return true, "paused: members get the changes when the cluster resumes", nil
+		return RolloutProgress{Done: true, Text: "paused: members get the changes when the cluster resumes"}, nil
 	case r == nil && !isRecorded(c):
-		return false, NotSeenYet, nil
+		return unobserved, nil
 	case r == nil && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady):
-		return true, fmt.Sprintf("done: %s, version %s", ui.Plural(len(c.Status.Members), "member"), c.Status.Version), nil
+		text := fmt.Sprintf("done: %s, version %s", ui.Plural(len(c.Status.Members), "member"), c.Status.Version)
+		return RolloutProgress{Done: true, Text: text}, nil
 	case r == nil:
-		return false, o.sentence(), nil
+		return RolloutProgress{Text: o.sentence()}, nil
 	}
-	switch text = fmt.Sprintf("%d/%d  %s", r.Updated, r.Members, o.sentence()); r.Phase {
+	p := RolloutProgress{Text: fmt.Sprintf("%d/%d  %s", r.Updated, r.Members, o.sentence())}
+	switch r.Phase {
 	case RolloutFailed:
-		return false, text, fmt.Errorf("%s (%s)", r.sentence(), failureText(r.Failed))
+		return p, fmt.Errorf("%s (%s)", r.sentence(), failureText(r.Failed))
 	case RolloutStopped:
-		return false, text, errors.New("the rollout is stalled: " + o.sentence())
+		return p, errors.New("the rollout is stalled: " + o.sentence())
 	default:
-		return false, text, nil
+		return p, nil
 	}
 }
 
-// isOtherFailure reports whether the failed rollout or startup check in the status belongs to earlier settings than the present ones.
+// isOtherFailure reports whether the failed rollout or startup check in the status belongs to an earlier configuration.
 // observedGeneration cannot answer that: a restart is requested by an annotation, and annotations do not change the generation.
 func isOtherFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
 	r := c.Status.Rollout

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 )
 
-// rolloutText renders a rollout, with the checks that have not passed. It leaves out the failure if the message of the operator, which the
-// page shows above the rollout, has the same text.
+// rolloutText renders a rollout, with the checks that have not passed. It omits the failure if the operator's message, which is on the
+// same page, already contains it.
 func rolloutText(r *Rollout, above Operator, p ui.Page) string {
 	if r == nil {
 		return ""
@@ -99,8 +99,8 @@ func paintOfRollout(phase RolloutPhase) ui.Paint {
 	}
 }
 
-func paintOfTurn(turn Turn) ui.Paint {
-	switch turn {
+func paintOfTurn(state Turn) ui.Paint {
+	switch state {
 	case TurnDone:
 		return ui.Green
 	case TurnNow, TurnPod:

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// Spare says whether a spare could take the place of a lost voter at once. It is zero if the spec asks for none.
+// Spare says whether a spare is ready to replace a lost voter. It is zero if no spare is configured.
 type Spare struct {
 	Ready   bool   `json:"ready"`
 	Message string `json:"message"`

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 )
 
-// PointText describes a point of an archive, which may be nil.
+// PointText describes a restore point in an archive. p may be nil.
 func PointText(p *v1alpha2.ArchivePoint) string {
 	if p == nil {
 		return "no known point"
@@ -30,11 +30,11 @@ func DifferencesText(c *v1alpha2.StandbyComparison, p ui.Page) string {
 
 // NewerText describes a timeline with writes that a standby lacks.
 func NewerText(end v1alpha2.ArchivePoint, p ui.Page) string {
-	return p.Field("Newer", fmt.Sprintf("timeline %s has other data, up to revision %s at %s", end.Timeline, ui.Number(end.Revision),
+	return p.Field("Newer", fmt.Sprintf("timeline %s has diverging data, up to revision %s at %s", end.Timeline, ui.Number(end.Revision),
 		ui.Time(end.Time.Time)), ui.Red)
 }
 
-// promotedText shows what is left to do after a promotion.
+// promotedText renders the warnings after a promotion: split brain, and users that differ from spec.auth.
 func promotedText(s *Cluster, p ui.Page) (out string) {
 	if s.TwoPrimaries != "" {
 		out += p.Field("Warning", s.TwoPrimaries, ui.Red)

@@ -45,7 +45,7 @@ func Duration(d time.Duration) string {
 // Time formats a time in UTC, to the second.
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
 
-// Key formats a key of etcd, or other bytes from outside. It quotes all that a terminal or a reader could misread.
+// Key formats an etcd key or other untrusted bytes. It quotes keys that are empty, or contain spaces or special characters.
 func Key[T string | []byte](key T) string {
 	text, quoted := string(key), strconv.Quote(string(key))
 	if text == "" || strings.Contains(text, " ") || quoted != `"`+text+`"` {

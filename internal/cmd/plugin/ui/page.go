@@ -30,7 +30,7 @@ type Page struct {
 	Kubeconfig, Context, Namespace string
 }
 
-// ShellWord quotes a text if a shell would not take it for one word.
+// ShellWord quotes a text if a shell would not parse it as one word.
 func ShellWord(text string) string { return printable.ShellWord(text) }
 
 // ScopeCommands adds --kubeconfig, --context and --namespace to each "kubectl etcd" command in a text, so that it works when pasted.
@@ -47,7 +47,7 @@ func (p Page) ScopeCommands(text string) string {
 	return strings.ReplaceAll(text, "kubectl etcd ", program)
 }
 
-// Paint gives one line a style, if the page has colours. The style needs a printable.Writer.
+// Paint styles one line, if the page has colours. The result must be written through a printable.Writer.
 func (p Page) Paint(text string, with Paint) string {
 	text = printable.Line(text)
 	if !p.Colour || with == Plain || text == "" {
@@ -59,7 +59,7 @@ func (p Page) Paint(text string, with Paint) string {
 // Margin is the column in which values begin.
 const Margin = 11
 
-// Field renders a line with a name and a value. Long values, and those with several lines, continue below their beginning.
+// Field renders a name and a value. Continuation lines are indented to Margin.
 func (p Page) Field(name, value string, with Paint) string {
 	var lines []string
 	for line := range strings.SplitSeq(p.ScopeCommands(value), "\n") {

@@ -42,7 +42,7 @@ func (t *Table) Add(row ...Cell) {
 }
 
 // Render renders the table. On a narrow page, the last column becomes narrower first; if that is not enough, other
-// columns are dropped. People who ask for a wide table get all of it, as from kubectl.
+// columns are dropped. With -o wide, nothing is dropped, as in kubectl.
 func (t *Table) Render(p Page) string {
 	if p.Wide {
 		p.Width = 0

@@ -10,10 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 )
 
-// Control sequences of a terminal: switch to another screen without a cursor and without wrapping long lines, and back;
-// move to the top, and to the start of the line; clear the rest of the line, and of the screen. They need a printable.Writer.
+// ANSI control sequences. They must be written through a printable.Writer.
 var (
-	EnterScreen = control("?1049h", "?25l", "?7l")
+	EnterScreen = control("?1049h", "?25l", "?7l") // alternate screen, no cursor, no line wrapping
 	LeaveScreen = control("?7h", "?25h", "?1049l")
 	home        = control("H")
 	lineStart   = control("G")

@@ -31,13 +31,13 @@ func upgradeCommand(s *cli.Session) *cobra.Command {
 	previous, newest := versions[len(versions)-2], versions[len(versions)-1]
 	cmd := &cobra.Command{
 		Use:   "upgrade CLUSTER --to VERSION",
-		Short: "Upgrade or downgrade etcd, or only show the plan for that",
+		Short: "Upgrade or downgrade etcd, or preview the plan",
 		Long: `Upgrade or downgrade etcd: one minor version up, one minor version down, or to another patch.
 
 The command first shows what the operator would do: the checks, the order of the members, and its first decision. With
---plan, it ends there. Otherwise it sets spec.version, after a question or directly with --yes, and the operator
-updates the members. If a member does not start with the new version, the operator rolls back. With --watch, the
-command follows the rollout to its end. Scripts need --yes, because nobody answers the question there.
+--plan, it stops there. Otherwise it asks for confirmation and sets spec.version, and the operator updates the members.
+If a member does not start with the new version, the operator rolls back. With --watch, the command waits for the
+rollout to finish. Scripts need --yes to skip the confirmation.
 
 ` + previewExitCodes,
 		Example: `  kubectl etcd upgrade demo --to ` + newest + ` --plan
@@ -73,8 +73,8 @@ func restartCommand(s *cli.Session) *cobra.Command {
 	r := &rolloutRequest{Session: s}
 	cmd := &cobra.Command{
 		Use:   "restart CLUSTER",
-		Short: "Restart the members of a cluster, one after the other",
-		Long: `Restart the members of a cluster, one after the other and the leader last, while the others serve. The command sets
+		Short: "Restart the members of a cluster, one at a time",
+		Long: `Restart the members of a cluster, one at a time and the leader last, while the others serve. The command sets
 the annotation kubectl.kubernetes.io/restartedAt, as for a Deployment, and the operator restarts the members.
 
 Use this command also to retry a failed rollout with the same settings. A cluster with one or two members is

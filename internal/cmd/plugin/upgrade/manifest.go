@@ -12,32 +12,33 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
-// checkManifest looks at what happens when the manifest of a cluster is applied again, with its earlier version. The API refuses some ways
-// back, and a forced apply then deletes the cluster with its data.
+// checkManifest warns or refuses if the cluster's manifest, which still has the old version, may be reapplied. The API server rejects
+// some version changes, and a forced apply then deletes the cluster with its data.
 func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
-	by := slices.DeleteFunc(cli.FieldManagers(c, "version"), func(manager string) bool {
+	managers := slices.DeleteFunc(cli.FieldManagers(c, "version"), func(manager string) bool {
 		return strings.HasPrefix(manager, "kubectl") || manager == "etcd-migrate"
 	})
-	if len(by) > 0 {
-		p.Notes = append(p.Notes, "spec.version was set by "+strings.Join(by, ", ")+", which may revert the change: change it there too")
+	if len(managers) > 0 {
+		p.Notes = append(p.Notes, "spec.version was set by "+strings.Join(managers, ", ")+", which may revert the change: change it there too")
 	} else if warning := cli.GitOpsWarning(c); warning != "" {
 		p.Notes = append(p.Notes, warning)
 	}
 	if c.Spec.DeletionProtection || p.Refused != "" {
 		return
 	}
-	const danger = "the API would refuse the earlier version in the manifest, and a forced apply then deletes the cluster"
+	const danger = "the API would reject the earlier version in the manifest, and a forced apply then deletes the cluster"
 	isFromGit := cli.GitOpsTool(c) != ""
 	switch applied := appliedVersion(c); {
-	case isFromGit && len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion),
-		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // an earlier call has hidden the version in Git
+	case isFromGit && len(managers) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion),
+		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // we own the field, so the version in Git is unknown
 		p.Refused = danger + ": change the version in Git, or set spec.deletionProtection first"
 		p.First = nil
-	case !hasWayBack(c, p.ToVersion, applied), len(by) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion):
+	case !hasWayBack(c, p.ToVersion, applied), len(managers) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion):
 		p.Notes = append(p.Notes, danger+": change it there too")
 	}
 }
 
+// hasWayBack reports whether the API server would accept a change from next back to earlier.
 func hasWayBack(c *v1alpha2.EtcdCluster, next, earlier string) bool {
 	from, knowsNext := etcdversion.Parse(next)
 	to, knowsEarlier := etcdversion.Parse(earlier)

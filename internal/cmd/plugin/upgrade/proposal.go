@@ -35,7 +35,7 @@ type Proposal struct {
 	// TakenBack is true if the change only cancels an earlier one: members run ToVersion already, because the change to
 	// FromVersion has not begun.
 	TakenBack bool `json:"takenBack,omitempty"`
-	// ByHand is true if members are updated only when people delete their Pods, because spec.updateStrategy is OnDelete.
+	// ByHand is true if members are updated only when the user deletes their Pods, because spec.updateStrategy is OnDelete.
 	ByHand bool `json:"byHand,omitempty"`
 	// Changes are the fields of the spec that need a restart or a replacement of members.
 	Changes []string `json:"changes,omitempty"`
@@ -50,7 +50,7 @@ type Proposal struct {
 	Outage string `json:"outage,omitempty"`
 	// First is the first decision of the operator after the change. It is absent if the members could not be reached.
 	First *status.Decision `json:"first,omitempty"`
-	// EstimateSeconds is the estimated duration, if Pods start as fast as last time. It is 0 if the duration depends on people.
+	// EstimateSeconds is the estimated duration, if Pods start as fast as last time. It is 0 if the duration depends on the user.
 	EstimateSeconds int64    `json:"estimateSeconds"`
 	Notes           []string `json:"notes,omitempty"`
 }
@@ -84,20 +84,20 @@ const (
 
 // Propose evaluates the operator's rules on a change that was not made yet. It is pure.
 func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal {
-	wanted := o.Cluster.DeepCopy()
-	change(wanted)
-	wanted.Generation++
+	desired := o.Cluster.DeepCopy()
+	change(desired)
+	desired.Generation++
 	p := Proposal{
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Proposal"},
-		Name:     wanted.Name, Namespace: wanted.Namespace,
-		FromVersion: o.Cluster.Spec.Version, ToVersion: wanted.Spec.Version, Order: []Stop{},
+		Name:     desired.Name, Namespace: desired.Namespace,
+		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []Stop{},
 	}
 	if o.State == nil {
 		p.Notes = append(p.Notes, "cannot see the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p
 	}
 	state := *o.State
-	state.Cluster = wanted
+	state.Cluster = desired
 	seen := observe.BuildCluster(&state, o.At)
 	o.AssumeCorrect(&seen)
 	p.orderMembers(&state, seen)
@@ -108,7 +108,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 			p.Checks = append(p.Checks, Check(c))
 		}
 	}
-	p.estimateImpact(wanted, seen, podStartTime(o.State))
+	p.estimateImpact(desired, seen, podStartTime(o.State))
 	if o.Unreachable != nil {
 		p.Notes = append(p.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p
@@ -136,7 +136,8 @@ func (p *Proposal) checkVersions(s *observe.State) (kind etcdversion.Change) {
 			kind = path.Kind
 		}
 		p.Down = p.Down || path.Kind == etcdversion.Downgrade
-		if p.Refused = path.Refusal; p.Refused != "" {
+		p.Refused = path.Refusal
+		if p.Refused != "" {
 			return kind
 		}
 		p.ViaVersion = cmp.Or(p.ViaVersion, path.First)
@@ -183,7 +184,7 @@ func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster, po
 		return
 	}
 	p.Outage = outageReason(seen, p.Order)
-	p.EstimateSeconds = (int64(estimateDuration(seen, *p, podStart).Seconds()) + 9) / 10 * 10
+	p.EstimateSeconds = (int64(estimateDuration(seen, *p, podStart).Seconds()) + 9) / 10 * 10 // rounded up to 10 s
 }
 
 // outageReason returns why the cluster is unavailable during a rolling restart, or "" if it stays available.
@@ -195,10 +196,10 @@ func outageReason(seen plan.Cluster, order []Stop) string {
 	if n == 1 {
 		return "the only member restarts, and the cluster is unavailable until it is ready again"
 	}
-	return "a majority needs both members, so the cluster is unavailable while one of them restarts"
+	return "the quorum needs both members, so the cluster is unavailable while one of them restarts"
 }
 
-// podStartTime returns how long the nodes needed for the volumes and images of the current Pods: the median, or 0 if no Pod shows it.
+// podStartTime returns the median time that the current Pods needed to mount volumes and pull images, or 0 if unknown.
 func podStartTime(s *observe.State) time.Duration {
 	var took []time.Duration
 	for _, m := range s.Members {
@@ -218,7 +219,8 @@ func estimateDuration(seen plan.Cluster, p Proposal, podStart time.Duration) tim
 	took := time.Duration(len(p.Order)) * max(podStart-quickPodStart, 0)
 	copied := time.Duration(float64(seen.DBSize) / copyBytesPerSecond * float64(time.Second))
 	for _, stop := range p.Order {
-		if took += restartDuration; stop.Replaced {
+		took += restartDuration
+		if stop.Replaced {
 			took += replaceDuration - restartDuration + copied
 		}
 	}

@@ -39,7 +39,7 @@ func orderText(out *strings.Builder, r Proposal, p ui.Page) {
 			r.ToVersion, r.FromVersion), ui.Plain))
 		return
 	case len(r.Order) == 0:
-		out.WriteString(p.Field("Order", "no member is restarted: all of them have these settings already", ui.Plain))
+		out.WriteString(p.Field("Order", "no member is restarted: all of them are up to date", ui.Plain))
 		return
 	}
 	if r.ViaVersion != "" {
@@ -55,7 +55,7 @@ func orderText(out *strings.Builder, r Proposal, p ui.Page) {
 // impactText renders the effects on clients, and the duration.
 func impactText(r Proposal, p ui.Page) string {
 	if r.ByHand {
-		return p.Field("By hand", "members are updated when you delete their Pods (spec.updateStrategy is OnDelete)", ui.Yellow)
+		return p.Field("Manual", "members are updated when you delete their Pods (spec.updateStrategy is OnDelete)", ui.Yellow)
 	}
 	impact := ""
 	if r.Outage != "" {

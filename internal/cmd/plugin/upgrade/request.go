@@ -85,7 +85,7 @@ func (r *rolloutRequest) readSnapshots(ctx context.Context, o *remote.Observatio
 	}
 	switch err := o.State.ReadSnapshots(ctx, r.kube); {
 	case apierrors.IsForbidden(err):
-		return []string{"you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"}
+		return []string{"you lack permission to read EtcdSnapshots, so this plan assumes that no snapshot is being taken"}
 	case err != nil:
 		return []string{"cannot see the snapshots of the cluster: " + remote.ShortError(err)}
 	}
@@ -105,7 +105,7 @@ func (r *rolloutRequest) dryRun(ctx context.Context, o *remote.Observation, p *P
 		p.First = nil
 		p.Notes = nil
 	case apierrors.IsForbidden(err):
-		p.Notes = append(p.Notes, "you may not change this EtcdCluster: "+remote.ShortError(err))
+		p.Notes = append(p.Notes, "you lack permission to change this EtcdCluster: "+remote.ShortError(err))
 	case err != nil:
 		return err
 	}
@@ -133,9 +133,9 @@ func ruleMessages(err error) (all []string) {
 }
 
 func (r *rolloutRequest) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opts ...client.PatchOption) error {
-	wanted := c.DeepCopy()
-	r.change(wanted)
-	if err := r.kube.Patch(ctx, wanted, client.MergeFrom(c), append(opts, r.options...)...); err != nil {
+	desired := c.DeepCopy()
+	r.change(desired)
+	if err := r.kube.Patch(ctx, desired, client.MergeFrom(c), append(opts, r.options...)...); err != nil {
 		return fmt.Errorf("change EtcdCluster %s: %w", c.Name, err)
 	}
 	return nil
@@ -169,9 +169,9 @@ func (r *rolloutRequest) readChanged(ctx context.Context, c *v1alpha2.EtcdCluste
 		return fmt.Errorf("get EtcdCluster: %w", err)
 	}
 	c.Spec.Version = resource.WantedVersion(c)
-	wanted := c.DeepCopy()
-	r.change(wanted)
-	if !equality.Semantic.DeepEqual(c, wanted) {
+	desired := c.DeepCopy()
+	r.change(desired)
+	if !equality.Semantic.DeepEqual(c, desired) {
 		return cli.Undone(c)
 	}
 	return nil
@@ -188,7 +188,9 @@ func (p Proposal) outageWarning() string {
 // followRollout prints what the operator does, one line per change with the elapsed time, until all members are
 // updated.
 func (r *rolloutRequest) followRollout(ctx context.Context) error {
-	began, last := r.Clock.Now(), ""
+	began := r.Clock.Now()
+	last := ""
+	observed := false // the operator has acted on the change
 	line := ui.NewProgress(r.ErrOut)
 	line.Keep = true
 	defer line.End()
@@ -197,16 +199,18 @@ func (r *rolloutRequest) followRollout(ctx context.Context) error {
 		if err := r.readChanged(ctx, c); err != nil {
 			return false, err
 		}
-		done, text, err := status.RolloutOutcome(c)
-		if text == status.NotSeenYet && last != "" && last != status.NotSeenYet {
+		rollout, err := status.RolloutOutcome(c)
+		text := rollout.Text
+		if rollout.Unobserved && observed {
 			text = "all members are updated: waiting for the operator to record it"
 		}
+		observed = observed || !rollout.Unobserved
 		if text != last {
 			last = text
 			line.Update(fmt.Sprintf("%5s  %s", ui.Seconds(int64(r.Clock.Since(began).Seconds())), text), "")
 		}
-		return done, err
+		return rollout.Done, err
 	}, func() error {
-		return fmt.Errorf("the rollout was not finished within %s, and continues: %s", r.timeout, last)
+		return fmt.Errorf("the rollout did not finish within %s, and continues in the background: %s", r.timeout, last)
 	})
 }
