@@ -33,8 +33,8 @@ func TestReferencePageIsUpToDate(t *testing.T) {
 
 func TestEveryCommandListsRightsAndAnExample(t *testing.T) {
 	for _, cmd := range verbs(Command(cli.NewSession(cli.Environment{}))) {
-		if cmd.Example == "" || cmd.Annotations[cli.RightsAnnotation] == "" {
-			t.Errorf("%s: example %q, rights %q", cmd.CommandPath(), cmd.Example, cmd.Annotations[cli.RightsAnnotation])
+		if cmd.Example == "" || cmd.Annotations[cli.PermissionsAnnotation] == "" {
+			t.Errorf("%s: example %q, rights %q", cmd.CommandPath(), cmd.Example, cmd.Annotations[cli.PermissionsAnnotation])
 		}
 	}
 }
@@ -64,7 +64,7 @@ func pluginPage(root *cobra.Command) string {
 	b.WriteString("\n## Required rights\n\nThe commands need only these rights, in the API group of the operator unless another one " +
 		"is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n| Command | Rights |\n|---|---|\n")
 	for _, cmd := range all {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", path(cmd), cmd.Annotations[cli.RightsAnnotation])
+		fmt.Fprintf(&b, "| `%s` | %s |\n", path(cmd), cmd.Annotations[cli.PermissionsAnnotation])
 	}
 	b.WriteString("\nThe ClusterRoles `view` and `edit` of Kubernetes include the rights on the operator's kinds " +
 		"(`rbac.aggregate` of the chart).\n\nThis Role has all that `status` and `doctor` read in the namespace of the cluster `demo`. Only " +

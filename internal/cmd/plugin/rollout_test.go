@@ -109,8 +109,8 @@ func TestAnOutdatedMemberInMemoryWaitsForItsReplacement(t *testing.T) {
 		o := observationOf(demoState(3))
 		o.Cluster.Spec.UpdateStrategy.Type = strategy
 		o.Planned.Members[1].PodOutdated, o.Planned.Members[1].CannotRestart = true, true
-		if got := status.Of(o).Members[1].Turn; got != status.TurnNext {
-			t.Errorf("strategy %q: the turn is %q, want %q", strategy, got, status.TurnNext)
+		if got := status.Of(o).Members[1].Update; got != status.UpdateNext {
+			t.Errorf("strategy %q: the turn is %q, want %q", strategy, got, status.UpdateNext)
 		}
 	}
 }

@@ -65,8 +65,8 @@ func ClusterNotFound(ctx context.Context, from client.Reader, key types.Namespac
 	return fmt.Errorf("no EtcdCluster %q in namespace %q, which has: %s", key.Name, key.Namespace, strings.Join(names, ", "))
 }
 
-// WantedMembers returns spec.replicas, or its default. 0 means paused.
-func WantedMembers(c *v1alpha2.EtcdCluster) int {
+// DesiredMembers returns spec.replicas, or its default. 0 means paused.
+func DesiredMembers(c *v1alpha2.EtcdCluster) int {
 	if c.Spec.Replicas == nil {
 		return 3
 	}

@@ -74,7 +74,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	o.Unreadable = lenient.unreadable
 	o.AssumeCorrect(&seen)
 	assumeStillStuck(seen.Members)
-	seen.NoSlot = awaitedTurn(c)
+	seen.NoSlot = queuedSlots(c)
 	o.State = state
 	if err := obs.checkUser(o); err != nil {
 		return nil, err

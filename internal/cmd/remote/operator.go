@@ -53,8 +53,8 @@ func lacksOperatorPods(ctx context.Context, reader client.Reader) bool {
 	return reader.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}) == nil && len(pods.Items) == 0
 }
 
-// awaitedTurn infers from the status whether the cluster is queued for a concurrency slot. Only the operator knows the limits.
-func awaitedTurn(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
+// queuedSlots infers from the status whether the cluster is queued for a concurrency slot. Only the operator knows the limits.
+func queuedSlots(c *v1alpha2.EtcdCluster) map[plan.Slot]string {
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil && ready.Reason == reasons.AwaitingTurn {
 		const why = "concurrency limit reached"
 		return map[plan.Slot]string{plan.ReplacementSlot: why, plan.RolloutSlot: why}

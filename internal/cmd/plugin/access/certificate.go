@@ -43,7 +43,7 @@ The command is idempotent: it reuses the existing Secret. The output contains no
 		Example: `  kubectl etcd certificate demo shop
   kubectl etcd certificate demo shop --secret shop-etcd
   kubectl etcd certificate demo patroni --no-common-name`,
-		Annotations: cli.RequiresRights("`get` on `etcdclusters`, `get` and `create` on core `secrets`"),
+		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, `get` and `create` on core `secrets`"),
 		Args:        cobra.ExactArgs(2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 			return s.CompleteCluster(cmd, args, begun)
@@ -99,7 +99,7 @@ func (a *certificateRequest) run(ctx context.Context, cluster types.NamespacedNa
 		return err
 	}
 	if a.DryRun {
-		return a.Would("request a certificate in Secret %s", a.key.Name)
+		return a.PrintDryRun("request a certificate in Secret %s", a.key.Name)
 	}
 	secret, err := a.awaitCertificate(ctx)
 	if err != nil {

@@ -13,9 +13,9 @@ type etcdctlCommand struct{ *pflag.FlagSet }
 // Flags of etcdctl that take a value, and those that do not. The lists have only the global flags, and the flags of the commands that may
 // read their standard input.
 const (
-	flagsWithText = "cacert cert command-timeout dial-timeout discovery-srv-name endpoints keepalive-time keepalive-timeout key lease " +
+	valueFlags = "cacert cert command-timeout dial-timeout discovery-srv-name endpoints keepalive-time keepalive-timeout key lease " +
 		"max-recv-bytes max-request-bytes new-user-password password rev user"
-	flagsWithoutText = "debug hex ignore-lease ignore-value insecure-discovery insecure-skip-tls-verify insecure-transport no-password " +
+	boolFlags = "debug hex ignore-lease ignore-value insecure-discovery insecure-skip-tls-verify insecure-transport no-password " +
 		"prefix prev-kv progress-notify"
 )
 
@@ -23,10 +23,10 @@ func parseEtcdctl(args []string) (etcdctlCommand, error) {
 	flags := pflag.NewFlagSet("etcdctl", pflag.ContinueOnError)
 	flags.Usage = func() {}
 	flags.ParseErrorsAllowlist.UnknownFlags = true // some versions of etcdctl have more flags
-	for name := range strings.FieldsSeq(flagsWithText) {
+	for name := range strings.FieldsSeq(valueFlags) {
 		flags.String(name, "", "")
 	}
-	for name := range strings.FieldsSeq(flagsWithoutText) {
+	for name := range strings.FieldsSeq(boolFlags) {
 		flags.Bool(name, false, "")
 	}
 	flags.StringP("write-out", "w", "", "")

@@ -40,7 +40,7 @@ Stdin is forwarded only if etcdctl reads it: for txn, put without a value, passw
   kubectl etcd exec demo -- put greeting hello
   kubectl etcd exec demo -- put greeting < greeting.txt
   kubectl etcd exec demo -- watch greeting`,
-		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; also `create` on core `pods/exec`"),
 		Args:        cobra.MinimumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			clusterArgs := 1              // how many arguments name the cluster; the rest is for etcdctl

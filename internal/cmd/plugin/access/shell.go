@@ -30,7 +30,7 @@ fails, the others still run, and the exit code is 1.
 Quote words that contain spaces or & ; | < >. For commands that read stdin, such as txn, use "kubectl etcd exec".`,
 		Example: `  kubectl etcd shell demo
   kubectl etcd shell demo < commands.txt`,
-		Annotations: cli.RequiresRights(cli.ReadRights + "; also `create` on core `pods/exec`"),
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; also `create` on core `pods/exec`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := r.Find(cmd.Context(), args); err != nil {

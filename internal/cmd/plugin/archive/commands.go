@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 )
 
-const storeRights = "`list` on `etcdsnapshotschedules`, `get` on the core `secrets` of the store; for a store that is a Service, " +
+const storePermissions = "`list` on `etcdsnapshotschedules`, `get` on the core `secrets` of the store; for a store that is a Service, " +
 	"in its namespace `get` on core `services`, `list` on core `pods` and `create` on core `pods/portforward`"
 
 // Commands returns the commands of this package.
@@ -43,7 +43,7 @@ The variables are:
 		Example: `  kubectl etcd archive demo
   kubectl etcd archive demo --changes /app/ --deleted --since 6h
   kubectl etcd archive s3://etcd/prod/demo --region eu-west-1 --credentials s3`,
-		Annotations: cli.RequiresRights("`get` on `etcdclusters`, " + storeRights),
+		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, " + storePermissions),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			view, err := q.chooseView(cmd.Flags())
@@ -97,7 +97,7 @@ The plugin downloads one snapshot into the temporary directory, and holds the se
 See "archive --help" for time formats and object store access.`,
 		Example: `  kubectl etcd restore-keys demo --prefix /app/ --until "10m ago"
   kubectl etcd restore-keys demo --prefix /app/ --until-revision 48210 --only-missing --apply`,
-		Annotations: cli.RequiresRights("those of `archive` and `copy-keys`"),
+		Annotations: cli.RequiresPermissions("those of `archive` and `copy-keys`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.apply = r.apply && !s.DryRun

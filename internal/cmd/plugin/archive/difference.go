@@ -10,23 +10,23 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// fate is what "restore-keys" does with a key that differs from its archived state.
-type fate int
+// outcome is what "restore-keys" does with a key that differs from its archived state.
+type outcome int
 
 const (
-	created fate = iota
+	created outcome = iota
 	overwritten
 	deleted
 	// The remaining values are reasons to skip the key.
 	notMissing
-	leaseEnded
+	leaseGone
 	changedSince
 	tooLarge
-	fates
+	numOutcomes
 )
 
 // groups holds the edits by outcome, sorted by key.
-type groups [fates][]etcd.Edit
+type groups [numOutcomes][]etcd.Edit
 
 // rules are the flags that determine the outcome for each key.
 type rules struct {
@@ -37,11 +37,11 @@ type rules struct {
 
 // difference is the diff between the current keys and their archived state.
 type difference struct {
-	revision int64          // at which the current keys were read
-	living   map[int64]bool // the IDs of the leases that still exist
-	groups   groups
-	equal    int
-	held     int // keys to overwrite or delete that have a lease now
+	revision   int64          // at which the current keys were read
+	liveLeases map[int64]bool // the IDs of the leases that still exist
+	groups     groups
+	equal      int
+	leased     int // keys to overwrite or delete that have a lease now
 }
 
 // pending returns the edits to make. Deletions come last, so that an interruption leaves too many keys and not too few.
@@ -53,7 +53,7 @@ func (d *difference) pending() []etcd.Edit {
 func (r rules) compare(ctx context.Context, from etcd.KeyEditor, archived []archive.KeyValue) (d *difference, err error) {
 	d = &difference{}
 	if slices.ContainsFunc(archived, func(kv archive.KeyValue) bool { return kv.Lease != 0 }) {
-		if d.living, err = from.ActiveLeases(ctx); err != nil {
+		if d.liveLeases, err = from.ActiveLeases(ctx); err != nil {
 			return nil, fmt.Errorf("list the leases: %w", err)
 		}
 	}
@@ -85,17 +85,17 @@ func (r rules) add(d *difference, e etcd.Edit, current etcd.KeyValue) {
 		return
 	}
 	e.ModRevision = current.ModRevision
-	f := r.fateOf(e, d.living)
+	f := r.outcomeOf(e, d.liveLeases)
 	d.groups[f] = append(d.groups[f], e)
 	if current.Lease != 0 && (f == overwritten || f == deleted) {
-		d.held++
+		d.leased++
 	}
 }
 
-func (r rules) fateOf(e etcd.Edit, living map[int64]bool) fate {
+func (r rules) outcomeOf(e etcd.Edit, liveLeases map[int64]bool) outcome {
 	switch {
-	case e.Lease != 0 && !living[e.Lease] && !r.renewLeases:
-		return leaseEnded
+	case e.Lease != 0 && !liveLeases[e.Lease] && !r.renewLeases:
+		return leaseGone
 	case e.ModRevision == 0:
 		return created
 	case r.onlyMissing:

@@ -19,7 +19,7 @@ const (
 // keyWriter applies edits to a running cluster, in batched transactions.
 type keyWriter struct {
 	editor     etcd.KeyEditor
-	living     map[int64]bool
+	liveLeases map[int64]bool
 	ttls       map[int64]int64
 	onProgress func(done int)
 
@@ -53,7 +53,7 @@ func firstBatch(edits []etcd.Edit) []etcd.Edit {
 
 // write bisects a rejected batch until it fits the cluster's limits, or the offending key is isolated.
 func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
-	var f fate
+	var f outcome
 	switch err := w.send(ctx, batch); {
 	case err == nil:
 		w.written += len(batch)
@@ -61,7 +61,7 @@ func (w *keyWriter) write(ctx context.Context, batch []etcd.Edit) error {
 	case errors.Is(err, etcd.ErrKeyChanged):
 		f = changedSince
 	case errors.Is(err, etcd.ErrLeaseNotFound):
-		f = leaseEnded
+		f = leaseGone
 	case errors.Is(err, etcd.ErrEditTooLarge):
 		f = tooLarge
 	default:
@@ -82,13 +82,13 @@ func (w *keyWriter) send(ctx context.Context, batch []etcd.Edit) error {
 	ctx, stop := context.WithTimeout(ctx, writeTimeout)
 	defer stop()
 	for _, e := range batch {
-		if e.Lease == 0 || w.living[e.Lease] {
+		if e.Lease == 0 || w.liveLeases[e.Lease] {
 			continue
 		}
 		if err := w.editor.EnsureLease(ctx, e.Lease, w.ttls[e.Lease]); err != nil {
 			return fmt.Errorf("grant lease %x: %w", e.Lease, err)
 		}
-		w.living[e.Lease] = true
+		w.liveLeases[e.Lease] = true
 	}
 	return w.editor.EditKeys(ctx, batch)
 }

@@ -29,13 +29,13 @@ type keyRestore struct {
 	untilRevision  int64
 	listAll, apply bool
 
-	name   string // of the cluster
-	past   past
-	noRoom string // why the edits do not fit into the quota
+	name         string // of the cluster
+	archived     archivedState
+	quotaProblem string // why the edits do not fit into the quota
 }
 
-// past is the state of the selected keys at the restore point.
-type past struct {
+// archivedState is the state of the selected keys at the restore point.
+type archivedState struct {
 	archive.Plan
 	keys        []archive.KeyValue // sorted
 	ttls        map[int64]int64    // by lease
@@ -62,7 +62,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 	}
 	defer release()
 	a.MaxBytes = task.MaxBytesFor(resource.Quota(resource.OptionsOf(cluster), resource.NewVolumeSize(cluster)))
-	if r.past, err = r.readPast(ctx, a, target); err != nil {
+	if r.archived, err = r.readArchived(ctx, a, target); err != nil {
 		return err
 	}
 	return r.planAndWrite(ctx, a, members)
@@ -73,7 +73,7 @@ func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, member
 	if err != nil {
 		return err
 	}
-	d, err := r.compare(ctx, editor, r.past.keys)
+	d, err := r.compare(ctx, editor, r.archived.keys)
 	if err != nil {
 		return fmt.Errorf("compare with the keys of %s: %w", r.name, err)
 	}
@@ -81,9 +81,9 @@ func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, member
 	if err != nil {
 		return fmt.Errorf("read the size of the database of %s: %w", r.name, err)
 	}
-	r.noRoom = lackOfRoom(cluster, status, d.pending())
-	if r.apply && r.noRoom != "" {
-		return errors.New("nothing was changed: " + r.noRoom)
+	r.quotaProblem = quotaProblem(cluster, status, d.pending())
+	if r.apply && r.quotaProblem != "" {
+		return errors.New("nothing was changed: " + r.quotaProblem)
 	}
 	if _, err := fmt.Fprint(r.Out, r.planText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
 		return err
@@ -129,9 +129,9 @@ func connect(ctx context.Context, members *cli.Target, cluster string) (etcd.Key
 	return editor, o.Cluster, nil
 }
 
-// lackOfRoom returns a message if the edits would exceed the quota, or "". NOSPACE would block the writes of all clients.
+// quotaProblem returns a message if the edits would exceed the quota, or "". NOSPACE would block the writes of all clients.
 // Deletions free no space until a compaction.
-func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
+func quotaProblem(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) string {
 	const rowBytes = 64 // overhead per key
 	var needed int64
 	for _, e := range edits {
@@ -147,21 +147,21 @@ func lackOfRoom(c *v1alpha2.EtcdCluster, status etcd.Status, edits []etcd.Edit) 
 		"of deleted keys with \"kubectl etcd compact %s\"", bytesize.Format(needed), bytesize.Format(free), c.Name)
 }
 
-func (r *keyRestore) readPast(ctx context.Context, a archive.Archive, t archive.Target) (past, error) {
+func (r *keyRestore) readArchived(ctx context.Context, a archive.Archive, t archive.Target) (archivedState, error) {
 	defer ShowProgress(r.Session, &a)()
 	dir, err := os.MkdirTemp("", "kubectl-etcd-")
 	if err != nil {
-		return past{}, fmt.Errorf("create a directory for the snapshot: %w", err)
+		return archivedState{}, fmt.Errorf("create a directory for the snapshot: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	base := filepath.Join(dir, "snapshot.db")
 	plan, err := downloadBase(ctx, a, t, base)
 	if err != nil {
-		return past{}, err
+		return archivedState{}, err
 	}
 	keys, leases, err := a.ReadPrefix(ctx, plan, base, []byte(r.keys.prefix))
 	keys = slices.DeleteFunc(keys, func(kv archive.KeyValue) bool { return !r.keys.has(kv.Key) })
-	p := past{plan, keys, map[int64]int64{}, PlainNotice(a, plan)}
+	p := archivedState{plan, keys, map[int64]int64{}, PlainNotice(a, plan)}
 	for _, l := range leases {
 		p.ttls[l.ID] = l.TTL
 	}
@@ -194,7 +194,7 @@ func (r *keyRestore) canUndo(ctx context.Context, a archive.Archive, d *differen
 
 func (r *keyRestore) write(ctx context.Context, editor etcd.KeyEditor, d *difference) error {
 	edits, progress := d.pending(), ui.NewProgress(r.ErrOut)
-	w := keyWriter{editor: editor, living: d.living, ttls: r.past.ttls, onProgress: func(done int) {
+	w := keyWriter{editor: editor, liveLeases: d.liveLeases, ttls: r.archived.ttls, onProgress: func(done int) {
 		progress.Update("", fmt.Sprintf("Changing keys: %s of %s", ui.Number(done), ui.Number(len(edits))))
 	}}
 	err := w.writeAll(ctx, edits)

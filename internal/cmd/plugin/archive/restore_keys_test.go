@@ -17,8 +17,8 @@ func TestKeysThatWouldFillTheQuotaAreRefused(t *testing.T) {
 	g, c := NewWithT(t), &v1alpha2.EtcdCluster{}
 	c.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(64 << 20))}
 	edits := []etcd.Edit{{Value: make([]byte, 20<<20)}}
-	g.Expect(lackOfRoom(c, etcd.Status{DBSize: 50 << 20, DBSizeInUse: 50 << 20}, edits)).To(ContainSubstring("only 14"))
-	g.Expect(lackOfRoom(c, etcd.Status{DBSize: 50 << 20, DBSizeInUse: 1 << 20}, edits)).To(BeEmpty())
+	g.Expect(quotaProblem(c, etcd.Status{DBSize: 50 << 20, DBSizeInUse: 50 << 20}, edits)).To(ContainSubstring("only 14"))
+	g.Expect(quotaProblem(c, etcd.Status{DBSize: 50 << 20, DBSizeInUse: 1 << 20}, edits)).To(BeEmpty())
 }
 
 func TestSingleDeletionsAreUndoneTogether(t *testing.T) {

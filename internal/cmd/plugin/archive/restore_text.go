@@ -12,7 +12,7 @@ import (
 // listedKeys is how many keys of each outcome are listed without --list-all.
 const listedKeys = 10
 
-var fateTexts = [fates]struct {
+var outcomeTexts = [numOutcomes]struct {
 	name, sign, reason string
 	paint              ui.Paint
 }{
@@ -20,14 +20,14 @@ var fateTexts = [fates]struct {
 	overwritten:  {"Overwrite", "~", "changed since then", ui.Yellow},
 	deleted:      {"Delete", "-", "created since then", ui.Red},
 	notMissing:   {"Skip", " ", "written since then, because of --only-missing", ui.Plain},
-	leaseEnded:   {"Skip", " ", "whose lease is gone; --renew-leases grants it again", ui.Plain},
+	leaseGone:    {"Skip", " ", "whose lease is gone; --renew-leases grants it again", ui.Plain},
 	changedSince: {"Skip", "!", "that a client has changed after the plan", ui.Yellow},
 	tooLarge:     {"Skip", "!", "too large for a request: raise spec.options.maxRequestBytes", ui.Red},
 }
 
 func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
 	text := p.CommandField("Restore", fmt.Sprintf("%s in %s", r.keys, r.name), ui.Plain) +
-		p.Field("As of", fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.past.Time), r.past.Revision, r.past.Timeline), ui.Plain) +
+		p.Field("As of", fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.archived.Time), r.archived.Revision, r.archived.Timeline), ui.Plain) +
 		r.groupsText(p, d.groups)
 	if d.equal > 0 {
 		text += p.Field("Unchanged", ui.Plural(d.equal, "key"), ui.Plain)
@@ -48,24 +48,24 @@ func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
 }
 
 func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
-	if until := r.past.UncertainUntil; !until.IsZero() {
+	if until := r.archived.UncertainUntil; !until.IsZero() {
 		all = append(all, fmt.Sprintf("no archiver was running at the target time, so earlier writes may be missing. "+
 			"The archive has them as of %s", ui.Time(archive.Point{Time: until}.WholeSecond().Time)))
 	}
-	for _, end := range r.past.PassedOver {
-		all = append(all, PassedOverText(end))
+	for _, end := range r.archived.PassedOver {
+		all = append(all, IgnoredTimelineText(end))
 	}
-	if r.past.plainNotice != "" {
-		all = append(all, r.past.plainNotice)
+	if r.archived.plainNotice != "" {
+		all = append(all, r.archived.plainNotice)
 	}
-	if r.noRoom != "" {
-		all = append(all, r.noRoom)
+	if r.quotaProblem != "" {
+		all = append(all, r.quotaProblem)
 	}
-	if len(r.past.keys) == 0 {
+	if len(r.archived.keys) == 0 {
 		all = append(all, "no such key existed then: check the prefix and the time")
 	}
-	if d.held > 0 {
-		all = append(all, "this overwrites or deletes "+ui.Plural(d.held, "key")+" with a lease, which a running client may hold as a lock")
+	if d.leased > 0 {
+		all = append(all, "this overwrites or deletes "+ui.Plural(d.leased, "key")+" with a lease, which a running client may hold as a lock")
 	}
 	if !canUndo && len(d.groups[overwritten])+len(d.groups[deleted]) > 0 {
 		all = append(all, "the archive may lack the values that this overwrites or deletes. To keep them, take a snapshot first")
@@ -73,8 +73,8 @@ func (r *keyRestore) warnings(d *difference, canUndo bool) (all []string) {
 	return all
 }
 
-// PassedOverText warns that the restore plan ignores the timeline with this end point.
-func PassedOverText(end archive.Point) string {
+// IgnoredTimelineText warns that the restore plan ignores the timeline with this end point.
+func IgnoredTimelineText(end archive.Point) string {
 	return fmt.Sprintf("the restore ignores timeline %[1]s, which reaches revision %[2]d at %[3]s: --timeline %[1]s selects it",
 		end.Timeline, end.Revision, ui.Time(end.Time))
 }
@@ -83,7 +83,7 @@ func (r *keyRestore) groupsText(p ui.Page, all groups) string {
 	var out strings.Builder
 	indent := strings.Repeat(" ", ui.Margin)
 	for f, edits := range all {
-		t := fateTexts[f]
+		t := outcomeTexts[f]
 		if len(edits) > 0 {
 			out.WriteString(p.Field(t.name, ui.Plural(len(edits), "key")+" "+t.reason, ui.Plain))
 		}
@@ -100,7 +100,7 @@ func (r *keyRestore) groupsText(p ui.Page, all groups) string {
 
 // applyCommand names revisions instead of times, so that it means the same whenever it runs.
 func (r *keyRestore) applyCommand(d *difference) string {
-	text := r.restoreCommand(r.name, r.keys, r.past.Point)
+	text := r.restoreCommand(r.name, r.keys, r.archived.Point)
 	if r.onlyMissing {
 		text += " --only-missing"
 	}

@@ -51,7 +51,7 @@ code is 1.`,
 		Example: `  kubectl etcd snapshot create demo --wait
   kubectl etcd snapshot create demo --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3 --ca s3-ca
   kubectl etcd snapshot create demo --to pvc://backup/demo --name before-upgrade`,
-		Annotations: cli.RequiresRights("`get` on `etcdclusters`, `create` on `etcdsnapshots`; without `--to` also `list` on " +
+		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, `create` on `etcdsnapshots`; without `--to` also `list` on " +
 			"`etcdsnapshots` and `etcdsnapshotschedules`, with `--wait` also `get` on `etcdsnapshots`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
@@ -99,7 +99,7 @@ func (c *createRequest) run(ctx context.Context) error {
 	if err := c.Writer(c.kube).Create(ctx, o); err != nil {
 		return fmt.Errorf("create EtcdSnapshot %s: %w", o.Name, err)
 	}
-	if c.DryRun && !cli.IsForPrograms(c.output) {
+	if c.DryRun && !cli.IsMachineReadable(c.output) {
 		return c.preview(ctx, cluster, o)
 	}
 	if c.wait && !c.DryRun {
@@ -123,7 +123,7 @@ func (c *createRequest) preview(ctx context.Context, cluster *v1alpha2.EtcdClust
 	case meta.IsStatusConditionFalse(cluster.Status.Conditions, v1alpha2.ConditionAvailable):
 		when = ", as soon as " + cluster.Name + " is available"
 	}
-	return c.Would("store %s at %s%s", o.Name, printable.Line(SnapshotOf(o).URI), when)
+	return c.PrintDryRun("store %s at %s%s", o.Name, printable.Line(SnapshotOf(o).URI), when)
 }
 
 func createdText(s Snapshot) string {

@@ -37,7 +37,7 @@ func deleteCommand(s *cli.Session) *cobra.Command {
 
 Without --yes, the command says what it would delete, and fails.`,
 		Example:           `  kubectl etcd snapshot delete nightly-20261121-020000 --with-data --yes`,
-		Annotations:       cli.RequiresRights("`get` and `delete` on `etcdsnapshots`; with `--with-data` or `deletionProtection` also `patch`"),
+		Annotations:       cli.RequiresPermissions("`get` and `delete` on `etcdsnapshots`; with `--with-data` or `deletionProtection` also `patch`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: CompleteSnapshot(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,7 +72,7 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 		}
 		effect := fmt.Sprintf("%s (%s, %s) would be deleted, and %s", s.Name, s.Cluster, s.Phase, data)
 		if d.DryRun {
-			return d.Say(d.Out, "%s. Nothing was changed.\n", printable.Line(effect))
+			return d.Fprintf(d.Out, "%s. Nothing was changed.\n", printable.Line(effect))
 		}
 		return fmt.Errorf("%s: add --yes to confirm", effect)
 	}

@@ -20,7 +20,7 @@ func describeCommand(s *cli.Session) *cobra.Command {
 		Use:               "describe NAME",
 		Short:             "Show one snapshot: its location, its content, and whether it was verified",
 		Example:           `  kubectl etcd snapshot describe nightly-20261121-020000`,
-		Annotations:       cli.RequiresRights("`get` on `etcdsnapshots`"),
+		Annotations:       cli.RequiresPermissions("`get` on `etcdsnapshots`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: CompleteSnapshot(s),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -25,7 +25,7 @@ func listCommand(s *cli.Session) *cobra.Command {
 		Example: `  kubectl etcd snapshot list demo
   kubectl etcd snapshot list -A
   kubectl etcd snapshot list demo -o json | jq '.items[0].uri'`,
-		Annotations:       cli.RequiresRights("`list` on `etcdsnapshots` and `etcdsnapshotschedules`"),
+		Annotations:       cli.RequiresPermissions("`list` on `etcdsnapshots` and `etcdsnapshotschedules`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -32,7 +32,7 @@ func warnOfMissingSecrets(ctx context.Context, s *cli.Session, kube client.Reade
 		if !apierrors.IsNotFound(err) { // many users may not read Secrets
 			continue
 		}
-		if err := s.Say(s.ErrOut, "Warning: there is no Secret %s. Snapshots fail until you create it.\n", name); err != nil {
+		if err := s.Fprintf(s.ErrOut, "Warning: there is no Secret %s. Snapshots fail until you create it.\n", name); err != nil {
 			return err
 		}
 	}

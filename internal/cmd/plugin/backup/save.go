@@ -38,7 +38,7 @@ passwords only with a quorum, so this does not work with a login by password.
 
 The file has all keys and values unencrypted. Only you can read it.`,
 		Example:     `  kubectl etcd snapshot save demo demo.db`,
-		Annotations: cli.RequiresRights(cli.ReadRights),
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions),
 		Args:        cobra.ExactArgs(2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 1 {
@@ -107,7 +107,7 @@ func saveFromPod(ctx context.Context, m *cli.Target, file string, force bool) er
 	if err != nil {
 		return err
 	}
-	return SaveToFile(ctx, m.Session, o, m.Answering(o), file, force)
+	return SaveToFile(ctx, m.Session, o, m.SelectedVoters(o), file, force)
 }
 
 // SaveToFile saves the data of the first member in from that accepts the request for a snapshot.

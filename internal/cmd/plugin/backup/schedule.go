@@ -63,7 +63,7 @@ snapshots in a bucket.`,
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
   kubectl etcd schedule set demo --every 1h --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3`,
-		Annotations: cli.RequiresRights("`get` on `etcdclusters`, `list`, `create` and `patch` on `etcdsnapshotschedules`"),
+		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, `list`, `create` and `patch` on `etcdsnapshotschedules`"),
 		Args:        cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if r.cluster, err = s.ClusterKey(args[0]); err != nil {
@@ -131,7 +131,7 @@ func (r *scheduleRequest) checkManifest(before, after *v1alpha2.EtcdSnapshotSche
 		return fmt.Errorf("changing the store type would make the manifest of %s invalid, and a forced sync then deletes the schedule: "+
 			"change spec.destination in Git", before.Name)
 	}
-	return r.Say(r.ErrOut, "Warning: %s.\n", warning)
+	return r.Fprintf(r.ErrOut, "Warning: %s.\n", warning)
 }
 
 func schemeOf(schedule *v1alpha2.EtcdSnapshotSchedule) string {
@@ -150,10 +150,10 @@ func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before,
 	if err != nil {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 	}
-	return r.WatchEdit(ctx, before, func() error {
+	return r.WatchForRevert(ctx, before, func() error {
 		now, err := r.find(ctx, kube)
 		if err == nil && !equality.Semantic.DeepEqual(now.Spec, schedule.Spec) {
-			return cli.Undone(before)
+			return cli.RevertedError(before)
 		}
 		return err
 	})
@@ -163,7 +163,7 @@ func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before,
 func (r *scheduleRequest) report(schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	at, _ := task.DestinationOf(schedule)
 	if r.DryRun {
-		return r.Would("let schedule %s take snapshots: %s, stored at %s. %s",
+		return r.PrintDryRun("let schedule %s take snapshots: %s, stored at %s. %s",
 			schedule.Name, schedule.Spec.Schedule, strings.TrimSuffix(task.URI(at), "/"), settingsText(schedule.Spec))
 	}
 	next := "The schedule is suspended"
@@ -173,7 +173,7 @@ func (r *scheduleRequest) report(schedule *v1alpha2.EtcdSnapshotSchedule) error 
 	if schedule.Spec.Continuous != nil && !schedule.Spec.Suspend {
 		next = "It also archives every change. See what can be restored with: kubectl etcd archive " + r.cluster.Name + "\n" + next
 	}
-	return r.Say(r.Out, `Schedule %[1]s takes snapshots of %[2]s: %[3]s, stored at %[4]s
+	return r.Fprintf(r.Out, `Schedule %[1]s takes snapshots of %[2]s: %[3]s, stored at %[4]s
 %[5]s. Take a snapshot now with: kubectl etcd snapshot create %[2]s --like %[1]s
 List the snapshots with: kubectl etcd snapshot list %[2]s
 `, schedule.Name, r.cluster.Name, schedule.Spec.Schedule, strings.TrimSuffix(task.URI(at), "/"), next)

@@ -25,7 +25,7 @@ func verifyCommand(s *cli.Session) *cobra.Command {
 		Long: `Verify a snapshot. The operator restores it into a temporary member, with the version that it was taken from, and
 compares the data with what was recorded. With --wait, the exit code is 1 unless the data matches.`,
 		Example:           `  kubectl etcd snapshot verify nightly-20261121-020000 --wait`,
-		Annotations:       cli.RequiresRights("`get` and `patch` on `etcdsnapshots`"),
+		Annotations:       cli.RequiresPermissions("`get` and `patch` on `etcdsnapshots`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: CompleteSnapshot(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,10 +43,10 @@ compares the data with what was recorded. With --wait, the exit code is 1 unless
 				return fmt.Errorf("request the verification: %w", err)
 			}
 			if s.DryRun {
-				return s.Would("verify %s", o.Name)
+				return s.PrintDryRun("verify %s", o.Name)
 			}
 			if !wait {
-				return s.Say(s.Out, "The verification of %[1]s is requested. See its result with: kubectl etcd snapshot describe %[1]s\n", o.Name)
+				return s.Fprintf(s.Out, "The verification of %[1]s is requested. See its result with: kubectl etcd snapshot describe %[1]s\n", o.Name)
 			}
 			return awaitVerification(cmd.Context(), s, kube, client.ObjectKeyFromObject(o), request, timeout)
 		},

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// idleConnection is how long an unused connection to a member is kept.
-const idleConnection = 10 * RefreshInterval
+// idleTimeout is how long an unused connection to a member is kept.
+const idleTimeout = 10 * RefreshInterval
 
 // RESTConfig returns the API server's address and the user's identity, from the kubeconfig and the flags.
 func (s *Session) RESTConfig() (*rest.Config, error) {
@@ -58,7 +58,7 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 	s.Measure = metrics.Measure
 	s.ReadCounters = metrics.ReadCounters
 	s.ReadMetrics = metrics.ReadText
-	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleConnection), forwarder.Failure, nil
+	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleTimeout), forwarder.Failure, nil
 }
 
 func (s *Session) attachLive(pod *corev1.Pod, command *corev1.PodExecOptions) (remotecommand.Executor, error) {

@@ -13,12 +13,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// DecisionOwner is the field manager for fields that must survive a GitOps sync although no manifest sets them.
+// FieldOwner is the field manager for fields that must survive a GitOps sync although no manifest sets them.
 // Flux removes the fields of any manager whose name starts with "kubectl".
-const DecisionOwner = client.FieldOwner("etcd-plugin")
+const FieldOwner = client.FieldOwner("etcd-plugin")
 
-// selfHealTime is how long a command watches for its edit being reverted. Argo CD reverts within seconds, Flux only at its next interval.
-const selfHealTime = 8 * time.Second
+// revertWatchTime is how long a command watches for its edit being reverted. Argo CD reverts within seconds, Flux only at its next
+// interval.
+const revertWatchTime = 8 * time.Second
 
 // GitOpsTool returns the name of the GitOps tool that manages o, or "".
 func GitOpsTool(o metav1.Object) string {
@@ -74,19 +75,19 @@ func GitOpsWarning(o metav1.Object) string {
 	return ""
 }
 
-// Undone returns the error for an edit of o that has been reverted.
-func Undone(o metav1.Object) error {
+// RevertedError returns the error for an edit of o that has been reverted.
+func RevertedError(o metav1.Object) error {
 	if tool := GitOpsTool(o); tool != "" {
 		return fmt.Errorf("the change to %s was reverted: %s manages it, so make the change in Git", o.GetName(), tool)
 	}
 	return fmt.Errorf("the change to %s was reverted or overwritten by another client", o.GetName())
 }
 
-// WatchEdit polls check for selfHealTime if a GitOps tool manages o, to detect a revert. It returns the first error.
-func (s *Session) WatchEdit(ctx context.Context, o metav1.Object, check func() error) error {
+// WatchForRevert polls check for revertWatchTime if a GitOps tool manages o, to detect a revert. It returns the first error.
+func (s *Session) WatchForRevert(ctx context.Context, o metav1.Object, check func() error) error {
 	if s.DryRun || GitOpsTool(o) == "" {
 		return nil
 	}
 	began := s.Clock.Now()
-	return s.Await(ctx, selfHealTime, func() (bool, error) { return s.Clock.Since(began) >= selfHealTime, check() }, nil)
+	return s.Await(ctx, revertWatchTime, func() (bool, error) { return s.Clock.Since(began) >= revertWatchTime, check() }, nil)
 }

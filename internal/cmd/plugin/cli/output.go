@@ -60,16 +60,16 @@ func OutputFlag(cmd *cobra.Command, output *string, formats ...string) {
 }
 
 // ShowOrWatch prints the output once, or regularly with --watch.
-func (s *Session) ShowOrWatch(ctx context.Context, p View, v ListFlags) error {
+func (s *Session) ShowOrWatch(ctx context.Context, view View, v ListFlags) error {
 	if v.watch {
-		return s.Watch(ctx, p, v.output)
+		return s.Watch(ctx, view, v.output)
 	}
-	return s.Show(ctx, p, v.output)
+	return s.Show(ctx, view, v.output)
 }
 
 // Show prints the output once, and returns its exit code as an error.
-func (s *Session) Show(ctx context.Context, p View, output string) error {
-	r, err := p(ctx)
+func (s *Session) Show(ctx context.Context, view View, output string) error {
+	r, err := view(ctx)
 	if err != nil {
 		return err
 	}
@@ -86,18 +86,18 @@ func (s *Session) Print(r Result, output string) error {
 		return err
 	}
 	out := s.Out
-	if IsForPrograms(output) {
+	if IsMachineReadable(output) {
 		out = printable.Exact(out)
 	}
 	_, err = fmt.Fprint(out, text)
 	return err
 }
 
-// IsForPrograms reports whether a format of --output is JSON or YAML.
-func IsForPrograms(output string) bool { return output == "json" || output == "yaml" }
+// IsMachineReadable reports whether a format of --output is JSON or YAML.
+func IsMachineReadable(output string) bool { return output == "json" || output == "yaml" }
 
-// Say prints a formatted text. It adds the user's --kubeconfig, --context and --namespace to the commands that the text suggests.
-func (s *Session) Say(to io.Writer, format string, args ...any) error {
+// Fprintf prints a formatted text. It adds the user's --kubeconfig, --context and --namespace to the commands that the text suggests.
+func (s *Session) Fprintf(to io.Writer, format string, args ...any) error {
 	_, err := fmt.Fprint(to, s.Page(false).ScopeCommands(fmt.Sprintf(format, args...)))
 	return err
 }

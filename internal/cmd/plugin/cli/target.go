@@ -30,7 +30,7 @@ func (m *Target) Command(
 	use, short, long, example string, run func(ctx context.Context, o *remote.Observation) error,
 ) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: use, Short: short, Long: long, Example: example, Annotations: RequiresRights(ReadRights),
+		Use: use, Short: short, Long: long, Example: example, Annotations: RequiresPermissions(ReadPermissions),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: m.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o, err := m.Find(cmd.Context(), args)
@@ -55,7 +55,7 @@ func (m *Target) Find(ctx context.Context, args []string) (*remote.Observation, 
 	if err != nil {
 		return nil, err
 	}
-	if remote.WantedMembers(o.Cluster) == 0 {
+	if remote.DesiredMembers(o.Cluster) == 0 {
 		return nil, fmt.Errorf("%s is paused: set spec.replicas above 0 to resume it", key.Name)
 	}
 	if o.Planned.Standby.Wanted {
@@ -102,7 +102,7 @@ func (s *Session) ClusterOf(ctx context.Context, reader client.Reader, pod strin
 	return types.NamespacedName{Namespace: namespace, Name: member.Spec.ClusterName}, nil
 }
 
-// Answering returns the healthy voters, the leader last, or only the one in --pod.
-func (m *Target) Answering(o *remote.Observation) []*observe.Member {
+// SelectedVoters returns the healthy voters, the leader last, or only the one in --pod.
+func (m *Target) SelectedVoters(o *remote.Observation) []*observe.Member {
 	return slices.DeleteFunc(o.UsableVoters(), func(member *observe.Member) bool { return m.Pod != "" && member.Object.Name != m.Pod })
 }

@@ -18,16 +18,16 @@ const (
 )
 
 // Watch updates the output until ctx is done. On a terminal, it redraws the screen, and leaves the last output behind.
-func (s *Session) Watch(ctx context.Context, p View, output string) error {
-	current, err := p(ctx)
+func (s *Session) Watch(ctx context.Context, view View, output string) error {
+	current, err := view(ctx)
 	if err != nil {
 		return err
 	}
-	if _, _, tty := ui.TerminalSize(s.Out); !tty || IsForPrograms(output) {
-		return s.append(ctx, p, current, output)
+	if _, _, tty := ui.TerminalSize(s.Out); !tty || IsMachineReadable(output) {
+		return s.append(ctx, view, current, output)
 	}
 	_, _ = fmt.Fprint(s.Out, ui.EnterScreen)
-	last, err := s.redraw(ctx, p, current, output)
+	last, err := s.redraw(ctx, view, current, output)
 	_, _ = fmt.Fprint(s.Out, ui.LeaveScreen)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s *Session) Watch(ctx context.Context, p View, output string) error {
 }
 
 // append prints each new output after the previous one.
-func (s *Session) append(ctx context.Context, p View, current Result, output string) error {
+func (s *Session) append(ctx context.Context, view View, current Result, output string) error {
 	ticks := s.Clock.NewTicker(RefreshInterval)
 	defer ticks.Stop()
 	if err := s.Print(current, output); err != nil {
@@ -51,7 +51,7 @@ func (s *Session) append(ctx context.Context, p View, current Result, output str
 			return exitWith(current.Code)
 		case <-ticks.C():
 		}
-		next, err := p(ctx)
+		next, err := view(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return exitWith(current.Code)
@@ -83,7 +83,7 @@ func separator(output string) string {
 
 // redraw updates the screen regularly, and immediately when the terminal's size changes. If reading the state fails, it
 // shows the error below the last output, and tries again.
-func (s *Session) redraw(ctx context.Context, p View, current Result, output string) (Result, error) {
+func (s *Session) redraw(ctx context.Context, view View, current Result, output string) (Result, error) {
 	refresh, resize := s.Clock.NewTicker(RefreshInterval), s.Clock.NewTicker(resizeInterval)
 	defer refresh.Stop()
 	defer resize.Stop()
@@ -103,7 +103,7 @@ func (s *Session) redraw(ctx context.Context, p View, current Result, output str
 		if !s.waitForChange(ctx, refresh.C(), resize.C(), width, height) {
 			return current, nil
 		}
-		next, err := p(ctx)
+		next, err := view(ctx)
 		if ctx.Err() != nil {
 			return current, nil
 		}

@@ -52,7 +52,7 @@ func (b *bundle) add(name, about string, content []byte) {
 	}
 }
 
-func (b *bundle) miss(what string, err error) {
+func (b *bundle) noteMissing(what string, err error) {
 	if err != nil {
 		b.missing = append(b.missing, what+": "+remote.ShortError(err))
 	}
@@ -74,14 +74,14 @@ func (b *bundle) collect(ctx context.Context) error {
 	b.add("explain.txt", "the decision of the operator with its reason, and the changes that it refuses",
 		[]byte(explanation.Text(ui.Page{})))
 	if diagnosis, err := examine(ctx, b.Session, obs, b.key); err != nil {
-		b.miss("the checks of kubectl etcd doctor", err)
+		b.noteMissing("the checks of kubectl etcd doctor", err)
 	} else {
 		b.add("doctor.txt", "the findings of kubectl etcd doctor", []byte(ReportList{Items: []Report{diagnosis}}.Text(ui.Page{})))
 	}
 	b.collectObjects(ctx, obs.Reader)
 	if o.Unreachable == nil {
 		metrics, err := remote.ForEachMember(ctx, o, b.ReadMetrics)
-		b.miss("metrics of members", err)
+		b.noteMissing("metrics of members", err)
 		for _, m := range o.State.Members {
 			b.add("metrics/"+m.Object.Name+".txt", "metrics of a member", metrics[m.Object.Name])
 		}
@@ -89,7 +89,7 @@ func (b *bundle) collect(ctx context.Context) error {
 	b.collectPodLogs(ctx, obs.Reader, o.Cluster)
 	b.collectOperatorLog(ctx, obs.Reader)
 	for i, f := range b.files {
-		b.files[i].content = []byte(b.secrets.cutFrom(string(f.content)))
+		b.files[i].content = []byte(b.secrets.redactText(string(f.content)))
 	}
 	return nil
 }
@@ -97,23 +97,23 @@ func (b *bundle) collect(ctx context.Context) error {
 // collectPodLogs reads the logs of all containers of the cluster's Pods.
 func (b *bundle) collectPodLogs(ctx context.Context, reader client.Reader, c *v1alpha2.EtcdCluster) {
 	var pods corev1.PodList
-	b.miss("Pods of the cluster", reader.List(ctx, &pods, client.InNamespace(b.key.Namespace)))
+	b.noteMissing("Pods of the cluster", reader.List(ctx, &pods, client.InNamespace(b.key.Namespace)))
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if !worksFor(pod, c) {
+		if !belongsTo(pod, c) {
 			continue
 		}
 		for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-			b.collectLog(ctx, pod, container.Name, false, cutKeys)
+			b.collectLog(ctx, pod, container.Name, false, redactKeys)
 			if hasRestarted(container) {
-				b.collectLog(ctx, pod, container.Name, true, cutKeys)
+				b.collectLog(ctx, pod, container.Name, true, redactKeys)
 			}
 		}
 	}
 }
 
-// worksFor reports whether a Pod is a member, helper or backup Pod of c. No single label covers all of these.
-func worksFor(pod *corev1.Pod, c *v1alpha2.EtcdCluster) bool {
+// belongsTo reports whether a Pod is a member, helper or backup Pod of c. No single label covers all of these.
+func belongsTo(pod *corev1.Pod, c *v1alpha2.EtcdCluster) bool {
 	return pod.Labels[v1alpha2.LabelCluster] == c.Name || pod.Labels[v1alpha2.LabelClusterUID] == string(c.UID) ||
 		pod.Labels[v1alpha2.LabelSnapshotOf] == resource.SnapshotLabel(c.Name)
 }
@@ -123,7 +123,7 @@ func hasRestarted(container corev1.ContainerStatus) bool { return container.Rest
 // collectOperatorLog reads the lines of the operator's log about this cluster.
 func (b *bundle) collectOperatorLog(ctx context.Context, reader client.Reader) {
 	var operators corev1.PodList
-	b.miss("Pods of the operator", reader.List(ctx, &operators, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}))
+	b.noteMissing("Pods of the operator", reader.List(ctx, &operators, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}))
 	for i := range operators.Items {
 		pod := &operators.Items[i]
 		b.collectLog(ctx, pod, "", false, b.keepOwnLine)
@@ -166,7 +166,7 @@ func (b *bundle) collectLog(ctx context.Context, pod *corev1.Pod, container stri
 		Container: container, Previous: previous, TailLines: new(int64(maxLogLines)), Timestamps: true,
 	})
 	if err != nil {
-		b.miss(name, err)
+		b.noteMissing(name, err)
 		return
 	}
 	var kept strings.Builder
@@ -208,7 +208,7 @@ func (b *bundle) readme() string {
 	text := fmt.Sprintf("Support bundle of the etcd cluster %s in namespace %s, created at %s.\n\nIt contains no Secret values, and no "+
 		"etcd keys or values.\n\n%s", b.key.Name, b.key.Namespace, b.Clock.Now().UTC().Format(time.RFC3339), b.list())
 	if len(b.missing) > 0 {
-		text += "\nNot readable:\n  " + b.secrets.cutFrom(strings.Join(b.missing, "\n  ")) + "\n"
+		text += "\nNot readable:\n  " + b.secrets.redactText(strings.Join(b.missing, "\n  ")) + "\n"
 	}
 	return text
 }
@@ -244,22 +244,22 @@ func (b *bundle) collectObjects(ctx context.Context, reader client.Reader) {
 		{"events", "Events", &eventsv1.EventList{}},
 	} {
 		if err := reader.List(ctx, kind.list, client.InNamespace(b.key.Namespace)); err != nil {
-			b.miss(kind.name, err)
+			b.noteMissing(kind.name, err)
 			continue
 		}
 		objects, err := meta.ExtractList(kind.list)
-		b.miss(kind.name, err)
+		b.noteMissing(kind.name, err)
 		var text strings.Builder
 		for _, o := range objects {
 			o, is := o.(client.Object)
 			if !is {
 				continue
 			}
-			hideValues(o)
-			fields, err := b.secrets.hideIn(o)
-			b.miss(kind.name, err)
+			redactObject(o)
+			fields, err := b.secrets.redactFields(o)
+			b.noteMissing(kind.name, err)
 			manifest, err := cli.YAML(fields)
-			b.miss(kind.name, err)
+			b.noteMissing(kind.name, err)
 			text.WriteString("---\n" + string(manifest))
 		}
 		b.add("objects/"+kind.name+".yaml", kind.about, []byte(text.String()))

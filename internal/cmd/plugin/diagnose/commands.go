@@ -34,7 +34,7 @@ Exit codes:
 		Example: `  kubectl etcd doctor demo
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
-		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
 			"some checks are skipped: `list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,7 +65,7 @@ The bundle contains no Secret values. etcd keys and values are redacted from the
 spec.extraArgs, and credentials and query strings in URLs. It does contain names, addresses and Pod manifests.
 Its README.txt lists the contents. Review it before sharing.`,
 		Example: `  kubectl etcd support-bundle demo`,
-		Annotations: cli.RequiresRights(cli.ReadRights + ". Optional, for a fuller bundle: `get` on core `pods/log`, `list` on core " +
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + ". Optional, for a fuller bundle: `get` on core `pods/log`, `list` on core " +
 			"`events`, `secrets`, `configmaps`, `persistentvolumeclaims`, `services`, `resourcequotas` and `limitranges`"),
 		Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -62,7 +62,7 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 		return d, err
 	}
 	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, Planned: o.Planned}
-	subject.Planned.Want = remote.WantedMembers(o.Cluster)
+	subject.Planned.Want = remote.DesiredMembers(o.Cluster)
 	d.noteError("reach the members", o.Unreachable)
 	d.unreachable = o.Unreachable != nil
 	if subject.Planned.Want == 0 {
@@ -73,7 +73,7 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 		subject.Measurements, err = remote.ForEachMember(ctx, o, s.Measure)
 		d.noteError("read the metrics of the members", err)
 	}
-	d.readSurroundings(ctx, obs.Reader, subject)
+	d.readRelatedObjects(ctx, obs.Reader, subject)
 	d.readZones(ctx, obs.Reader, subject)
 	d.readMovedServices(ctx, obs.Reader, subject)
 	d.Findings = doctor.Examine(subject)
@@ -86,9 +86,9 @@ func (d *Report) noteError(doing string, err error) {
 	}
 }
 
-// readSurroundings reads the snapshot schedules, ResourceQuotas and autoscaler. Many users lack permission for some of them,
+// readRelatedObjects reads the snapshot schedules, ResourceQuotas and autoscaler. Many users lack permission for some of them,
 // so an error only becomes a note.
-func (d *Report) readSurroundings(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
+func (d *Report) readRelatedObjects(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	var quotas corev1.ResourceQuotaList
 	err := reader.List(ctx, &schedules, client.InNamespace(d.Namespace))

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// hideValues removes everything from an object that may be secret.
-func hideValues(o client.Object) {
+// redactObject removes everything from an object that may be secret.
+func redactObject(o client.Object) {
 	o.SetManagedFields(nil)
 	if all := o.GetAnnotations(); all[corev1.LastAppliedConfigAnnotation] != "" { // it repeats the object with its values
 		delete(all, corev1.LastAppliedConfigAnnotation)
@@ -35,9 +35,9 @@ func hideValues(o client.Object) {
 		o.BinaryData = nil
 	case *corev1.Pod:
 		if o.Labels[v1alpha2.LabelCluster] == "" {
-			hideSettings(o)
+			redactUnrelatedPod(o)
 		}
-		hideFlags(o)
+		redactFlags(o)
 	}
 }
 
@@ -46,9 +46,9 @@ func keepOwnAnnotations(o client.Object) {
 	maps.DeleteFunc(o.GetAnnotations(), func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha2.GroupVersion.Group+"/") })
 }
 
-// hideSettings redacts a Pod that belongs to no etcd cluster. It keeps only the names, images, ports and resources of the containers,
+// redactUnrelatedPod redacts a Pod that belongs to no etcd cluster. It keeps only the names, images, ports and resources of the containers,
 // because arguments, URLs and probes can contain passwords.
-func hideSettings(pod *corev1.Pod) {
+func redactUnrelatedPod(pod *corev1.Pod) {
 	pod.Annotations = nil
 	pod.Spec.EphemeralContainers = nil
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
@@ -58,8 +58,8 @@ func hideSettings(pod *corev1.Pod) {
 	}
 }
 
-// hideFlags redacts the values of etcd flags that may come from spec.extraArgs. An outdated Pod may have flags that the spec no longer has.
-func hideFlags(pod *corev1.Pod) {
+// redactFlags redacts the values of etcd flags that may come from spec.extraArgs. An outdated Pod may have flags that the spec no longer has.
+func redactFlags(pod *corev1.Pod) {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		for _, words := range [][]string{c.Command, c.Args} {
 			launcherEnd := slices.Index(words, "--")
@@ -85,8 +85,8 @@ var fieldsWithVariables = []string{"variable-value", "environment-variable", "ar
 // quotedKey matches keys and values in the text of a request.
 var quotedKey = regexp.MustCompile(`\b(key|range_end|value)(:|=) ?"([^"\\]|\\.)*"`)
 
-// cutKeys removes user keys and values from a line of etcd's log. Such a line is a timestamp, followed by a JSON object.
-func cutKeys(line string) string {
+// redactKeys removes user keys and values from a line of etcd's log. Such a line is a timestamp, followed by a JSON object.
+func redactKeys(line string) string {
 	cut := func(text string) string { return quotedKey.ReplaceAllString(text, `$1$2(cut)`) }
 	begin := strings.IndexByte(line, '{')
 	var fields map[string]any

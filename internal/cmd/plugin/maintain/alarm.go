@@ -87,7 +87,7 @@ func disarmAlarms(ctx context.Context, s *cli.Session, o *remote.Observation) er
 		}
 	}
 	if s.DryRun {
-		return s.Would("disarm NOSPACE on %s", cmp.Or(strings.Join(members, ", "), "no member"))
+		return s.PrintDryRun("disarm NOSPACE on %s", cmp.Or(strings.Join(members, ", "), "no member"))
 	}
 	_, err = fmt.Fprintf(s.Out, "Alarms disarmed: %d.\n", len(members))
 	return err

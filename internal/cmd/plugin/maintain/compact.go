@@ -46,7 +46,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 			}
 			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
 			if m.DryRun {
-				return m.Would("compact the history before revision %s", ui.Number(revision))
+				return m.PrintDryRun("compact the history before revision %s", ui.Number(revision))
 			}
 			if risksGap && !yes && m.IsInteractive() { // never block a script: the database could fill up
 				if err := m.Confirm(ctx, "Compact anyway?"); err != nil {

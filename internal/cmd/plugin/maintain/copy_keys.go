@@ -35,7 +35,7 @@ Keys that already exist in TO are skipped, unless you add --overwrite. Keys with
 would never expire.`,
 		Example: `  kubectl etcd copy-keys demo-old demo --prefix /app/
   kubectl etcd copy-keys demo-old demo --prefix /app/settings --overwrite`,
-		Annotations:       cli.RequiresRights(cli.ReadRights),
+		Annotations:       cli.RequiresPermissions(cli.ReadPermissions),
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,7 +54,7 @@ would never expire.`,
 				return k.preview(cmd.Context(), from, to)
 			}
 			err = k.run(cmd.Context(), from, to)
-			return errors.Join(err, k.Say(k.Out, "%s\n", k.summary(args[0], args[1])))
+			return errors.Join(err, k.Fprintf(k.Out, "%s\n", k.summary(args[0], args[1])))
 		},
 	}
 	cmd.Flags().StringVar(&k.prefix, "prefix", "", `Key prefix; "" copies all keys`)
@@ -144,7 +144,7 @@ func (k *keyCopy) preview(ctx context.Context, from, to etcd.KeyCopier) error {
 	if err != nil {
 		return err
 	}
-	return k.Would("copy keys: %s new, %s overwritten, %s skipped", ui.Number(added), ui.Number(replaced), ui.Number(skipped))
+	return k.PrintDryRun("copy keys: %s new, %s overwritten, %s skipped", ui.Number(added), ui.Number(replaced), ui.Number(skipped))
 }
 
 // summary says how many keys were copied.

@@ -41,7 +41,7 @@ defragmentation is running. Each volume needs free space for a copy of the data.
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
 		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
-	cmd.Annotations = cli.RequiresRights(cli.ReadRights +
+	cmd.Annotations = cli.RequiresPermissions(cli.ReadPermissions +
 		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
 	s.DryRunFlag(cmd)
 	s.TimeoutFlag(cmd)
@@ -57,7 +57,7 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
 	}
 	if m.DryRun {
-		return m.Would("defragment %s", cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", ")))
+		return m.PrintDryRun("defragment %s", cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", ")))
 	}
 	if stopsServing && !m.yes {
 		if err := m.Confirm(ctx, "Defragment anyway?"); err != nil {
@@ -68,9 +68,9 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 	if err != nil {
 		return err
 	}
-	defrag, obstacle := m.askOperator(ctx, kube, o)
+	defrag, obstacle := m.prepareEtcdDefrag(ctx, kube, o)
 	if obstacle == nil {
-		return m.carryOut(ctx, kube, defrag)
+		return m.runEtcdDefrag(ctx, kube, defrag)
 	}
 	if err := m.checkProbes(o); err != nil {
 		return err
@@ -80,7 +80,7 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 }
 
 func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observation) error {
-	for i, member := range m.Answering(o) {
+	for i, member := range m.SelectedVoters(o) {
 		name := member.Object.Name
 		if i > 0 { // observe again: a member may have failed, or the leader may have changed
 			var err error
@@ -128,7 +128,7 @@ func (m *defragRequest) defragObstacle(o *remote.Observation) error {
 }
 
 func (m *defragRequest) checkProbes(o *remote.Observation) error {
-	for _, member := range m.Answering(o) {
+	for _, member := range m.SelectedVoters(o) {
 		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse) {
 			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
 				"run \"kubectl etcd restart %s\" first", member.Object.Name, o.Cluster.Name)
@@ -139,7 +139,7 @@ func (m *defragRequest) checkProbes(o *remote.Observation) error {
 
 func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation, member *observe.Member) error {
 	if remote.IsLeader(member) {
-		if _, err := handOver(ctx, o, member); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
+		if _, err := transferToNextLeader(ctx, o, member); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
 			return err
 		}
 	}
@@ -148,15 +148,15 @@ func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation
 		return err
 	}
 	took := m.Clock.Since(began)
-	after, err := awaitAnswer(ctx, member.Answer.Client)
+	after, err := awaitServing(ctx, member.Answer.Client)
 	if err != nil {
 		return err
 	}
 	return m.printResult(member.Object.Name, before, after.DBSize, took)
 }
 
-// awaitAnswer waits until a member serves linearizable reads again. Only then may the next member be defragmented.
-func awaitAnswer(ctx context.Context, member etcd.Client) (status etcd.Status, err error) {
+// awaitServing waits until a member serves linearizable reads again. Only then may the next member be defragmented.
+func awaitServing(ctx context.Context, member etcd.Client) (status etcd.Status, err error) {
 	const timeout = time.Minute
 	var failed error
 	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, timeout, true, func(ctx context.Context) (bool, error) {

@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	// keepDefragFor is the ttlSecondsAfterFinished of the command's EtcdDefrag.
-	keepDefragFor = 3600
-	// defragPatience exceeds the total time that the liveness probes allow for defragmenting all members.
-	defragPatience = 3 * time.Hour
-	// quietFor is how long a status message must persist before it is printed. Many last under a second while a member restarts.
-	quietFor = 30 * time.Second
+	// defragTTLSeconds is the ttlSecondsAfterFinished of the command's EtcdDefrag.
+	defragTTLSeconds = 3600
+	// defragTimeout exceeds the total time that the liveness probes allow for defragmenting all members.
+	defragTimeout = 3 * time.Hour
+	// messageDebounce is how long a status message must persist before it is printed. Many last under a second while a member restarts.
+	messageDebounce = 30 * time.Second
 
 	noFurtherMember = "A running defragmentation finishes, and the remaining members are skipped"
 )
 
-// askOperator builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
-func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
+// prepareEtcdDefrag builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
+func (m *defragRequest) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
 	if o.OperatorAbsentFor > 0 || o.Planned.Disabled {
 		return nil, errors.New("no operator is reconciling this cluster")
 	}
 	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}
-	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(keepDefragFor))}
+	defrag.Spec = v1alpha2.EtcdDefragSpec{Rule: &v1alpha2.DefragRule{All: true}, TTLSecondsAfterFinished: new(int32(defragTTLSeconds))}
 	defrag.Spec.ClusterRef.Name = o.Cluster.Name
 	if m.Pod != "" {
 		defrag.Spec.Members = []string{m.Pod}
@@ -50,14 +50,14 @@ func (m *defragRequest) askOperator(ctx context.Context, kube client.Client, o *
 	return defrag, nil
 }
 
-// carryOut creates the EtcdDefrag and reports its progress. If the command is interrupted, it deletes the EtcdDefrag.
-func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+// runEtcdDefrag creates the EtcdDefrag and reports its progress. If the command is interrupted, it deletes the EtcdDefrag.
+func (m *defragRequest) runEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	if err := createDefrag(ctx, kube, defrag); err != nil {
 		return fmt.Errorf("create an EtcdDefrag: %w", err)
 	}
 	_, _ = fmt.Fprintf(m.ErrOut, "The operator is running EtcdDefrag %s.\n", defrag.Name)
 	progress := &defragProgress{defragRequest: m, since: m.Clock.Now()}
-	err := m.Await(ctx, max(m.Timeout, defragPatience), func() (bool, error) {
+	err := m.Await(ctx, max(m.Timeout, defragTimeout), func() (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(defrag), defrag); err != nil {
 			return false, err
 		}
@@ -68,7 +68,7 @@ func (m *defragRequest) carryOut(ctx context.Context, kube client.Client, defrag
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("EtcdDefrag %s was deleted. %s", defrag.Name, noFurtherMember)
 	case err != nil:
-		return errors.Join(fmt.Errorf("wait for EtcdDefrag %s: %w", defrag.Name, err), m.withdraw(ctx, kube, defrag))
+		return errors.Join(fmt.Errorf("wait for EtcdDefrag %s: %w", defrag.Name, err), m.cancelEtcdDefrag(ctx, kube, defrag))
 	case defrag.Status.Phase != v1alpha2.EtcdDefragPhaseComplete:
 		return errors.New(progress.message)
 	}
@@ -85,7 +85,7 @@ func createDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.Etcd
 	return kube.Create(ctx, defrag)
 }
 
-func (m *defragRequest) withdraw(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+func (m *defragRequest) cancelEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := client.IgnoreNotFound(kube.Delete(ctx, defrag)); err != nil {
@@ -120,7 +120,7 @@ func (p *defragProgress) report(status v1alpha2.EtcdDefragStatus) {
 	case ready.Message != p.message:
 		p.message = ready.Message
 		p.messageSince = p.Clock.Now()
-	case !p.messageSince.IsZero() && p.Clock.Since(p.messageSince) >= quietFor:
+	case !p.messageSince.IsZero() && p.Clock.Since(p.messageSince) >= messageDebounce:
 		_, _ = fmt.Fprintln(p.ErrOut, p.message)
 		p.messageSince = time.Time{}
 	}

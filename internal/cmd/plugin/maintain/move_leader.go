@@ -31,7 +31,7 @@ The operator may transfer leadership again later, for example before it restarts
 			case leader == nil:
 				return fmt.Errorf("%[1]s has no leader: see kubectl etcd status %[1]s", o.Cluster.Name)
 			case m.Pod != "" && leader.Object.Name != m.Pod:
-				return m.Say(m.Out, "%s is not the leader: nothing to do.\n", m.Pod)
+				return m.Fprintf(m.Out, "%s is not the leader: nothing to do.\n", m.Pod)
 			case chosen:
 				return moveLeaderTo(ctx, s, o, o.State.Find(to))
 			}
@@ -46,8 +46,8 @@ The operator may transfer leadership again later, for example before it restarts
 }
 
 const (
-	leadMoved     = "%s is now the leader, instead of %s.\n"
-	leadWouldMove = "transfer leadership from %s to %s"
+	transferredFormat    = "%s is now the leader, instead of %s.\n"
+	dryRunTransferFormat = "transfer leadership from %s to %s"
 )
 
 func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) error {
@@ -60,17 +60,17 @@ func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) 
 		if !ok {
 			return noOtherLeader(o)
 		}
-		return s.Would(leadWouldMove, leader.Object.Name, to.Name)
+		return s.PrintDryRun(dryRunTransferFormat, leader.Object.Name, to.Name)
 	}
-	switch next, err := handOver(ctx, o, leader); {
+	switch next, err := transferToNextLeader(ctx, o, leader); {
 	case errors.Is(err, etcd.ErrNotLeader):
-		return s.Say(s.Out, "%s is no longer the leader: nothing to do.\n", leader.Object.Name)
+		return s.Fprintf(s.Out, "%s is no longer the leader: nothing to do.\n", leader.Object.Name)
 	case err != nil:
 		return err
 	case next == "":
 		return noOtherLeader(o)
 	default:
-		return s.Say(s.Out, leadMoved, next, leader.Object.Name)
+		return s.Fprintf(s.Out, transferredFormat, next, leader.Object.Name)
 	}
 }
 
@@ -82,13 +82,13 @@ func noOtherLeader(o *remote.Observation) error {
 func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to *observe.Member) error {
 	leader, name := o.State.Leader(), to.Object.Name
 	if to == leader {
-		return s.Say(s.Out, "%s is already the leader: nothing to do.\n", name)
+		return s.Fprintf(s.Out, "%s is already the leader: nothing to do.\n", name)
 	}
 	if why := whyUnfitToLead(o, to); why != "" {
 		return fmt.Errorf("%s cannot become leader, because it %s: see kubectl etcd status %s", name, why, o.Cluster.Name)
 	}
 	if s.DryRun {
-		return s.Would(leadWouldMove, leader.Object.Name, name)
+		return s.PrintDryRun(dryRunTransferFormat, leader.Object.Name, name)
 	}
 	switch err := transfer(ctx, leader, to); {
 	case errors.Is(err, etcd.ErrNotLeader):
@@ -96,7 +96,7 @@ func moveLeaderTo(ctx context.Context, s *cli.Session, o *remote.Observation, to
 	case err != nil:
 		return err
 	}
-	return s.Say(s.Out, leadMoved, name, leader.Object.Name)
+	return s.Fprintf(s.Out, transferredFormat, name, leader.Object.Name)
 }
 
 // whyUnfitToLead returns why m cannot become leader, or "". A transfer to such a member would block all writes until it fails.
@@ -121,8 +121,8 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	return ""
 }
 
-// handOver transfers leadership to the voter that the operator would choose, and returns its name. If there is none, it returns "".
-func handOver(ctx context.Context, o *remote.Observation, from *observe.Member) (next string, err error) {
+// transferToNextLeader transfers leadership to the voter that the operator would choose, and returns its name. If there is none, it returns "".
+func transferToNextLeader(ctx context.Context, o *remote.Observation, from *observe.Member) (next string, err error) {
 	to, ok := nextLeader(o, from)
 	if !ok {
 		return "", nil

@@ -97,7 +97,7 @@ func topCommand(s *cli.Session) *cobra.Command {
   kubectl etcd top demo -o json
   kubectl etcd top demo --keys --depth 3
   kubectl etcd top demo --clients --since 1h`,
-		Annotations: cli.RequiresRights(cli.ReadRights + ". With `--clients`: `get` on `etcdclusters` and core `pods/log`, and `list` on " +
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + ". With `--clients`: `get` on `etcdclusters` and core `pods/log`, and `list` on " +
 			"core `pods`, in all namespaces to name clients there"),
 		Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -268,7 +268,7 @@ func (load ClusterLoad) Text(p ui.Page) string {
 		{Head: "SLOW", Right: true, Priority: 4}, {Head: "WATCHERS", Right: true, Priority: 3}, {Head: "LAG", Right: true, Priority: 1},
 		{Head: "CPU", Right: true}, {Head: "LOG", Right: true}, {Head: "DATABASE", Right: true}, {Head: "NETWORK", Right: true},
 	}}
-	duration := func(milliseconds float64, most time.Duration) ui.Cell {
+	duration := func(milliseconds float64, limit time.Duration) ui.Cell {
 		c := ui.Cell{Text: "-"}
 		switch {
 		case milliseconds >= 1000:
@@ -276,7 +276,7 @@ func (load ClusterLoad) Text(p ui.Page) string {
 		case milliseconds > 0:
 			c.Text = fmt.Sprintf("%.3g ms", milliseconds)
 		}
-		if milliseconds > float64(most.Milliseconds()) {
+		if milliseconds > float64(limit.Milliseconds()) {
 			c.Paint = ui.Yellow
 		}
 		return c

@@ -66,13 +66,13 @@ func showClients(ctx context.Context, s *cli.Session, name string, f topFlags) e
 	if err := logs.readAll(ctx, members); err != nil {
 		return err
 	}
-	book := &addressBook{pods: map[string][]podTenure{}, nodes: map[string]string{}}
+	book := &addressBook{pods: map[string][]addressOwner{}, nodes: map[string]string{}}
 	if len(logs.requests) > 0 {
 		if err := book.read(ctx, kube, c.Namespace); err != nil {
 			return err
 		}
 	}
-	clients := firstOf(groupBySender(logs.requests, book), f.most)
+	clients := firstOf(groupBySender(logs.requests, book), f.limit)
 	load := ClientLoad{
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClientLoad"}, Name: c.Name,
 		SinceSeconds: int64(f.since.Seconds()), SlowMilliseconds: float64(logs.slow) / float64(time.Millisecond),
@@ -100,15 +100,15 @@ func findMemberPods(ctx context.Context, s *cli.Session, kube client.Reader, nam
 	return c, pods.Items, nil
 }
 
-// podTenure is the period in which a Pod may have had its IP address. Kubernetes reuses the addresses of terminated Pods.
-type podTenure struct {
+// addressOwner is the period in which a Pod may have had its IP address. Kubernetes reuses the addresses of terminated Pods.
+type addressOwner struct {
 	namespace, name string
 	from, until     time.Time // until is zero if the Pod has not terminated
 }
 
 // addressBook maps IP addresses to Pods and nodes.
 type addressBook struct {
-	pods  map[string][]podTenure
+	pods  map[string][]addressOwner
 	nodes map[string]string
 	only  string // the only namespace searched, if the user cannot list Pods cluster-wide
 }
@@ -145,9 +145,9 @@ func (b *addressBook) add(pod *corev1.Pod) {
 	if pod.Spec.HostNetwork { // it shares its address with all that runs on the node
 		return
 	}
-	tenure := podTenure{namespace: pod.Namespace, name: pod.Name, from: pod.CreationTimestamp.Time, until: endOf(pod)}
+	owner := addressOwner{namespace: pod.Namespace, name: pod.Name, from: pod.CreationTimestamp.Time, until: endOf(pod)}
 	for _, own := range pod.Status.PodIPs {
-		b.pods[own.IP] = append(b.pods[own.IP], tenure)
+		b.pods[own.IP] = append(b.pods[own.IP], owner)
 	}
 }
 

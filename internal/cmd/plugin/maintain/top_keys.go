@@ -62,7 +62,7 @@ func showWrites(ctx context.Context, m *cli.Target, args []string, f topFlags) e
 	}
 	load := KeyLoad{
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "KeyLoad"}, Name: o.Cluster.Name, Member: from.Object.Name,
-		Seconds: w.took.Seconds(), Total: w.total, Directories: busiest(w.directories, f.most), Keys: busiest(w.keys, f.most), Notes: w.notes,
+		Seconds: w.took.Seconds(), Total: w.total, Directories: busiest(w.directories, f.limit), Keys: busiest(w.keys, f.limit), Notes: w.notes,
 	}
 	return m.Print(cli.Result{Text: load.Text, Object: load}, f.output)
 }
@@ -163,13 +163,13 @@ func (w Writes) with(e etcd.Event) Writes {
 }
 
 // busiest returns the entries with the most changes.
-func busiest(all map[string]Writes, most int) []Writes {
+func busiest(all map[string]Writes, limit int) []Writes {
 	names := slices.SortedFunc(maps.Keys(all), func(one, other string) int {
 		a, b := all[one], all[other]
 		return cmp.Or(cmp.Compare(b.Puts+b.Deletes, a.Puts+a.Deletes), cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(one, other))
 	})
 	first := []Writes{}
-	for _, name := range firstOf(names, most) {
+	for _, name := range firstOf(names, limit) {
 		w := all[name]
 		w.Name = escapeKey(name)
 		first = append(first, w)

@@ -44,7 +44,7 @@ free space, and "kubectl etcd defrag" gives that back to the volume.
 				return fmt.Errorf("read the keys of %s: %w", from.Object.Name, err)
 			}
 			p := m.Page(false)
-			_, err = fmt.Fprint(m.Out, usageText(u.groups, by.most, p), "\n", databaseText(from, u.bytes, p), "\n", rewrittenText(u.rewritten, p))
+			_, err = fmt.Fprint(m.Out, usageText(u.groups, by.limit, p), "\n", databaseText(from, u.bytes, p), "\n", rewrittenText(u.rewritten, p))
 			return err
 		})
 	by.addFlags(cmd)
@@ -52,18 +52,18 @@ free space, and "kubectl etcd defrag" gives that back to the volume.
 }
 
 // grouping says how keys are grouped, and how many rows a table has.
-type grouping struct{ depth, most int }
+type grouping struct{ depth, limit int }
 
 func (g *grouping) addFlags(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&g.depth, "depth", 2, "Group keys by this many directories of their names: 2 gives groups such as /registry/pods/")
-	cmd.Flags().IntVar(&g.most, "top", 20, "How many rows to show in a table")
+	cmd.Flags().IntVar(&g.limit, "top", 20, "How many rows to show in a table")
 }
 
 func (g *grouping) check() error {
 	switch {
 	case g.depth < 1:
 		return errors.New("--depth must be at least 1")
-	case g.most < 1:
+	case g.limit < 1:
 		return errors.New("--top must be at least 1")
 	}
 	return nil
@@ -71,7 +71,7 @@ func (g *grouping) check() error {
 
 // memberToRead returns the member in --pod, or else a follower if one is healthy: load on the leader would slow all writes.
 func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error) {
-	members := m.Answering(o)
+	members := m.SelectedVoters(o)
 	switch {
 	case len(members) > 0:
 		return members[0], nil
@@ -118,7 +118,7 @@ func readUsage(ctx context.Context, from etcd.Client, by grouping) (u keyUsage, 
 		group.bytes += size
 		u.bytes += size
 		if kv.Version > 1 {
-			u.rank(rewrittenKey{key, kv.Version, size}, by.most)
+			u.rank(rewrittenKey{key, kv.Version, size}, by.limit)
 		}
 	})
 	u.groups = slices.SortedFunc(maps.Values(groups), func(a, b *keyGroup) int {
@@ -128,14 +128,14 @@ func readUsage(ctx context.Context, from etcd.Client, by grouping) (u keyUsage, 
 }
 
 // rank keeps a key if it is among the most rewritten ones.
-func (u *keyUsage) rank(key rewrittenKey, most int) {
+func (u *keyUsage) rank(key rewrittenKey, limit int) {
 	at, _ := slices.BinarySearchFunc(u.rewritten, key, func(a, b rewrittenKey) int {
 		return cmp.Or(cmp.Compare(b.writes, a.writes), cmp.Compare(a.name, b.name))
 	})
-	u.rewritten = firstOf(slices.Insert(u.rewritten, at, key), most)
+	u.rewritten = firstOf(slices.Insert(u.rewritten, at, key), limit)
 }
 
-func firstOf[T any](all []T, most int) []T { return all[:min(len(all), most)] }
+func firstOf[T any](all []T, limit int) []T { return all[:min(len(all), limit)] }
 
 // directoryOf returns the first directories of a key: /registry/pods/ for /registry/pods/shop/web-1 and depth 2. It is empty for a key
 // without any.
@@ -167,13 +167,13 @@ func shortKey(key string) string {
 	return key
 }
 
-func usageText(groups []*keyGroup, most int, p ui.Page) string {
+func usageText(groups []*keyGroup, limit int, p ui.Page) string {
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "KEYS", Right: true}, {Head: "KEYS BELOW"}}}
 	var rest, all keyGroup
 	for i, group := range groups {
 		all.keys += group.keys
 		all.bytes += group.bytes
-		if i >= most {
+		if i >= limit {
 			rest.keys += group.keys
 			rest.bytes += group.bytes
 			continue

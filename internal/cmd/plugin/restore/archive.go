@@ -186,7 +186,7 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 			ui.Time(p.UncertainUntil), ui.Time(target.Time))
 	}
 	for _, end := range p.PassedOver {
-		r.note("%s", pluginarchive.PassedOverText(end))
+		r.note("%s", pluginarchive.IgnoredTimelineText(end))
 	}
 	if p.NewerSnapshot != "" {
 		r.note("the restore ignores a snapshot that is newer than the archive: --from %s selects it", ui.ShellWord(p.NewerSnapshot))
@@ -283,8 +283,8 @@ func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) err
 	if err != nil {
 		return err
 	}
-	plan.ask.Source = from.Source
-	plan.ask.Until = from.Until
+	plan.request.Source = from.Source
+	plan.request.Until = from.Until
 	plan.notes = r.notes
 	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
 	if p := r.archived; p != nil {

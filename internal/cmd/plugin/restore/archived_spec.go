@@ -47,21 +47,21 @@ func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 	return nil
 }
 
-// isGone reports whether a Secret is named and certainly does not exist.
-func (r *restoreRequest) isGone(ctx context.Context, ref *corev1.LocalObjectReference) bool {
+// isSecretMissing reports whether a Secret is named and certainly does not exist.
+func (r *restoreRequest) isSecretMissing(ctx context.Context, ref *corev1.LocalObjectReference) bool {
 	return ref != nil && ref.Name != "" &&
 		apierrors.IsNotFound(r.kube.Get(ctx, client.ObjectKey{Namespace: r.cluster.Namespace, Name: ref.Name}, &corev1.Secret{}))
 }
 
 // replaceCertificates lets the operator issue the certificates whose Secrets are gone.
 func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
-	if tls.Peer != nil && r.isGone(ctx, tls.Peer.SecretRef) {
+	if tls.Peer != nil && r.isSecretMissing(ctx, tls.Peer.SecretRef) {
 		r.note("Secret %s does not exist, so the operator issues the peer certificates", tls.Peer.SecretRef.Name)
 		tls.Peer.SecretRef = nil
 		tls.Peer.Auto = &v1alpha2.PeerAutoTLS{}
 	}
 	c := cmp.Or(tls.Client, &v1alpha2.ClientTLS{})
-	if r.isGone(ctx, c.ServerSecretRef) || r.isGone(ctx, c.OperatorClientSecretRef) {
+	if r.isSecretMissing(ctx, c.ServerSecretRef) || r.isSecretMissing(ctx, c.OperatorClientSecretRef) {
 		r.note("a Secret of tls.client does not exist, so the operator issues these certificates: clients need its new CA")
 		c.Auto = &v1alpha2.ClientAutoTLS{}
 		if c.OperatorClientSecretRef == nil {
@@ -70,7 +70,7 @@ func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.
 		c.ServerSecretRef = nil
 		c.OperatorClientSecretRef = nil
 	}
-	if ca := c.AdditionalCASecretRef; ca != nil && r.isGone(ctx, &corev1.LocalObjectReference{Name: ca.Name}) {
+	if ca := c.AdditionalCASecretRef; ca != nil && r.isSecretMissing(ctx, &corev1.LocalObjectReference{Name: ca.Name}) {
 		r.note("Secret %s does not exist, so tls.client.additionalCASecretRef is omitted", ca.Name)
 		c.AdditionalCASecretRef = nil
 	}
@@ -82,7 +82,7 @@ func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.
 
 // replacePassword prepares a Secret with a new password if the user's Secret is missing. Several users may share a Secret.
 func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *corev1.LocalObjectReference, key string) {
-	if !r.isGone(ctx, ref) {
+	if !r.isSecretMissing(ctx, ref) {
 		return
 	}
 	i := slices.IndexFunc(r.passwords, func(s *corev1.Secret) bool { return s.Name == ref.Name })

@@ -36,7 +36,7 @@ its spec and bootstraps from the snapshot.
 
 ` + volumesHelp + "\n\n" + archiveHelp + "\n\n" + inPlaceHelp,
 		Example: restoreExamples,
-		Annotations: cli.RequiresRights("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
+		Annotations: cli.RequiresPermissions("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
 			"or `patch` on `etcdclusters` for a cluster that waits for initial data; " +
 			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
@@ -74,7 +74,7 @@ its spec and bootstraps from the snapshot.
 	s.DryRunFlag(cmd)
 	s.TimeoutFlag(cmd)
 	cli.OutputFlag(cmd, &r.output, "yaml", "json")
-	r.consent.addFlags(cmd)
+	r.confirmation.addFlags(cmd)
 	r.point.addFlags(cmd)
 	_ = cmd.RegisterFlagCompletionFunc("from", backup.CompleteSnapshot(s))
 	return cmd
@@ -126,7 +126,7 @@ majority, recovers the copy, compares its data, and deletes it. The copy needs a
   kubectl etcd recover demo --yes --from nightly-20261121-020000
   kubectl etcd recover demo --cancel
   kubectl etcd recover demo --drill`,
-		Annotations: cli.RequiresRights("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
+		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
 			"also `patch` on `etcdclusters`. With `--drill`, the permissions of `snapshot save` and of " +
 			"`restore` with a file; also `patch` and `delete` on `etcdclusters`, `get`, `patch` and `delete` on core `persistentvolumeclaims`, " +
 			"and `delete` on core `pods`"),

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// standApart changes a copied spec so that the new cluster can run beside the original without receiving its client traffic.
-func (r *restoreRequest) standApart(original string) {
+// separateFrom changes a copied spec so that the new cluster can run beside the original without receiving its client traffic.
+func (r *restoreRequest) separateFrom(original string) {
 	spec := &r.cluster.Spec
 	spec.HeadlessService = ""
 	switch service := spec.ClientService; {

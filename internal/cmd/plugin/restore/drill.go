@@ -39,7 +39,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 		return err
 	}
 	if r.DryRun {
-		return r.Would("copy %s to %s, destroy a majority of the copy, recover it, and delete it", original.Name, r.key.Name)
+		return r.PrintDryRun("copy %s to %s, destroy a majority of the copy, recover it, and delete it", original.Name, r.key.Name)
 	}
 	restore := r.restoreOfCopy(original.Name)
 	defer func() {
@@ -55,7 +55,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 		return err
 	}
 	const warning = "Deleting the volumes of a majority of %s. The commands below are examples: the drill deletes this copy at its end.\n"
-	if err := errors.Join(r.Say(r.ErrOut, warning, r.key.Name), r.destroyMajority(ctx)); err != nil {
+	if err := errors.Join(r.Fprintf(r.ErrOut, warning, r.key.Name), r.destroyMajority(ctx)); err != nil {
 		return err
 	}
 	began := r.Clock.Now()
@@ -71,7 +71,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 	if after != before {
 		return fmt.Errorf("the data of the copy has changed in the recovery: it has %d keys now, and had %d before", after.Keys, before.Keys)
 	}
-	return r.Say(r.Out, "The drill has succeeded: a copy of %s lost its quorum permanently, served again after %s, and has all %s keys.\n",
+	return r.Fprintf(r.Out, "The drill has succeeded: a copy of %s lost its quorum permanently, served again after %s, and has all %s keys.\n",
 		original.Name, ui.Duration(took), ui.Number(after.Keys))
 }
 
@@ -89,7 +89,7 @@ func (r *recoverRequest) checkNoCopy(ctx context.Context) error {
 
 func (r *recoverRequest) checkOriginal(ctx context.Context, original types.NamespacedName) error {
 	c, err := remote.GetCluster(ctx, r.kube, original)
-	if err == nil && remote.WantedMembers(c) < 2 {
+	if err == nil && remote.DesiredMembers(c) < 2 {
 		return fmt.Errorf("--drill needs at least two members, but %s has fewer: none would be left after the loss of a majority", original.Name)
 	}
 	return err

@@ -33,22 +33,22 @@ const beforeRestore = "-before-restore-"
 
 func (r *restoreRequest) checkFlags() error {
 	switch {
-	case !r.inPlace && r.consent.isSet():
+	case !r.inPlace && r.confirmation.isSet():
 		return errors.New("--cancel, --expect, --force, --node-off and --valid-for are for an existing cluster: add --in-place")
 	case r.inPlace && r.likeCluster+r.version != "":
 		return errors.New("--like and --version are for new clusters: with --in-place, the cluster keeps its spec")
-	case r.consent.cancel && r.point != pointFlags{}:
+	case r.confirmation.cancel && r.point != pointFlags{}:
 		return errors.New("--cancel applies to whichever request is active: remove --until, --until-revision and --timeline")
-	case r.from == "" && !r.consent.cancel && !r.usesArchive():
+	case r.from == "" && !r.confirmation.cancel && !r.usesArchive():
 		return errors.New(`required flag(s) "from" not set`)
 	}
-	return r.consent.check(r.from)
+	return r.confirmation.check(r.from)
 }
 
 // restoreInPlace replaces the data of an existing cluster. Without --apply, it only says what would happen.
 func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	recovery := &recoverRequest{
-		Session: r.Session, consentFlags: r.consent, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
+		Session: r.Session, confirmationFlags: r.confirmation, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
 		timeout: optionalDuration{Duration: time.Hour}, output: "text",
 	}
 	if r.Timeout > 0 {
@@ -65,35 +65,35 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	replaces, err := plan.noteOpenRequest()
+	replaces, err := plan.noteActiveRequest()
 	if err != nil {
 		return err
 	}
-	save := r.planSnapshot(ctx, plan)
+	save := r.planSafetySnapshot(ctx, plan)
 	if err := recovery.show(plan); err != nil || !r.apply {
 		return err
 	}
 	if replaces { // before the snapshot, during which the earlier restore could pass its point of no return
-		if c, err = recovery.makeWay(ctx, c); err != nil {
+		if c, err = recovery.cancelReplaced(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := r.savePresentData(ctx, save); err != nil {
+	if err := r.takeSafetySnapshot(ctx, save); err != nil {
 		return err
 	}
-	if err := recovery.request(ctx, c, &plan.ask); err != nil {
+	if err := recovery.submit(ctx, c, &plan.request); err != nil {
 		return err
 	}
-	return recovery.follow(ctx, c, plan.ask.Token, true)
+	return recovery.follow(ctx, c, plan.request.Token, true)
 }
 
-// makeWay cancels the restore that a new one replaces.
-func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+// cancelReplaced cancels the restore that a new one replaces.
+func (r *recoverRequest) cancelReplaced(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
 	if err := checkRequestInGit(c); err != nil {
 		return nil, err
 	}
-	c, err := r.withdrawAll(ctx, c)
-	if err == nil && openRequest(c) != nil {
+	c, err := r.cancelAll(ctx, c)
+	if err == nil && activeRequest(c) != nil {
 		err = fmt.Errorf("another request was made meanwhile: see kubectl etcd status %s", c.Name)
 	}
 	if err != nil {
@@ -102,21 +102,21 @@ func (r *recoverRequest) makeWay(ctx context.Context, c *v1alpha2.EtcdCluster) (
 	return c, nil
 }
 
-// noteOpenRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
-func (plan *recoveryPlan) noteOpenRequest() (replaces bool, err error) {
-	c, open := plan.cluster, openRequest(plan.cluster)
+// noteActiveRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
+func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
+	c, current := plan.cluster, activeRequest(plan.cluster)
 	switch active := resource.ActiveRecovery(c); {
-	case open == nil:
+	case current == nil:
 		return false, nil
 	case resource.IsFormingAgain(c), observe.AwaitsOtherData(c): // another restore is the way out if no new member starts
-		plan.notes = append(plan.notes, "this restore replaces the "+requestName(open)+". The previous members are gone already")
+		plan.notes = append(plan.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
 		return false, nil
 	case active != nil && !observe.CanCancel(active):
 		return false, tooLate(c)
-	case !isRestore(open.Token):
-		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s", requestName(open), cancelCommand(c.Name, open.Token))
+	case !isRestore(current.Token):
+		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s", requestName(current), cancelCommand(c.Name, current.Token))
 	}
-	plan.notes = append(plan.notes, "this restore cancels and replaces the "+requestName(open))
+	plan.notes = append(plan.notes, "this restore cancels and replaces the "+requestName(current))
 	return true, nil
 }
 
@@ -128,7 +128,7 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
 		number++
 	}
-	plan = newPlan(c, r.consent.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	plan = newPlan(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
 	switch {
 	case r.usesArchive():
 		err = r.useArchive(ctx, plan)
@@ -142,22 +142,22 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	if err != nil {
 		return nil, err
 	}
-	if plan.ask.Volumes == nil {
+	if plan.request.Volumes == nil {
 		r.notes = plan.notes
-		r.noteOpenness(c, c.Name)
+		r.noteMissingProtection(c, c.Name)
 		plan.notes = r.notes
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	switch {
 	case r.usesArchive():
-		from = sourceFlags(*plan.ask.Source, plan.ask.Until)
+		from = sourceFlags(*plan.request.Source, plan.request.Until)
 	case backup.IsLocation(r.from):
-		from = backup.FlagsFor(*plan.ask.Source)
+		from = backup.FlagsFor(*plan.request.Source)
 		plan.notes = append(plan.notes, "this location was not read yet. The operator reads it before any member stops")
 	case r.from == previousData: // each restore changes what that word means
-		from += " --expect " + plan.ask.Volumes[0]
+		from += " --expect " + plan.request.Volumes[0]
 	}
-	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.consent.text())
+	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
 	r.offerSnapshots(ctx, plan)
 	return plan, nil
 }
@@ -184,8 +184,8 @@ func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) er
 		return nil
 	}
 	if err == nil {
-		plan.ask.SnapshotRef = from.SnapshotRef
-		plan.ask.Source = from.Source
+		plan.request.SnapshotRef = from.SnapshotRef
+		plan.request.Source = from.Source
 	}
 	return err
 }
@@ -278,35 +278,35 @@ func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan)
 }
 
 func (plan *recoveryPlan) useVolumes(what string, names []string) {
-	plan.ask.Volumes = names
+	plan.request.Volumes = names
 	plan.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
 }
 
-// planSnapshot returns the safety snapshot to take before the data is replaced, because the old PVCs are retained only for a while.
+// planSafetySnapshot returns the safety snapshot to take before the data is replaced, because the old PVCs are retained only for a while.
 // It returns nil if none is needed or possible. For an in-memory cluster, the operator takes the snapshot.
-func (r *restoreRequest) planSnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
+func (r *restoreRequest) planSafetySnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
 	const none = ". No snapshot is taken first, because "
 	c := plan.cluster
 	if r.from == presentData || isInMemory(c) {
 		return nil
 	}
-	if !serves(c) {
-		plan.saving = none + c.Name + " is unavailable"
+	if !isAvailable(c) {
+		plan.safetySnapshotNote = none + c.Name + " is unavailable"
 		return nil
 	}
 	spec, err := backup.DefaultSpec(ctx, r.kube, client.ObjectKeyFromObject(c))
 	if err != nil { // the error may advise flags of that command, which "restore" does not have
-		plan.saving = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
+		plan.safetySnapshotNote = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
 		return nil
 	}
-	plan.saving = ". The command first takes a snapshot of it"
+	plan.safetySnapshotNote = ". The command first takes a snapshot of it"
 	return &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405"),
 	}}
 }
 
-// savePresentData takes the snapshot o, unless that is nil.
-func (r *restoreRequest) savePresentData(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+// takeSafetySnapshot takes the snapshot o, unless that is nil.
+func (r *restoreRequest) takeSafetySnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	if o == nil {
 		return nil
 	}
@@ -316,10 +316,10 @@ func (r *restoreRequest) savePresentData(ctx context.Context, o *v1alpha2.EtcdSn
 	if _, err := backup.AwaitSnapshot(ctx, r.Session, r.kube, o, time.Hour); err != nil {
 		return fmt.Errorf("the snapshot of the current data did not complete, so the restore was not started: %w", err)
 	}
-	return r.Say(r.ErrOut, "The current data is saved as EtcdSnapshot %s.\n", o.Name)
+	return r.Fprintf(r.ErrOut, "The current data is saved as EtcdSnapshot %s.\n", o.Name)
 }
 
-func serves(c *v1alpha2.EtcdCluster) bool {
+func isAvailable(c *v1alpha2.EtcdCluster) bool {
 	return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
@@ -327,7 +327,7 @@ func isInMemory(c *v1alpha2.EtcdCluster) bool {
 	return c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 }
 
-// keptSeconds returns how long the PVCs of replaced members are retained.
-func keptSeconds(c *v1alpha2.EtcdCluster) int64 {
+// retentionSeconds returns how long the PVCs of replaced members are retained.
+func retentionSeconds(c *v1alpha2.EtcdCluster) int64 {
 	return ptr.Deref(c.Spec.Storage.ReplacedVolumeTTLSeconds, 24*60*60)
 }

@@ -40,7 +40,7 @@ type restoreRequest struct {
 	apply, inPlace    bool
 	yes               bool
 	output            string
-	consent           consentFlags
+	confirmation      confirmationFlags
 	point             pointFlags
 
 	snapshot *v1alpha2.EtcdSnapshot         // nil if --from is a location or a file
@@ -67,7 +67,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	if r.awaitsFile(ctx) { // an interrupted run has created the cluster already: only send the file
 		switch {
 		case r.DryRun:
-			return r.Would("send %s to EtcdCluster %s, which waits for it", printable.Line(r.from), r.cluster.Name)
+			return r.PrintDryRun("send %s to EtcdCluster %s, which waits for it", printable.Line(r.from), r.cluster.Name)
 		case r.apply:
 			return r.finish(ctx)
 		}
@@ -83,7 +83,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	if r.adjust != nil {
 		r.adjust(&r.cluster.Spec)
 	}
-	r.noteOpenness(r.cluster, r.model)
+	r.noteMissingProtection(r.cluster, r.model)
 	if r.version != "" {
 		r.cluster.Spec.Version = r.version
 	}
@@ -92,7 +92,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 	}
 	switch {
 	case r.DryRun:
-		return r.tryCreation(ctx)
+		return r.dryRunCreate(ctx)
 	case !r.apply:
 		return r.printManifest(ctx)
 	}
@@ -118,8 +118,8 @@ func (r *restoreRequest) create(ctx context.Context) error {
 	return r.createPasswords(ctx)
 }
 
-// tryCreation prints the manifest if the API server would accept it.
-func (r *restoreRequest) tryCreation(ctx context.Context) error {
+// dryRunCreate prints the manifest if the API server would accept it.
+func (r *restoreRequest) dryRunCreate(ctx context.Context) error {
 	if err := r.createCluster(ctx); err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (r *restoreRequest) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	return r.Say(r.Out, "EtcdCluster %[1]s is created, and starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
+	return r.Fprintf(r.Out, "EtcdCluster %[1]s is created, and starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
 		r.cluster.Name, r.from, r.notesText("Note: "))
 }
 
@@ -281,7 +281,7 @@ func (r *restoreRequest) note(format string, args ...any) {
 }
 
 // copySpec gives the new cluster the spec of the one in --like, or of the one that the snapshot was taken from. Without such a cluster,
-// it uses plainSpec.
+// it uses minimalSpec.
 func (r *restoreRequest) copySpec(ctx context.Context) error {
 	key := types.NamespacedName{Namespace: r.cluster.Namespace, Name: r.likeCluster}
 	if r.likeCluster == "" && r.snapshot != nil {
@@ -291,7 +291,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 		return r.useArchivedSpec(ctx)
 	}
 	if key.Name == "" {
-		return r.plainSpec()
+		return r.minimalSpec()
 	}
 	model := &v1alpha2.EtcdCluster{}
 	err := r.kube.Get(ctx, key, model)
@@ -299,7 +299,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 	case apierrors.IsNotFound(err) && r.likeCluster == "":
 		r.note("EtcdCluster %s does not exist any more, so this spec has only the version and size from the snapshot: add the other settings",
 			key.Name)
-		return r.plainSpec()
+		return r.minimalSpec()
 	case apierrors.IsNotFound(err):
 		return remote.ClusterNotFound(ctx, r.kube, key)
 	case err != nil:
@@ -325,7 +325,7 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 		r.note("%s is paused; the new cluster has the default number of members", key.Name)
 	}
 	if key != client.ObjectKeyFromObject(r.cluster) {
-		r.standApart(key.Name)
+		r.separateFrom(key.Name)
 	}
 }
 
@@ -351,8 +351,8 @@ func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 	}
 }
 
-// plainSpec derives a minimal spec from the data source.
-func (r *restoreRequest) plainSpec() error {
+// minimalSpec derives a minimal spec from the data source.
+func (r *restoreRequest) minimalSpec() error {
 	spec := &r.cluster.Spec
 	if r.file != nil {
 		return r.specForFile()

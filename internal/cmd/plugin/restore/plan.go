@@ -15,20 +15,20 @@ import (
 
 // recoveryPlan is what a call of "recover" or "restore --in-place" does. The preview and the real call print the same plan.
 type recoveryPlan struct {
-	cluster *v1alpha2.EtcdCluster
-	ask     v1alpha2.RecoverySpec
-	data    *v1alpha2.RecoveryData  // the source; nil if there is none
-	copies  []v1alpha2.RecoveryData // all known copies, possibly with the source
-	loss    string                  // set if the possible loss does not follow from data
-	saving  string                  // a sentence on whether the plugin takes a safety snapshot
-	joins   bool                    // the request already exists, and this command waits for it
-	notes   []string
-	next    string // the command that carries out the plan
+	cluster            *v1alpha2.EtcdCluster
+	request            v1alpha2.RecoverySpec
+	data               *v1alpha2.RecoveryData  // the source; nil if there is none
+	copies             []v1alpha2.RecoveryData // all known copies, possibly with the source
+	loss               string                  // set if the possible loss does not follow from data
+	safetySnapshotNote string                  // a sentence on whether the plugin takes a safety snapshot
+	attaches           bool                    // the request already exists, and this command waits for it
+	notes              []string
+	next               string // the command that carries out the plan
 }
 
 // newPlan returns the default plan, with the data source that status.quorumLoss proposes.
-func newPlan(c *v1alpha2.EtcdCluster, ask v1alpha2.RecoverySpec) *recoveryPlan {
-	plan := &recoveryPlan{cluster: c, ask: ask}
+func newPlan(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) *recoveryPlan {
+	plan := &recoveryPlan{cluster: c, request: request}
 	if loss := c.Status.QuorumLoss; loss != nil {
 		plan.data = loss.Data
 		if loss.Data != nil {
@@ -52,7 +52,7 @@ func (plan *recoveryPlan) others() []v1alpha2.RecoveryData {
 
 func (plan *recoveryPlan) uses(name string) bool {
 	isSource := plan.data != nil && plan.data.Name == name
-	return isSource || slices.Contains(plan.ask.Volumes, name)
+	return isSource || slices.Contains(plan.request.Volumes, name)
 }
 
 // membersIn returns the members in status.quorumLoss that have one of these states.
@@ -75,19 +75,19 @@ func (plan *recoveryPlan) newerDataWarning() string {
 	if data == nil || len(survivors) == 0 {
 		return ""
 	}
-	if data.Kind == v1alpha2.DataInArchive && !plan.surpasses(survivors) {
+	if data.Kind == v1alpha2.DataInArchive && !plan.isNewerThan(survivors) {
 		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
 	}
 	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
-	looksLikeSnapshot := data.Kind == "" && !ofMember && len(plan.ask.Volumes) == 0 // earlier operators set no kind
+	looksLikeSnapshot := data.Kind == "" && !ofMember && len(plan.request.Volumes) == 0 // earlier operators set no kind
 	if data.Kind == v1alpha2.DataInSnapshot || looksLikeSnapshot {
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""
 }
 
-// surpasses reports whether the data of each of these members is known, and older than the source.
-func (plan *recoveryPlan) surpasses(members []string) bool {
+// isNewerThan reports whether the data of each of these members is known, and older than the source.
+func (plan *recoveryPlan) isNewerThan(members []string) bool {
 	for _, member := range members {
 		isOlderCopy := func(d v1alpha2.RecoveryData) bool {
 			return strings.HasSuffix(d.Name, member) && d.Problem == "" && d.Revision > 0 && d.Revision < plan.data.Revision
@@ -116,10 +116,10 @@ const clientsText = "all members get new names, and the Service stays. Afterward
 
 func (plan *recoveryPlan) text(p ui.Page) string {
 	out := quorumLossText(plan.cluster, p)
-	if isRestore(plan.ask.Token) {
+	if isRestore(plan.request.Token) {
 		out += "The restore replaces all data of " + p.Paint(plan.cluster.Name, ui.Bold) + " with that of the source.\n\n"
 	}
-	if plan.joins {
+	if plan.attaches {
 		out += status.RecoveryText(observe.SummarizeRequest(plan.cluster), plan.cluster.Name, p)
 	}
 	switch data := plan.data; {
@@ -132,7 +132,7 @@ func (plan *recoveryPlan) text(p ui.Page) string {
 		if warning := plan.newerDataWarning(); warning != "" {
 			out += p.Field("Warning", warning, ui.Yellow)
 		}
-		out += plan.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + plan.consentText(p)
+		out += plan.oldDataText(p) + p.Field("Clients", clientsText, ui.Plain) + plan.confirmationText(p)
 	}
 	head := "Others"
 	for _, other := range plan.others() {
@@ -165,20 +165,20 @@ func (plan *recoveryPlan) oldDataText(p ui.Page) string {
 		return p.Field("Old data", "no member has any left, so this cannot be undone", ui.Plain)
 	case isInMemory(c):
 		return plan.memoryText(p)
-	case keptSeconds(c) == 0:
+	case retentionSeconds(c) == 0:
 		return p.Field("Old data", "all members stop, and new ones replace them. The current data is then deleted, because "+
-			"storage.replacedVolumeTTLSeconds is 0"+plan.saving, ui.Yellow) + p.Field("Undo", "only from a snapshot", ui.Yellow)
+			"storage.replacedVolumeTTLSeconds is 0"+plan.safetySnapshotNote, ui.Yellow) + p.Field("Undo", "only from a snapshot", ui.Yellow)
 	}
 	return p.Field("Old data", "all members stop, and new ones replace them. The current data stays on the old volumes for "+
-		ui.Seconds(keptSeconds(c))+plan.saving, ui.Plain) + p.CommandField("Undo", restoreCommandLine(c.Name, previousData), ui.Plain)
+		ui.Seconds(retentionSeconds(c))+plan.safetySnapshotNote, ui.Plain) + p.CommandField("Undo", restoreCommandLine(c.Name, previousData), ui.Plain)
 }
 
 func (plan *recoveryPlan) memoryText(p ui.Page) string {
 	const dataLost = "all members stop, and their in-memory data is lost"
 	c := plan.cluster
-	if serves(c) && c.Status.QuorumLoss == nil {
+	if isAvailable(c) && c.Status.QuorumLoss == nil {
 		failure := "If that fails, no member is stopped"
-		if plan.ask.Force {
+		if plan.request.Force {
 			failure = "If that fails, the restore continues, and cannot be undone"
 		}
 		return p.Field("Old data", dataLost+". The operator first takes a snapshot, which lacks later writes. "+failure, ui.Yellow) +
@@ -192,13 +192,13 @@ func (plan *recoveryPlan) memoryText(p ui.Page) string {
 	return out + p.Field("Undo", "not possible", ui.Yellow)
 }
 
-// consentText explains the risks that --force and --node-off accept.
-func (plan *recoveryPlan) consentText(p ui.Page) (out string) {
-	if plan.ask.Force {
+// confirmationText explains the risks that --force and --node-off accept.
+func (plan *recoveryPlan) confirmationText(p ui.Page) (out string) {
+	if plan.request.Force {
 		out += p.Field("Force", "members that could come back are abandoned, with any data that only they have. If no node has capacity for "+
 			"one more member, all stop before the new one is ready", ui.Yellow)
 	}
-	if nodes := plan.ask.NodesOff; len(nodes) > 0 {
+	if nodes := plan.request.NodesOff; len(nodes) > 0 {
 		out += p.Field("Nodes off", strings.Join(nodes, ", ")+": the operator neither reads nor stops the members there. One that is still "+
 			"running would serve old data", ui.Yellow)
 	}
@@ -210,12 +210,12 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 	var advice string
 	c, command := plan.cluster, plan.next
 	switch {
-	case remote.WantedMembers(c) == 0:
+	case remote.DesiredMembers(c) == 0:
 		advice = c.Name + " is paused: set spec.replicas above 0, and then use:"
-	case plan.needsForce() && len(plan.ask.NodesOff) == 0:
+	case plan.needsForce() && len(plan.request.NodesOff) == 0:
 		return p.Field("Next", "repair the members: the cluster serves again as soon as a majority runs, so the operator refuses this plan. "+
 			"If their nodes will not come back, delete these nodes, or name them with --node-off. To abandon the members, add --force", ui.Bold)
-	case plan.data == nil && !plan.joins:
+	case plan.data == nil && !plan.attaches:
 		advice = "name the location of any snapshot:"
 		command = restoreCommandLine(c.Name, "LOCATION")
 		if len(plan.survivors()) > 0 {
@@ -233,5 +233,5 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 // needsForce reports whether the plan abandons a quorum that could come back, without --force to confirm that.
 func (plan *recoveryPlan) needsForce() bool {
 	loss := plan.cluster.Status.QuorumLoss
-	return loss != nil && !loss.Permanent && !plan.ask.Force && !isRestore(plan.ask.Token)
+	return loss != nil && !loss.Permanent && !plan.request.Force && !isRestore(plan.request.Token)
 }

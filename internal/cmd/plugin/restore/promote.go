@@ -46,7 +46,7 @@ It cannot stop the primary.
 
 The spec stays as it is, so the manifest of the standby remains valid. Users and passwords stay as on the primary.`,
 		Example: "  kubectl etcd promote demo --dry-run\n  kubectl etcd promote demo\n  kubectl etcd promote demo --force",
-		Annotations: cli.RequiresRights("`get` and `patch` on `etcdclusters`; to look for newer data, `list` on `etcdsnapshots` and " +
+		Annotations: cli.RequiresPermissions("`get` and `patch` on `etcdclusters`; to look for newer data, `list` on `etcdsnapshots` and " +
 			"`etcdsnapshotschedules`, and `get` on the Secrets of the store"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
@@ -98,7 +98,7 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	}
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
-	ofSpec := plan.Standby{Wanted: true, Unsecured: !resource.CanSecure(c), Paused: remote.WantedMembers(c) == 0}
+	ofSpec := plan.Standby{Wanted: true, Unsecured: !resource.CanSecure(c), Paused: remote.DesiredMembers(c) == 0}
 	p.Comparison.Obstacle = cmp.Or(ofSpec.Unfit(), p.Comparison.Obstacle)
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
@@ -108,9 +108,9 @@ func (r *promoteRequest) run(ctx context.Context) error {
 		return err
 	}
 	if r.DryRun {
-		return r.Say(r.Out, "Nothing was changed. Without --dry-run, %s is promoted.\n", c.Name)
+		return r.Fprintf(r.Out, "Nothing was changed. Without --dry-run, %s is promoted.\n", c.Name)
 	}
-	if err := r.ask(ctx, c); err != nil {
+	if err := r.submit(ctx, c); err != nil {
 		return err
 	}
 	return r.follow(ctx, c)
@@ -142,14 +142,14 @@ func (r *promoteRequest) refusal(p promotion) error {
 	return fmt.Errorf("%s has no recent end record of its primary, so nothing was changed. %s, %s", name, advice, force)
 }
 
-// ask changes only annotations. Their values have the UID, so they do nothing to a cluster that has replaced c meanwhile.
-func (r *promoteRequest) ask(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+// submit changes only annotations. Their values have the UID, so they do nothing to a cluster that has replaced c meanwhile.
+func (r *promoteRequest) submit(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	asked := c.DeepCopy()
 	metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
 	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
 		metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
 	}
-	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), cli.DecisionOwner); err != nil {
+	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), cli.FieldOwner); err != nil {
 		return fmt.Errorf("promote %s: %w", c.Name, err)
 	}
 	return nil
@@ -201,30 +201,30 @@ func (p promotion) accessText() string {
 
 func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	line, began, text := ui.NewProgress(r.ErrOut), r.Clock.Now(), "waiting for the operator"
-	before, timeout := status.PublishedAnswer(c).Message, r.timeout.of(c)
+	before, timeout := status.PublishedSummary(c).Message, r.timeout.of(c)
 	err := r.Await(ctx, timeout, func() (done bool, err error) {
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err
 		}
 		if resource.IsStandby(c) && !resource.AsksForPromotion(c) {
-			return false, fmt.Errorf("%w: run the command again", errWithdrawn)
+			return false, fmt.Errorf("%w: run the command again", errRequestRemoved)
 		}
-		if message := status.PublishedAnswer(c).Message; message != before {
+		if message := status.PublishedSummary(c).Message; message != before {
 			text = message
 		}
 		line.Update(text, "")
-		return serves(c), nil
+		return isAvailable(c), nil
 	}, func() error { return fmt.Errorf("%s does not serve after %s: %s", r.key.Name, timeout, text) })
 	line.End()
 	switch {
-	case errors.Is(err, errWithdrawn):
+	case errors.Is(err, errRequestRemoved):
 		return err
 	case err != nil:
 		return fmt.Errorf("%w\nThe promotion goes on. Follow it with: kubectl etcd status %s -w", err, r.key.Name)
 	}
-	return r.Say(r.Out, "%s serves, %s after the request. Its data: %s.\n"+
+	return r.Fprintf(r.Out, "%s serves, %s after the request. Its data: %s.\n"+
 		"Its manifest stays valid. Once the former primary is gone, remove spec.standby and spec.bootstrap.\n",
 		c.Name, ui.Duration(r.Clock.Since(began)), status.PointText(c.Status.RestoredFrom))
 }
 
-var errWithdrawn = errors.New("the annotation with the request was removed before the operator had read it")
+var errRequestRemoved = errors.New("the annotation with the request was removed before the operator had read it")

@@ -16,9 +16,9 @@ func (r *restoreRequest) requireCertificates(why string) {
 	r.note("%s, so the cluster gets TLS, and its clients need certificates", why)
 }
 
-// noteOpenness adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
+// noteMissingProtection adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
 // If the data comes from that same cluster, the restore exposes nothing new, and there is no note.
-func (r *restoreRequest) noteOpenness(c *v1alpha2.EtcdCluster, model string) {
+func (r *restoreRequest) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
 	if r.isSpecRecorded || r.isSource(model) { // warningsText describes a recorded spec
 		return
 	}

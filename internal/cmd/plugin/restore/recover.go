@@ -21,7 +21,7 @@ import (
 // recoverRequest is a call of the command "recover", or of "restore --in-place".
 type recoverRequest struct {
 	*cli.Session
-	consentFlags
+	confirmationFlags
 	kube    client.Client
 	key     types.NamespacedName
 	yes     bool
@@ -41,7 +41,7 @@ func (r *recoverRequest) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Status.QuorumLoss == nil && openRequest(c) == nil {
+	if c.Status.QuorumLoss == nil && activeRequest(c) == nil {
 		return r.Print(cli.Result{Text: func(p ui.Page) string { return p.ScopeCommands(noLossText(c)) }, Object: c.Status.Recovery}, r.output)
 	}
 	if resource.IsJoining(c) {
@@ -56,7 +56,7 @@ func (r *recoverRequest) run(ctx context.Context) error {
 	if err := r.show(plan); err != nil || !r.yes {
 		return err
 	}
-	return r.carryOut(ctx, plan)
+	return r.execute(ctx, plan)
 }
 
 // getSettled returns the cluster. With --yes, it first waits for a just-cancelled request to finish, so as not to attach to it.
@@ -64,20 +64,20 @@ func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster,
 	if c, err := r.get(ctx); err != nil || !r.yes || !isRequestEnding(c) {
 		return c, err
 	}
-	return r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
+	return r.awaitOperator(ctx, func(c *v1alpha2.EtcdCluster) bool { return !isRequestEnding(c) })
 }
 
 // isRequestEnding reports whether the operator has yet to process a cancellation, or to issue a new token after the last request.
 func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
 	loss := c.Status.QuorumLoss
-	tokenUsed := loss != nil && openRequest(c) == nil && recorded(c, loss.Token) != nil
-	return isBeingWithdrawn(c) || tokenUsed
+	tokenUsed := loss != nil && activeRequest(c) == nil && recorded(c, loss.Token) != nil
+	return isBeingCancelled(c) || tokenUsed
 }
 
 // plan returns the plan of the active request, or else that of a new one.
 func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
-	if open := openRequest(c); open != nil {
-		plan, err = r.planToJoin(c, open)
+	if current := activeRequest(c); current != nil {
+		plan, err = r.planOfActive(c, current)
 	} else {
 		plan = newPlan(c, r.addTo(v1alpha2.RecoverySpec{Token: c.Status.QuorumLoss.Token}))
 		err = r.chooseSource(ctx, plan)
@@ -94,22 +94,22 @@ func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (pla
 	return plan, nil
 }
 
-// planToJoin returns the plan of an active request. --node-off and --force can still be added to it.
-func (r *recoverRequest) planToJoin(c *v1alpha2.EtcdCluster, open *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
-	plan := newPlan(c, r.addTo(*open))
-	plan.joins = true
-	if recovery := recorded(c, open.Token); recovery != nil && recovery.Data != nil {
+// planOfActive returns the plan of an active request. --node-off and --force can still be added to it.
+func (r *recoverRequest) planOfActive(c *v1alpha2.EtcdCluster, current *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
+	plan := newPlan(c, r.addTo(*current))
+	plan.attaches = true
+	if recovery := recorded(c, current.Token); recovery != nil && recovery.Data != nil {
 		plan.data = recovery.Data
-	} else if name := namedSource(open); name != "" {
+	} else if name := namedSource(current); name != "" {
 		plan.data = cmp.Or(plan.findCopy(name), &v1alpha2.RecoveryData{Name: name})
 	}
 	if r.from != "" && !plan.uses(r.from) {
 		return nil, fmt.Errorf("a %s is already requested, and does not use %s: follow it without --from, or first cancel it with: %s",
-			requestName(open), r.from, cancelCommand(c.Name, open.Token))
+			requestName(current), r.from, cancelCommand(c.Name, current.Token))
 	}
 	if r.validFor.isSet {
 		plan.notes = append(plan.notes, "--valid-for does not change an existing request")
-		r.validFor = usualValidity
+		r.validFor = defaultValidity
 	}
 	return plan, nil
 }
@@ -120,7 +120,7 @@ func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) e
 	case r.from == "":
 	case listed.Kind == v1alpha2.DataOnVolume:
 		plan.data = listed
-		plan.ask.Volumes = []string{r.from}
+		plan.request.Volumes = []string{r.from}
 	case listed.Kind != v1alpha2.DataInMember:
 		restore := &restoreRequest{Session: r.Session, kube: r.kube, from: r.from, cluster: plan.cluster}
 		if listed.Kind == v1alpha2.DataInArchive {
@@ -167,17 +167,17 @@ func (r *recoverRequest) show(plan *recoveryPlan) error {
 	return cmp.Or(r.Print(preview, r.output), refusal)
 }
 
-func (r *recoverRequest) carryOut(ctx context.Context, plan *recoveryPlan) error {
-	if !plan.joins || r.force || len(r.nodesOff) > 0 {
-		sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&plan.ask) != ""
+func (r *recoverRequest) execute(ctx context.Context, plan *recoveryPlan) error {
+	if !plan.attaches || r.force || len(r.nodesOff) > 0 {
+		sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&plan.request) != ""
 		if warning := plan.newerDataWarning(); warning != "" && !sourceConfirmed {
 			return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s", warning, plan.next)
 		}
-		if err := r.request(ctx, plan.cluster, &plan.ask); err != nil {
+		if err := r.submit(ctx, plan.cluster, &plan.request); err != nil {
 			return err
 		}
 	}
-	return r.follow(ctx, plan.cluster, plan.ask.Token, !plan.joins)
+	return r.follow(ctx, plan.cluster, plan.request.Token, !plan.attaches)
 }
 
 func (r *recoverRequest) get(ctx context.Context) (*v1alpha2.EtcdCluster, error) {

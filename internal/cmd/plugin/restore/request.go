@@ -26,10 +26,10 @@ import (
 // records it in status.recovery. A token identifies the request in both.
 
 const (
-	// refusalPatience is how long a refusal by the operator has to last until follow treats it as final.
-	refusalPatience = 10 * time.Second
-	// answerPatience is the longest wait for the operator to acknowledge a cancellation.
-	answerPatience = 2 * time.Minute
+	// refusalGracePeriod is how long a refusal by the operator has to last until follow treats it as final.
+	refusalGracePeriod = 10 * time.Second
+	// acknowledgeTimeout is the longest wait for the operator to acknowledge a cancellation.
+	acknowledgeTimeout = 2 * time.Minute
 )
 
 // recorded returns status.recovery if it has this token, or nil.
@@ -44,8 +44,8 @@ func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
 	return c.Spec.Recovery != nil && c.Spec.Recovery.Token == token
 }
 
-// openRequest returns a copy of the newest pending or running request, or nil.
-func openRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
+// activeRequest returns a copy of the newest pending or running request, or nil.
+func activeRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	switch active := resource.ActiveRecovery(c); {
 	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
 		return c.Spec.Recovery.DeepCopy()
@@ -55,14 +55,14 @@ func openRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	return nil
 }
 
-// isBeingWithdrawn reports whether the active request was cancelled, and the operator has not acknowledged that yet.
-func isBeingWithdrawn(c *v1alpha2.EtcdCluster) bool {
+// isBeingCancelled reports whether the active request was cancelled, and the operator has not acknowledged that yet.
+func isBeingCancelled(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
 	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
 		return false
 	}
 	removedFromSpec := r.FollowsSpec && !isInSpec(c, r.Request.Token)
-	return openRequest(c).Cancel || removedFromSpec
+	return activeRequest(c).Cancel || removedFromSpec
 }
 
 func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
@@ -82,21 +82,21 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 		if request := changed.Spec.Recovery; request != nil && request.TimeoutSeconds == nil {
 			request.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
 		}
-		return kube.Patch(ctx, r.kube, c, changed, cli.DecisionOwner)
+		return kube.Patch(ctx, r.kube, c, changed, cli.FieldOwner)
 	})
 }
 
-// request sets spec.recovery. It fails if another request has started or finished since seen, the cluster that the plan is based on.
-func (r *recoverRequest) request(ctx context.Context, seen *v1alpha2.EtcdCluster, ask *v1alpha2.RecoverySpec) error {
+// submit sets spec.recovery. It fails if another request has started or finished since seen, the cluster that the plan is based on.
+func (r *recoverRequest) submit(ctx context.Context, seen *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) error {
 	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
-		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, ask.Token) == nil
-		if otherHasRun || isBeingWithdrawn(c) || !equality.Semantic.DeepEqual(openRequest(c), openRequest(seen)) {
+		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, request.Token) == nil
+		if otherHasRun || isBeingCancelled(c) || !equality.Semantic.DeepEqual(activeRequest(c), activeRequest(seen)) {
 			return fmt.Errorf("another request has started or finished meanwhile: see kubectl etcd status %s", c.Name)
 		}
-		if err := checkRequestInGit(c); err != nil && !isInSpec(c, ask.Token) {
+		if err := checkRequestInGit(c); err != nil && !isInSpec(c, request.Token) {
 			return err
 		}
-		c.Spec.Recovery = ask.DeepCopy()
+		c.Spec.Recovery = request.DeepCopy()
 		return nil
 	})
 	if err != nil {
@@ -115,8 +115,8 @@ func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
 		cli.GitOpsTool(c))
 }
 
-// takeBack removes spec.recovery if it has this token. Otherwise fields such as force would stay, and apply to the next manifest too.
-func (r *recoverRequest) takeBack(ctx context.Context, token string) error {
+// removeRequest removes spec.recovery if it has this token. Otherwise fields such as force would stay, and apply to the next manifest too.
+func (r *recoverRequest) removeRequest(ctx context.Context, token string) error {
 	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
 		if isInSpec(c, token) {
 			c.Spec.Recovery = nil
@@ -136,17 +136,17 @@ func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, to
 	c, refusal, err := r.awaitOutcome(ctx, c, token)
 	switch recovery := recorded(c, token); {
 	case err != nil:
-		return fmt.Errorf("%w\n%s", err, r.staysText(c, token))
+		return fmt.Errorf("%w\n%s", err, r.stillActiveText(c, token))
 	case refusal != "" && isOwn:
-		return errors.Join(fmt.Errorf("the operator refuses to recover %s: %s", c.Name, refusal), r.takeBack(ctx, token))
+		return errors.Join(fmt.Errorf("the operator refuses to recover %s: %s", c.Name, refusal), r.removeRequest(ctx, token))
 	case refusal != "":
-		return fmt.Errorf("the operator refuses to recover %s: %s\n%s", c.Name, refusal, r.staysText(c, token))
+		return fmt.Errorf("the operator refuses to recover %s: %s\n%s", c.Name, refusal, r.stillActiveText(c, token))
 	case recovery == nil:
 		return fmt.Errorf("the request was cancelled or replaced by another client: see kubectl etcd status %s", c.Name)
 	case recovery.Phase == v1alpha2.RecoveryFailed:
-		return errors.Join(errors.New(recovery.Message), r.takeBack(ctx, token))
+		return errors.Join(errors.New(recovery.Message), r.removeRequest(ctx, token))
 	}
-	return errors.Join(r.Say(r.Out, "%s", recoveredText(c, r.Clock.Since(began), r.wayBack(ctx, c))), r.takeBack(ctx, token))
+	return errors.Join(r.Fprintf(r.Out, "%s", recoveredText(c, r.Clock.Since(began), r.undoCommand(ctx, c))), r.removeRequest(ctx, token))
 }
 
 // awaitOutcome waits until a request has finished or is refused. It always returns the last state of the cluster that it has seen.
@@ -162,16 +162,16 @@ func (r *recoverRequest) awaitOutcome(
 			return false, err
 		}
 		c = read
-		if hasEnded(c, token) {
+		if isFinished(c, token) {
 			return true, nil
 		}
-		s := cmp.Or(observe.SummarizeRequest(c), &observe.RequestSummary{Message: cmp.Or(status.PublishedAnswer(c).Message, text)})
+		s := cmp.Or(observe.SummarizeRequest(c), &observe.RequestSummary{Message: cmp.Or(status.PublishedSummary(c).Message, text)})
 		text = s.Message
 		line.Update(text, "")
 		replaced := c.Spec.Recovery != nil && !isInSpec(c, token)
 		if s.State != observe.RequestNoEffect || replaced {
 			notRefusedAt = r.Clock.Now()
-		} else if r.Clock.Since(notRefusedAt) > refusalPatience {
+		} else if r.Clock.Since(notRefusedAt) > refusalGracePeriod {
 			refusal = text
 		}
 		return refusal != "", nil
@@ -181,13 +181,13 @@ func (r *recoverRequest) awaitOutcome(
 	return c, refusal, err
 }
 
-// hasEnded reports whether a request is gone, has failed, or has led to a cluster that serves.
-func hasEnded(c *v1alpha2.EtcdCluster, token string) bool {
+// isFinished reports whether a request is gone, has failed, or has led to a cluster that serves.
+func isFinished(c *v1alpha2.EtcdCluster, token string) bool {
 	r := recorded(c, token)
 	if r == nil {
 		return !isInSpec(c, token) || c.Spec.Recovery.Cancel
 	}
-	recovered := r.ServingSince != nil && serves(c)
+	recovered := r.ServingSince != nil && isAvailable(c)
 	return recovered || r.Phase == v1alpha2.RecoveryFailed
 }
 
@@ -197,16 +197,16 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.DryRun && (openRequest(c) != nil || c.Spec.Recovery != nil) {
+	if r.DryRun && (activeRequest(c) != nil || c.Spec.Recovery != nil) {
 		return r.previewCancel(c)
 	}
-	if openRequest(c) != nil {
-		_, err := r.withdrawAll(ctx, c)
+	if activeRequest(c) != nil {
+		_, err := r.cancelAll(ctx, c)
 		return err
 	}
 	text, last := c.Name+" has no pending or running request.\n", c.Status.Recovery
 	if request := c.Spec.Recovery; request != nil {
-		if err := r.takeBack(ctx, request.Token); err != nil {
+		if err := r.removeRequest(ctx, request.Token); err != nil {
 			return err
 		}
 		text = text + "spec.recovery had no effect any more, and is removed.\n"
@@ -219,7 +219,7 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 	default:
 		return tooLate(c)
 	}
-	return r.Say(r.Out, "%s", text)
+	return r.Fprintf(r.Out, "%s", text)
 }
 
 func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
@@ -228,26 +228,26 @@ func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
 	if targetsLast && resource.IsFinal(last) {
 		return tooLate(c)
 	}
-	return r.Would("cancel the request of %s", c.Name)
+	return r.PrintDryRun("cancel the request of %s", c.Name)
 }
 
-// withdrawAll cancels the active request of c, and the one that it was about to replace. It returns the updated cluster.
-func (r *recoverRequest) withdrawAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
-	open, earlier := openRequest(c), resource.ActiveRecovery(c)
-	c, err := r.withdraw(ctx, open)
-	if err == nil && earlier != nil && earlier.Request.Token != open.Token {
-		return r.withdraw(ctx, &earlier.Request)
+// cancelAll cancels the active request of c, and the one that it was about to replace. It returns the updated cluster.
+func (r *recoverRequest) cancelAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	current, earlier := activeRequest(c), resource.ActiveRecovery(c)
+	c, err := r.cancelOne(ctx, current)
+	if err == nil && earlier != nil && earlier.Request.Token != current.Token {
+		return r.cancelOne(ctx, &earlier.Request)
 	}
 	return c, err
 }
 
-// withdraw cancels one request, and waits for the operator to acknowledge it. It returns an error unless the cancellation was in time.
-func (r *recoverRequest) withdraw(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
+// cancelOne cancels one request, and waits for the operator to acknowledge it. It returns an error unless the cancellation was in time.
+func (r *recoverRequest) cancelOne(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
 	token := request.Token
 	if err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, token) }); err != nil {
 		return nil, fmt.Errorf("cancel the request: %w", err)
 	}
-	c, err := r.awaitAnswer(ctx, func(c *v1alpha2.EtcdCluster) bool {
+	c, err := r.awaitOperator(ctx, func(c *v1alpha2.EtcdCluster) bool {
 		if recovery := recorded(c, token); recovery != nil {
 			return !observe.CanCancel(recovery)
 		}
@@ -265,27 +265,27 @@ func (r *recoverRequest) withdraw(ctx context.Context, request *v1alpha2.Recover
 			return nil
 		}))
 	}
-	if err := r.takeBack(ctx, token); err != nil {
+	if err := r.removeRequest(ctx, token); err != nil {
 		return nil, err
 	}
-	return c, r.Say(r.Out, "%s", withdrawnText(c, request))
+	return c, r.Fprintf(r.Out, "%s", cancelledText(c, request))
 }
 
 // setCancel sets cancel in the request with this token, unless that would have no effect.
 func setCancel(c *v1alpha2.EtcdCluster, token string) error {
-	switch open, recovery := openRequest(c), recorded(c, token); {
-	case open == nil, recovery != nil && !observe.CanCancel(recovery):
-	case open.Token != token:
+	switch current, recovery := activeRequest(c), recorded(c, token); {
+	case current == nil, recovery != nil && !observe.CanCancel(recovery):
+	case current.Token != token:
 		return fmt.Errorf("another request has replaced it meanwhile: see kubectl etcd status %s", c.Name)
 	default:
-		open.Cancel = true
-		c.Spec.Recovery = open
+		current.Cancel = true
+		c.Spec.Recovery = current
 	}
 	return nil
 }
 
-func (r *recoverRequest) awaitAnswer(ctx context.Context, isDone func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
-	line, timeout := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, answerPatience)
+func (r *recoverRequest) awaitOperator(ctx context.Context, isDone func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
+	line, timeout := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, acknowledgeTimeout)
 	defer line.End()
 	err = r.Await(ctx, timeout, func() (done bool, err error) {
 		if c, err = r.get(ctx); err != nil {
@@ -302,10 +302,10 @@ func (r *recoverRequest) awaitAnswer(ctx context.Context, isDone func(*v1alpha2.
 	return c, err
 }
 
-// wayBack returns the command that undoes a restore, or "" if none is known to work.
-func (r *recoverRequest) wayBack(ctx context.Context, c *v1alpha2.EtcdCluster) string {
+// undoCommand returns the command that undoes a restore, or "" if none is known to work.
+func (r *recoverRequest) undoCommand(ctx context.Context, c *v1alpha2.EtcdCluster) string {
 	if !isInMemory(c) {
-		if c.Status.Recovery.LostSince != nil || keptSeconds(c) == 0 {
+		if c.Status.Recovery.LostSince != nil || retentionSeconds(c) == 0 {
 			return ""
 		}
 		return restoreCommandLine(c.Name, previousData)

@@ -93,7 +93,7 @@ func lossText(data *v1alpha2.RecoveryData, until *metav1.Time) string {
 	return fmt.Sprintf("writes between %s and %s may be missing", ui.Time(data.WrittenAt.Time), ui.Time(until.Time))
 }
 
-func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, wayBack string) string {
+func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, undoCommand string) string {
 	r := c.Status.Recovery
 	loss := lossText(r.Data, cmp.Or(r.StoppedAt, r.ServingSince))
 	wasSetAside := r.Data.Kind == v1alpha2.DataOnVolume && r.PreviousClusterID != "" && r.Data.ClusterID != r.PreviousClusterID
@@ -102,10 +102,10 @@ func recoveredText(c *v1alpha2.EtcdCluster, took time.Duration, wayBack string) 
 	}
 	text := fmt.Sprintf("%s serves again, %s after the request, with the data of %s.\nLost writes: %s.\n",
 		c.Name, ui.Duration(took), dataText(r.Data), loss)
-	if wayBack != "" {
-		text += "To get the replaced data back: " + wayBack + "\n"
+	if undoCommand != "" {
+		text += "To get the replaced data back: " + undoCommand + "\n"
 	}
-	if remote.WantedMembers(c) > 1 {
+	if remote.DesiredMembers(c) > 1 {
 		text += "The other members are joining. Follow them with: kubectl etcd status " + c.Name + " -w\n"
 	}
 	return text
@@ -134,8 +134,8 @@ func requestName(request *v1alpha2.RecoverySpec) string {
 	return name
 }
 
-// staysText explains what happens to a request after the command has stopped waiting for it.
-func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string {
+// stillActiveText explains what happens to a request after the command has stopped waiting for it.
+func (r *recoverRequest) stillActiveText(c *v1alpha2.EtcdCluster, token string) string {
 	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
 	validity := r.validFor.of(c)
 	if isInSpec(c, token) {
@@ -153,12 +153,12 @@ func (r *recoverRequest) staysText(c *v1alpha2.EtcdCluster, token string) string
 		until, cancelCommand(c.Name, token), follow)
 }
 
-func withdrawnText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
+func cancelledText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
 	text := fmt.Sprintf("The %s was cancelled in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
 	if recorded(c, request.Token) == nil {
 		return text + "If a manifest has the request, remove it there too: its token is still valid.\n"
 	}
-	if !serves(c) {
+	if !isAvailable(c) {
 		text += "The stopped members are restarting. Follow them with: kubectl etcd status " + c.Name + " -w\n"
 	}
 	return text

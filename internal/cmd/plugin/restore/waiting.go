@@ -21,7 +21,7 @@ import (
 
 // dispatch chooses the kind of restore. A cluster that waits for its initial data has none to replace, so --in-place is irrelevant.
 func (r *restoreRequest) dispatch(ctx context.Context) error {
-	if waiting := r.waitingCluster(ctx); waiting != nil && !r.consent.cancel && !r.point.standby {
+	if waiting := r.waitingCluster(ctx); waiting != nil && !r.confirmation.cancel && !r.point.standby {
 		return r.startWaiting(ctx, waiting)
 	}
 	if r.inPlace {
@@ -57,12 +57,12 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 		return err
 	}
 	r.noteSecrets(waiting)
-	r.noteOpenness(waiting, waiting.Name)
+	r.noteMissingProtection(waiting, waiting.Name)
 	if !r.apply {
-		return r.Say(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
+		return r.Fprintf(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
 			waiting.Name, r.from, r.cluster.Spec.Version, r.notesText("Note: "))
 	}
-	if err := r.choose(ctx, waiting, restore); err != nil {
+	if err := r.setInitialData(ctx, waiting, restore); err != nil {
 		return fmt.Errorf("set the snapshot of EtcdCluster %s: %w", waiting.Name, err)
 	}
 	if r.file != nil {
@@ -70,7 +70,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 			return err
 		}
 	}
-	return r.Say(r.Out, "EtcdCluster %[1]s starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
+	return r.Fprintf(r.Out, "EtcdCluster %[1]s starts from %[2]s.\nFollow it with: kubectl etcd status %[1]s -w\n%[3]s",
 		waiting.Name, r.from, r.notesText("Note: "))
 }
 
@@ -94,8 +94,8 @@ func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
 	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
 }
 
-// choose records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started meanwhile.
-func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+// setInitialData records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started meanwhile.
+func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c := &v1alpha2.EtcdCluster{}
 		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
@@ -111,14 +111,14 @@ func (r *restoreRequest) choose(ctx context.Context, seen *v1alpha2.EtcdCluster,
 			return err
 		}
 		if r.hasOlderCRD(ctx, c) {
-			return r.chooseInSpec(ctx, c, from)
+			return r.setInitialDataInSpec(ctx, c, from)
 		}
 		decided := c.DeepCopy()
 		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.FirstDataRequest(c, from, r.version))
 		if r.changesVersion(c) {
 			decided.Spec.Version = r.version
 		}
-		return kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner)
+		return kube.Patch(ctx, r.kube, c, decided, cli.FieldOwner)
 	})
 }
 
@@ -131,9 +131,9 @@ func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluste
 	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
 }
 
-// chooseInSpec writes the data source to spec.bootstrap, for older operators. It refuses under GitOps, where a forced sync of the
+// setInitialDataInSpec writes the data source to spec.bootstrap, for older operators. It refuses under GitOps, where a forced sync of the
 // earlier manifest would delete the cluster.
-func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+func (r *restoreRequest) setInitialDataInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	if tool := cli.GitOpsTool(c); tool != "" {
 		return fmt.Errorf("this operator reads the source only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
 			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)
@@ -142,7 +142,7 @@ func (r *restoreRequest) chooseInSpec(ctx context.Context, c *v1alpha2.EtcdClust
 	decided.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
 	decided.Spec.Version = cmp.Or(r.version, c.Spec.Version)
 	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), true))
-	if err := kube.Patch(ctx, r.kube, c, decided, cli.DecisionOwner); err != nil {
+	if err := kube.Patch(ctx, r.kube, c, decided, cli.FieldOwner); err != nil {
 		return err
 	}
 	r.note("the operator is older than this plugin, so the source is in spec.bootstrap: change your manifest too")

@@ -32,7 +32,7 @@ func Of(o *remote.Observation) Cluster {
 		r, states := buildRollout(o, s.Operator)
 		s.Rollout = r
 		for i, state := range states {
-			s.Members[i].Turn = state
+			s.Members[i].Update = state
 		}
 	}
 	s.Notes = append(s.Notes, operatorAbsentNote(o)...)
@@ -53,7 +53,7 @@ func Of(o *remote.Observation) Cluster {
 	})
 	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
 	s.Quorum = quorumOf(o.Planned.Voters(), o.Planned.HealthyVoters())
-	s.showJoin()
+	s.adjustHealthForJoin()
 	s.MembersReady = 0
 	for _, m := range o.Planned.Members {
 		if m.Role == plan.Voter && m.Healthy() && m.Ready {
@@ -64,14 +64,14 @@ func Of(o *remote.Observation) Cluster {
 	if o.State.Leader() != nil {
 		s.Leader = o.State.Leader().Object.Name
 	}
-	s.setFigures(o)
-	s.FromHere = expectedInstead(s.Operator.Answer, answerOf(o.Decision))
+	s.aggregateMembers(o)
+	s.Expected = expectedInstead(s.Operator.Summary, summaryOf(o.Decision))
 	s.Notes = append(s.Notes, buildNotes(o, s.StatusAgeSeconds)...)
 	return s
 }
 
 // expectedInstead returns the decision that the plugin has computed if the operator has reported a different one, otherwise nil.
-func expectedInstead(reported, computed Answer) *Answer {
+func expectedInstead(reported, computed Summary) *Summary {
 	agrees := computed.Reason == reported.Reason && computed.Outlook == reported.Outlook
 	if agrees || reported.followsFromMeasurements() {
 		return nil
@@ -90,14 +90,14 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "ClusterStatus"},
 		Name:     c.Name, Namespace: c.Namespace,
 		Source: FromStatus, StatusAgeSeconds: statusAgeSeconds(c, now),
-		MembersWanted: remote.WantedMembers(c), MembersReady: int(st.ReadyMembers),
+		MembersDesired: remote.DesiredMembers(c), MembersReady: int(st.ReadyMembers),
 		Version: cmp.Or(st.Version, resource.WantedVersion(c)), ClusterID: st.ClusterID, Leader: st.Leader,
 		Endpoint: resource.ServiceURL(c, secured),
-		Operator: PublishedAnswer(c),
+		Operator: PublishedSummary(c),
 		Recovery: observe.SummarizeRequest(c), Standby: st.Standby,
-		TwoPrimaries: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
-		AccessKept:   resource.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
-		Members:      []Member{}, Spare: recordedSpare(st),
+		SplitBrain: resource.MessageWith(c, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns),
+		AccessKept: resource.MessageWith(c, v1alpha2.ConditionAuthReady, v1alpha2.ReasonAccessKept),
+		Members:    []Member{}, Spare: recordedSpare(st),
 	}
 	if last := st.LastSnapshot; last != nil {
 		s.LastSnapshot = &LastSnapshot{
@@ -125,7 +125,7 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	}
 	s.Quorum = quorumOf(voters, healthy)
 	s.Rollout = recordedRollout(c, s.Operator)
-	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Answer), c)
+	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Summary), c)
 	s.Health = degradedIfUnfit(s.Health, c)
 	s.Slow = recordedSlowness(c)
 	s.setJoin(c)
@@ -159,8 +159,8 @@ func statusAgeSeconds(c *v1alpha2.EtcdCluster, now time.Time) *int64 {
 	return new(max(int64(now.Sub(last)/time.Second), 0))
 }
 
-// PublishedAnswer returns the operator's last decision, as far as the conditions Ready and Stalled of the cluster show it.
-func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
+// PublishedSummary returns the operator's last decision, as far as the conditions Ready and Stalled of the cluster show it.
+func PublishedSummary(c *v1alpha2.EtcdCluster) Operator {
 	if err := unreadable.Error(c); err != nil {
 		return Operator{Behind: "cannot " + err.Error()}
 	}
@@ -171,7 +171,7 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	if ready == nil || c.Status.ObservedGeneration == 0 {
 		return Operator{Behind: "the operator has not seen this cluster yet: it may still be starting, or not be running"}
 	}
-	o := Operator{Answer: Answer{Outlook: progress.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
+	o := Operator{Summary: Summary{Outlook: progress.Progressing.String(), Reason: ready.Reason, Message: ready.Message}}
 	switch {
 	case ready.Status == metav1.ConditionTrue:
 		o.Outlook = progress.Ready.String()
@@ -185,18 +185,18 @@ func PublishedAnswer(c *v1alpha2.EtcdCluster) Operator {
 	return o
 }
 
-// answerOf converts a decision of the operator's rules, so that it can be compared with PublishedAnswer. Waiting becomes progressing,
+// summaryOf converts a decision of the operator's rules, so that it can be compared with PublishedSummary. Waiting becomes progressing,
 // because the conditions do not distinguish the two.
-func answerOf(d plan.Decision) Answer {
+func summaryOf(d plan.Decision) Summary {
 	outlook := d.Status
 	if outlook == progress.Waiting {
 		outlook = progress.Progressing
 	}
-	return Answer{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
+	return Summary{Outlook: outlook.String(), Reason: d.Reason, Message: d.Message}
 }
 
-// setFigures aggregates over the members that responded: the lowest versions, the largest database and the newest revision.
-func (s *Cluster) setFigures(o *remote.Observation) {
+// aggregateMembers aggregates over the members that responded: the lowest versions, the largest database and the newest revision.
+func (s *Cluster) aggregateMembers(o *remote.Observation) {
 	s.Version = ""
 	s.StorageVersion = ""
 	s.Database = nil

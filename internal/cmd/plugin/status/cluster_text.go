@@ -46,7 +46,7 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(standbyText(s.Standby, p) + promotedText(&s, p))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
 	out.WriteString(RecoveryText(s.Recovery, s.Name, p))
-	operatorText(&out, s.Operator, s.FromHere, p)
+	operatorText(&out, s.Operator, s.Expected, p)
 	for _, note := range s.Notes {
 		out.WriteString(p.Field("Note", note, ui.Dim))
 	}
@@ -100,13 +100,13 @@ func membersReady(s Cluster) string {
 	if s.Join.isLearning() {
 		return learnerText(s.Members)
 	}
-	if s.MembersWanted == 0 {
+	if s.MembersDesired == 0 {
 		return ui.Plural(len(s.Members), "member")
 	}
-	if s.MembersReady > s.MembersWanted {
-		return fmt.Sprintf("%s ready, %d desired", ui.Plural(s.MembersReady, "member"), s.MembersWanted)
+	if s.MembersReady > s.MembersDesired {
+		return fmt.Sprintf("%s ready, %d desired", ui.Plural(s.MembersReady, "member"), s.MembersDesired)
 	}
-	return fmt.Sprintf("%d/%d members ready", s.MembersReady, s.MembersWanted)
+	return fmt.Sprintf("%d/%d members ready", s.MembersReady, s.MembersDesired)
 }
 
 func paintOf(h Health) ui.Paint {
@@ -146,25 +146,25 @@ func databaseText(s Cluster) string {
 	return text
 }
 
-func operatorText(out *strings.Builder, o Operator, here *Answer, p ui.Page) {
+func operatorText(out *strings.Builder, o Operator, expected *Summary, p ui.Page) {
 	if o.Reason != "" {
 		out.WriteString(o.Field("Operator", p))
 	}
 	if o.Behind != "" {
 		out.WriteString(p.Field("Operator", o.Behind, ui.Red))
 	}
-	if here != nil {
-		out.WriteString(here.Field("Expected", p))
+	if expected != nil {
+		out.WriteString(expected.Field("Expected", p))
 	}
 }
 
 // Field renders the summary as a line with this name, in the colour of its outlook.
-func (a Answer) Field(name string, p ui.Page) string {
+func (a Summary) Field(name string, p ui.Page) string {
 	return p.Field(name, a.sentence(), statusPaint(a.Outlook))
 }
 
 // sentence returns the reason and the message, without repeating the reason.
-func (a Answer) sentence() string {
+func (a Summary) sentence() string {
 	if strings.HasPrefix(strings.ToLower(a.Message), strings.ToLower(a.Reason)+":") {
 		return a.Message
 	}
@@ -191,7 +191,7 @@ func memberTable(s Cluster, p ui.Page) string {
 	if r := s.Rollout; r != nil && r.FromVersion != r.ToVersion {
 		t.Columns[3].Priority = 0 // never drop the column VERSION during an upgrade
 	}
-	inRollout := slices.ContainsFunc(s.Members, func(m Member) bool { return m.Turn != "" })
+	inRollout := slices.ContainsFunc(s.Members, func(m Member) bool { return m.Update != "" })
 	if inRollout {
 		t.Columns = append(t.Columns, ui.Column{Head: "UPDATE"})
 	}
@@ -201,7 +201,7 @@ func memberTable(s Cluster, p ui.Page) string {
 	for _, m := range s.Members {
 		row := memberRow(m, s.Source == Live, p.Wide)
 		if inRollout {
-			row = append(row, ui.Cell{Text: ui.OrDash(string(m.Turn)), Paint: paintOfTurn(m.Turn)})
+			row = append(row, ui.Cell{Text: ui.OrDash(string(m.Update)), Paint: paintOfUpdate(m.Update)})
 		}
 		if p.Wide {
 			row = append(row, ui.Cell{Text: ui.OrDash(m.StorageVersion)}, ui.Cell{Text: ui.OrDash(m.Endpoint)})
@@ -286,13 +286,13 @@ func statePaint(state string) ui.Paint {
 // problemsText renders the problems of members that do not appear above the table already.
 func problemsText(s Cluster, p ui.Page) string {
 	above := s.Operator.Message
-	if s.FromHere != nil {
-		above += s.FromHere.Message
+	if s.Expected != nil {
+		above += s.Expected.Message
 	}
 	out := ""
 	for _, m := range s.Members {
-		if m.Trouble != "" && m.Trouble != "does not answer" && !strings.Contains(above, m.Trouble) {
-			out += strings.Join(ui.Wrap(m.Name+": "+m.Trouble, p.Width), "\n") + "\n"
+		if m.Problem != "" && m.Problem != "does not answer" && !strings.Contains(above, m.Problem) {
+			out += strings.Join(ui.Wrap(m.Name+": "+m.Problem, p.Width), "\n") + "\n"
 		}
 	}
 	if out != "" {
@@ -325,7 +325,7 @@ func (l ClusterList) Text(p ui.Page, namespaces bool) string {
 			written = ui.Seconds(*s.StatusAgeSeconds)
 		}
 		row := []ui.Cell{
-			{Text: s.Name}, {Text: string(s.Health), Paint: paintOf(s.Health)}, {Text: fmt.Sprintf("%d/%d", s.MembersReady, s.MembersWanted)},
+			{Text: s.Name}, {Text: string(s.Health), Paint: paintOf(s.Health)}, {Text: fmt.Sprintf("%d/%d", s.MembersReady, s.MembersDesired)},
 			{Text: s.versionCell()}, {Text: ui.OrDash(s.Leader)}, {Text: size},
 			{Text: quota, Paint: quotaPaint}, {Text: written}, {Text: messageCell(s)},
 		}

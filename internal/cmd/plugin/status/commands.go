@@ -48,7 +48,7 @@ operator's rules give a different decision than the operator last reported. "kub
   kubectl etcd status demo -w
   kubectl etcd status -A
   kubectl etcd status demo -o json | jq .health`,
-		Annotations: cli.RequiresRights(cli.ReadRights + "; without a name, or for completion, `list` on `etcdclusters`. To show when the " +
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, or for completion, `list` on `etcdclusters`. To show when the " +
 			"first snapshot is due, `list` on `etcdsnapshotschedules`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
@@ -75,7 +75,7 @@ func explainCommand(s *cli.Session) *cobra.Command {
 The plugin evaluates the operator's rules on its own observation. So it works while the operator is down, and shows
 whether the operator's last reported decision differs.`,
 		Example:           `  kubectl etcd explain demo`,
-		Annotations:       cli.RequiresRights(cli.ReadRights),
+		Annotations:       cli.RequiresPermissions(cli.ReadPermissions),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -24,7 +24,7 @@ func Explain(o *remote.Observation) Explanation {
 	e := Explanation{
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Explanation"},
 		Name:     o.Cluster.Name, Namespace: o.Cluster.Namespace,
-		Operator: PublishedAnswer(o.Cluster), OperatorAgeSeconds: statusAgeSeconds(o.Cluster, o.At), Verdicts: []Verdict{},
+		Operator: PublishedSummary(o.Cluster), OperatorAgeSeconds: statusAgeSeconds(o.Cluster, o.At), Verdicts: []Verdict{},
 	}
 	if o.State != nil {
 		e.Rollout, _ = buildRollout(o, e.Operator)
@@ -36,7 +36,7 @@ func Explain(o *remote.Observation) Explanation {
 	e.Notes = append(measurementNotes(o.Planned), buildNotes(o, e.OperatorAgeSeconds)...)
 	e.Decision = DecisionOf(o.Decision)
 	e.Verdicts = buildVerdicts(o.Planned)
-	computed := answerOf(o.Decision)
+	computed := summaryOf(o.Decision)
 	e.Agrees = e.Operator.Behind == "" && computed.Outlook == e.Operator.Outlook && computed.Reason == e.Operator.Reason
 	if !e.Agrees {
 		e.Difference = explainDifference(e)
@@ -47,8 +47,8 @@ func Explain(o *remote.Observation) Explanation {
 // DecisionOf describes a decision of the operator's rules.
 func DecisionOf(d plan.Decision) *Decision {
 	return &Decision{
-		Answer: Answer{d.Status.String(), d.Reason, d.Message},
-		Rule:   d.Rule, RuleDoc: plan.RuleDoc(d.Rule), Step: stepText(d.Step),
+		Summary: Summary{d.Status.String(), d.Reason, d.Message},
+		Rule:    d.Rule, RuleDoc: plan.RuleDoc(d.Rule), Step: stepText(d.Step),
 		Refusal: d.Refusal.String(), RecheckSeconds: d.RequeueAfter.Seconds(),
 	}
 }

@@ -22,7 +22,7 @@ var slowStates = map[fitness.Cause]string{
 
 // recordedSlowness returns the message of the condition MembersSlow.
 func recordedSlowness(c *v1alpha2.EtcdCluster) string {
-	if slow := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionMembersSlow); slow != nil && remote.WantedMembers(c) > 0 {
+	if slow := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionMembersSlow); slow != nil && remote.DesiredMembers(c) > 0 {
 		return slow.Message
 	}
 	return ""
@@ -37,9 +37,9 @@ func degradedIfUnfit(h Health, c *v1alpha2.EtcdCluster) Health {
 	return h
 }
 
-// showVerdict sets m.State from the gray failure that the operator has recorded, unless the state shows a worse problem.
+// applyGrayFailure sets m.State from the gray failure that the operator has recorded, unless the state shows a worse problem.
 // A member with packet loss serves an occasional read, so one successful probe does not make it "ok".
-func (m *Member) showVerdict() {
+func (m *Member) applyGrayFailure() {
 	switch {
 	case m.State == v1alpha2.FailureNotServing, m.State == "ok" && m.NotServing != "":
 		m.State = notServing
@@ -63,7 +63,7 @@ func failingState(p plan.Member, quorumServes bool) string {
 }
 
 // followsFromMeasurements reports whether the decision depends on the operator's latency measurements, which are not in the status.
-func (a Answer) followsFromMeasurements() bool {
+func (a Summary) followsFromMeasurements() bool {
 	return slices.Contains([]string{reasons.RelievingLeader, reasons.WithholdingClients, reasons.FreeingClients}, a.Reason)
 }
 

@@ -85,7 +85,7 @@ func healthWithoutQuorum(v healthInputs) Health {
 }
 
 // recordedHealth returns the health according to the conditions that the operator has written. alarmed is true if etcd has an alarm.
-func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Health {
+func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Summary) Health {
 	available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable)
 	if available == nil || available.Status == metav1.ConditionUnknown || unreadable.Error(c) != nil || kube.OwnerOf(c) == "" {
 		return Unknown
@@ -96,7 +96,7 @@ func recordedHealth(c *v1alpha2.EtcdCluster, alarmed bool, published Answer) Hea
 			Reason: available.Reason, Message: available.Message,
 		},
 		degraded: alarmed || meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionDegraded),
-		reason:   published.Reason, paused: remote.WantedMembers(c) == 0,
+		reason:   published.Reason, paused: remote.DesiredMembers(c) == 0,
 	}
 	if published.Outlook == progress.Stalled.String() {
 		v.status = progress.Stalled

@@ -16,8 +16,8 @@ type Join struct {
 	Stage string `json:"stage"`
 	// Reached is true if all work of that stage is done.
 	Reached bool `json:"reached"`
-	// Outside lists the external members, which the operator does not manage.
-	Outside []v1alpha2.OutsideMember `json:"outside,omitempty"`
+	// External lists the external members, which the operator does not manage.
+	External []v1alpha2.OutsideMember `json:"outside,omitempty"`
 }
 
 // setJoin adds a join in progress to the status, and counts the external voters in the quorum.
@@ -26,9 +26,9 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 		return
 	}
 	stage := c.Spec.Join.Stage
-	s.Join = &Join{Stage: string(stage), Reached: c.Status.Join != nil && c.Status.Join.Reached == stage, Outside: resource.ListedOutside(c)}
+	s.Join = &Join{Stage: string(stage), Reached: c.Status.Join != nil && c.Status.Join.Reached == stage, External: resource.ListedOutside(c)}
 	voters, healthy := s.Quorum.Voters, s.Quorum.Healthy
-	for _, m := range s.Join.Outside {
+	for _, m := range s.Join.External {
 		if m.Role != v1alpha2.MemberRoleVoter {
 			continue
 		}
@@ -41,11 +41,11 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 	if s.Health == Unavailable && voters == 0 {
 		s.Health = Forming
 	}
-	s.showJoin()
+	s.adjustHealthForJoin()
 }
 
-// showJoin adjusts Health during a join. A cluster that serves is Joining, Degraded or Stalled, never Healthy.
-func (s *Cluster) showJoin() {
+// adjustHealthForJoin adjusts Health during a join. A cluster that serves is Joining, Degraded or Stalled, never Healthy.
+func (s *Cluster) adjustHealthForJoin() {
 	if s.Health == Unavailable && s.servesOldClients() {
 		s.Health = Healthy
 	}
@@ -91,7 +91,7 @@ func (j *Join) text(p ui.Page) string {
 		progress = "in stage "
 	}
 	text := p.Field("Join", progress+j.Stage, ui.Yellow)
-	for _, m := range j.Outside {
+	for _, m := range j.External {
 		state, paint := "healthy", ui.Plain
 		switch {
 		case !m.Healthy:

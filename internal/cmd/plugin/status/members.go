@@ -28,14 +28,14 @@ func buildMembers(o *remote.Observation) []Member {
 			out[i] = Member{Source: FromStatus, State: "new"}
 		}
 		if o.Unreachable == nil {
-			setLiveFigures(&out[i], o, m, p)
-			out[i].showVerdict()
+			setLiveValues(&out[i], o, m, p)
+			out[i].applyGrayFailure()
 		}
 		out[i].Name = p.Name
 		out[i].Endpoint = observe.ClientURL(m.Object)
 		out[i].Ready = p.Ready
 		out[i].WithoutClients = p.OutOfService
-		setPodFigures(&out[i], m)
+		setPodValues(&out[i], m)
 	}
 	return out
 }
@@ -52,7 +52,7 @@ func memberSummary(c *v1alpha2.EtcdCluster, member string) *v1alpha2.MemberSumma
 func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	m := Member{
 		Name: summary.Name, ID: summary.MemberID, Role: string(summary.Role), Healthy: summary.Healthy, Version: summary.Version,
-		Lag: summary.RaftIndexLag, Alarms: summary.Alarms, Trouble: summary.Message, Source: FromStatus, State: "ok", Slow: summary.Slow,
+		Lag: summary.RaftIndexLag, Alarms: summary.Alarms, Problem: summary.Message, Source: FromStatus, State: "ok", Slow: summary.Slow,
 	}
 	if summary.NotServing != nil {
 		m.NotServing = summary.NotServing.Cause
@@ -71,7 +71,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	case len(summary.Alarms) > 0:
 		m.State = strings.Join(summary.Alarms, ", ")
 	}
-	m.showVerdict()
+	m.applyGrayFailure()
 	if summary.DBSize != nil {
 		m.Database = &Database{SizeBytes: summary.DBSize.Value()}
 		if summary.DBSizeInUse != nil {
@@ -82,10 +82,10 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 	return m
 }
 
-// setLiveFigures overwrites the recorded values with the observed ones.
-func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
+// setLiveValues overwrites the recorded values with the observed ones.
+func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
 	m.Healthy = p.Healthy()
-	m.Trouble = p.Problem
+	m.Problem = p.Problem
 	m.State = memberState(p, from, o.Planned.HealthyVoters() > 0)
 	m.Role = MemberRole(p, o)
 	if p.ID != 0 {
@@ -96,7 +96,7 @@ func setLiveFigures(m *Member, o *remote.Observation, from *observe.Member, p pl
 	}
 	st := from.Answer.Status
 	if m.State == notServing && st.Leader == 0 {
-		m.Trouble = "it has no leader"
+		m.Problem = "it has no leader"
 	}
 	m.Source = Live
 	m.Version = st.Version
@@ -199,7 +199,7 @@ func progressState(p plan.Member) string {
 	return "ok"
 }
 
-func setPodFigures(m *Member, from *observe.Member) {
+func setPodValues(m *Member, from *observe.Member) {
 	if from.Pod == nil {
 		return
 	}

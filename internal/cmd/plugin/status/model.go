@@ -45,8 +45,8 @@ type Cluster struct {
 	Source Source `json:"source"`
 	// StatusAgeSeconds is the time since the operator last wrote the status. It is absent if the operator never did.
 	StatusAgeSeconds *int64 `json:"statusAgeSeconds,omitempty"`
-	// MembersWanted is spec.replicas. 0 means paused.
-	MembersWanted int `json:"membersWanted"`
+	// MembersDesired is spec.replicas. 0 means paused.
+	MembersDesired int `json:"membersWanted"`
 	// MembersReady is the number of healthy voters whose Pods are ready.
 	MembersReady int    `json:"membersReady"`
 	Quorum       Quorum `json:"quorum"`
@@ -81,12 +81,12 @@ type Cluster struct {
 	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
 	// Standby says how far a standby has followed its archive.
 	Standby *v1alpha2.StandbyStatus `json:"standby,omitempty"`
-	// TwoPrimaries warns of split brain: the former primary of a promoted cluster still runs.
+	// SplitBrain warns of split brain: the former primary of a promoted cluster still runs.
 	// AccessKept is set while the users inherited from the primary differ from spec.auth.
-	TwoPrimaries string `json:"twoPrimaries,omitempty"`
-	AccessKept   string `json:"accessKept,omitempty"`
-	// FromHere is the decision that the plugin has computed from its own observation. It is absent if the operator reported the same.
-	FromHere *Answer  `json:"fromHere,omitempty"`
+	SplitBrain string `json:"twoPrimaries,omitempty"`
+	AccessKept string `json:"accessKept,omitempty"`
+	// Expected is the decision that the plugin has computed from its own observation. It is absent if the operator reported the same.
+	Expected *Summary `json:"fromHere,omitempty"`
 	Members  []Member `json:"members"`
 	Spare    Spare    `json:"spare,omitzero"`
 	// Join is absent unless the cluster joins a running etcd.
@@ -133,8 +133,8 @@ type LastSnapshot struct {
 	Verified bool `json:"verified"`
 }
 
-// Answer summarizes a decision of the operator's rules. The operator reports it in the conditions, and the plugin computes it too.
-type Answer struct {
+// Summary summarizes a decision of the operator's rules. The operator reports it in the conditions, and the plugin computes it too.
+type Summary struct {
 	// Outlook is the status of the cluster: fulfilled, working, waiting or stuck.
 	Outlook string `json:"outlook,omitempty"`
 	Reason  string `json:"reason,omitempty"`
@@ -143,7 +143,7 @@ type Answer struct {
 
 // Operator is what the operator has last reported about the cluster.
 type Operator struct {
-	Answer `json:",inline"`
+	Summary `json:",inline"`
 	// Behind explains why the report may be stale: the operator has not seen the current spec, or is not running.
 	Behind string `json:"behind,omitempty"`
 }
@@ -157,8 +157,8 @@ type Member struct {
 	Role string `json:"role"`
 	// State describes the member in one or two words. It is "ok" if there is no problem.
 	State string `json:"state"`
-	// Trouble describes the problem of the member.
-	Trouble string `json:"trouble,omitempty"`
+	// Problem describes the problem of the member.
+	Problem string `json:"trouble,omitempty"`
 	Healthy bool   `json:"healthy"`
 	// Slow and NotServing are the causes that the operator has found, for example SlowDisk and NoLeader.
 	Slow       string `json:"slow,omitempty"`
@@ -182,8 +182,8 @@ type Member struct {
 	Node string `json:"node,omitempty"`
 	// Restarts of the etcd container. It is absent if there is no Pod.
 	Restarts *int32 `json:"restarts,omitempty"`
-	// Turn is the progress of a rollout for this member. It is empty if there is no rollout.
-	Turn Turn `json:"turn,omitempty"`
+	// Update is the progress of a rollout for this member. It is empty if there is no rollout.
+	Update UpdateState `json:"turn,omitempty"`
 	// Endpoint is the URL of the member for clients in the Kubernetes cluster.
 	Endpoint string `json:"endpoint,omitempty"`
 }
@@ -213,7 +213,7 @@ type Explanation struct {
 
 // Decision is the result of the operator's rules, with its reasons.
 type Decision struct {
-	Answer `json:",inline"`
+	Summary `json:",inline"`
 	// Rule is the name of the rule that decided, and RuleDoc describes it.
 	Rule    string `json:"rule"`
 	RuleDoc string `json:"ruleDoc"`

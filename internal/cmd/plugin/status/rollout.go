@@ -42,17 +42,17 @@ type Rollout struct {
 	cluster string // its name, for commands
 }
 
-// Turn is the progress of one member in a rollout, shown in the column UPDATE.
-type Turn string
+// UpdateState is the progress of one member in a rollout, shown in the column UPDATE.
+type UpdateState string
 
 // The values of UpdateState.
 const (
-	TurnDone   Turn = "done"
-	TurnNow    Turn = "now"        // its Pod is being replaced, or it is joining or leaving
-	TurnNext   Turn = "next"       // it is the next member
-	TurnLater  Turn = "later"      // other members are before it
-	TurnPod    Turn = "delete Pod" // it gets the new settings when its Pod is deleted
-	TurnFailed Turn = "failed"     // it failed to start with the new settings
+	UpdateDone        UpdateState = "done"
+	UpdateNow         UpdateState = "now"        // its Pod is being replaced, or it is joining or leaving
+	UpdateNext        UpdateState = "next"       // it is the next member
+	UpdateLater       UpdateState = "later"      // other members are before it
+	UpdateOnPodDelete UpdateState = "delete Pod" // it gets the new settings when its Pod is deleted
+	UpdateFailed      UpdateState = "failed"     // it failed to start with the new settings
 )
 
 // recordedRollout returns the rollout according to the recorded status, or nil if all members are up to date.
@@ -61,7 +61,7 @@ func recordedRollout(c *v1alpha2.EtcdCluster, published Operator) *Rollout {
 		Updated: int(c.Status.UpdatedMembers), Members: len(c.Status.Members),
 		FromVersion: c.Status.Version, ToVersion: resource.WantedVersion(c),
 	}
-	if r.Updated >= r.Members || remote.WantedMembers(c) == 0 {
+	if r.Updated >= r.Members || remote.DesiredMembers(c) == 0 {
 		return nil
 	}
 	r.setPhase(c, published)
@@ -69,47 +69,47 @@ func recordedRollout(c *v1alpha2.EtcdCluster, published Operator) *Rollout {
 }
 
 // buildRollout derives the rollout from the EtcdMembers and Pods, and returns the update state of each member.
-func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Turn) {
+func buildRollout(o *remote.Observation, published Operator) (*Rollout, []UpdateState) {
 	r := &Rollout{Members: len(o.State.Members), FromVersion: o.Cluster.Status.Version, ToVersion: o.Cluster.Spec.Version}
-	turns, outdated := make([]Turn, r.Members), false
+	states, outdated := make([]UpdateState, r.Members), false
 	for i, m := range o.State.Members {
 		changes := PendingChanges(o.Cluster, m)
 		r.Changes = MergeChanges(r.Changes, changes)
-		turns[i] = turnOf(o, i, len(changes) > 0)
+		states[i] = updateStateOf(o, i, len(changes) > 0)
 		outdated = outdated || o.Planned.Members[i].PodOutdated || o.Planned.Members[i].Resize.IsActive()
-		if turns[i] == TurnDone {
+		if states[i] == UpdateDone {
 			r.Updated++
 		}
 	}
 	upToDate := len(r.Changes) == 0 && !outdated
-	if upToDate || remote.WantedMembers(o.Cluster) == 0 {
+	if upToDate || remote.DesiredMembers(o.Cluster) == 0 {
 		return nil, nil
 	}
 	r.setPhase(o.Cluster, published)
-	if r.Phase == RolloutChecking && slices.Contains(turns, TurnNow) {
+	if r.Phase == RolloutChecking && slices.Contains(states, UpdateNow) {
 		r.Phase = RolloutRolling
 	}
 	switch r.Phase {
 	case RolloutRolling, RolloutAwaiting:
-		markNext(o.Planned.Members, turns)
+		markNext(o.Planned.Members, states)
 	default:
-		r.keepOnlyFailedTurn(o.Planned.Members, turns)
+		r.keepOnlyFailed(o.Planned.Members, states)
 	}
-	return r, turns
+	return r, states
 }
 
-// turnOf returns the update state of member i. differs is true if its EtcdMember lacks the desired configuration.
+// updateStateOf returns the update state of member i. differs is true if its EtcdMember lacks the desired configuration.
 // Such members and outdated in-memory members get UpdateLater here; markNext then picks the next one.
-func turnOf(o *remote.Observation, i int, differs bool) Turn {
+func updateStateOf(o *remote.Observation, i int, differs bool) UpdateState {
 	switch p := o.Planned.Members[i]; {
 	case differs, p.PodOutdated && p.CannotRestart:
-		return TurnLater
+		return UpdateLater
 	case p.PodOutdated && o.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:
-		return TurnPod
+		return UpdateOnPodDelete
 	case p.PodOutdated, p.Resize.IsActive(), p.Leaving(), p.Role != plan.Voter, o.Unreachable == nil && !p.Healthy(), !p.Ready:
-		return TurnNow
+		return UpdateNow
 	}
-	return TurnDone
+	return UpdateDone
 }
 
 // MergeChanges appends the changes in more that all does not have yet.
@@ -158,10 +158,10 @@ func (r *Rollout) setPhase(c *v1alpha2.EtcdCluster, published Operator) {
 }
 
 // markNext marks the member that is next, unless one is being updated. Like the operator, it takes the leader last.
-func markNext(members []plan.Member, turns []Turn) {
+func markNext(members []plan.Member, states []UpdateState) {
 	next := -1
 	for i, p := range members {
-		if turns[i] != TurnLater {
+		if states[i] != UpdateLater {
 			continue
 		}
 		precedesLeader := next >= 0 && members[next].Leader() && !p.Leader()
@@ -169,17 +169,17 @@ func markNext(members []plan.Member, turns []Turn) {
 			next = i
 		}
 	}
-	if next >= 0 && !slices.Contains(turns, TurnNow) {
-		turns[next] = TurnNext
+	if next >= 0 && !slices.Contains(states, UpdateNow) {
+		states[next] = UpdateNext
 	}
 }
 
-// keepOnlyFailedTurn clears the update state of all members except the one that failed.
-func (r *Rollout) keepOnlyFailedTurn(members []plan.Member, turns []Turn) {
+// keepOnlyFailed clears the update state of all members except the one that failed.
+func (r *Rollout) keepOnlyFailed(members []plan.Member, states []UpdateState) {
 	for i, p := range members {
-		turns[i] = ""
+		states[i] = ""
 		if r.Failed != nil && p.Name == r.Failed.Member {
-			turns[i] = TurnFailed
+			states[i] = UpdateFailed
 		}
 	}
 }

@@ -23,13 +23,13 @@ type RolloutProgress struct {
 
 // RolloutOutcome describes the progress of a rollout. It returns an error if the rollout needs manual action.
 func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
-	o := PublishedAnswer(c)
+	o := PublishedSummary(c)
 	r := recordedRollout(c, o)
 	unobserved := RolloutProgress{Unobserved: true, Text: "waiting for the operator to see the change"}
 	switch {
-	case o.Behind != "" || isOtherFailure(c, o):
+	case o.Behind != "" || isStaleFailure(c, o):
 		return unobserved, nil
-	case remote.WantedMembers(c) == 0:
+	case remote.DesiredMembers(c) == 0:
 		return RolloutProgress{Done: true, Text: "paused: members get the changes when the cluster resumes"}, nil
 	case r == nil && !isRecorded(c):
 		return unobserved, nil
@@ -50,9 +50,9 @@ func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
 	}
 }
 
-// isOtherFailure reports whether the failed rollout or startup check in the status belongs to an earlier configuration.
+// isStaleFailure reports whether the failed rollout or startup check in the status belongs to an earlier configuration.
 // observedGeneration cannot answer that: a restart is requested by an annotation, and annotations do not change the generation.
-func isOtherFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
+func isStaleFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
 	r := c.Status.Rollout
 	switch {
 	case r == nil:

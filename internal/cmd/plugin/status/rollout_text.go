@@ -99,13 +99,13 @@ func paintOfRollout(phase RolloutPhase) ui.Paint {
 	}
 }
 
-func paintOfTurn(state Turn) ui.Paint {
+func paintOfUpdate(state UpdateState) ui.Paint {
 	switch state {
-	case TurnDone:
+	case UpdateDone:
 		return ui.Green
-	case TurnNow, TurnPod:
+	case UpdateNow, UpdateOnPodDelete:
 		return ui.Yellow
-	case TurnFailed:
+	case UpdateFailed:
 		return ui.Red
 	default:
 		return ui.Plain

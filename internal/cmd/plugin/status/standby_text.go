@@ -36,8 +36,8 @@ func NewerText(end v1alpha2.ArchivePoint, p ui.Page) string {
 
 // promotedText renders the warnings after a promotion: split brain, and users that differ from spec.auth.
 func promotedText(s *Cluster, p ui.Page) (out string) {
-	if s.TwoPrimaries != "" {
-		out += p.Field("Warning", s.TwoPrimaries, ui.Red)
+	if s.SplitBrain != "" {
+		out += p.Field("Warning", s.SplitBrain, ui.Red)
 	}
 	if s.AccessKept != "" {
 		out += p.Field("Access", s.AccessKept, ui.Yellow)

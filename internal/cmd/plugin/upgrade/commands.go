@@ -43,7 +43,7 @@ rollout to finish. Scripts need --yes to skip the confirmation.
 		Example: `  kubectl etcd upgrade demo --to ` + newest + ` --plan
   kubectl etcd upgrade demo --to ` + newest + ` --watch
   kubectl etcd upgrade demo --to ` + previous + ` --yes     # downgrade by a minor version`,
-		Annotations:       cli.RequiresRights(cli.ReadRights + "; without `--plan` also `patch` on `etcdclusters`"),
+		Annotations:       cli.RequiresPermissions(cli.ReadPermissions + "; without `--plan` also `patch` on `etcdclusters`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -83,11 +83,11 @@ unavailable during the restart, so the command asks for a confirmation.
 ` + previewExitCodes,
 		Example: `  kubectl etcd restart demo --watch
   kubectl etcd restart demo --plan`,
-		Annotations:       cli.RequiresRights(cli.ReadRights + "; without `--plan` also `patch` on `etcdclusters`"),
+		Annotations:       cli.RequiresPermissions(cli.ReadPermissions + "; without `--plan` also `patch` on `etcdclusters`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r.options = append(r.options, cli.DecisionOwner)
+			r.options = append(r.options, cli.FieldOwner)
 			at := s.Clock.Now().UTC().Format(time.RFC3339)
 			r.change = func(c *v1alpha2.EtcdCluster) {
 				metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationRestartedAt, at)

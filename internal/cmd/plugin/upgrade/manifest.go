@@ -29,17 +29,17 @@ func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
 	const danger = "the API would reject the earlier version in the manifest, and a forced apply then deletes the cluster"
 	isFromGit := cli.GitOpsTool(c) != ""
 	switch applied := appliedVersion(c); {
-	case isFromGit && len(managers) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion),
+	case isFromGit && len(managers) > 0 && !canRevert(c, p.ToVersion, p.FromVersion),
 		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // we own the field, so the version in Git is unknown
 		p.Refused = danger + ": change the version in Git, or set spec.deletionProtection first"
 		p.First = nil
-	case !hasWayBack(c, p.ToVersion, applied), len(managers) > 0 && !hasWayBack(c, p.ToVersion, p.FromVersion):
+	case !canRevert(c, p.ToVersion, applied), len(managers) > 0 && !canRevert(c, p.ToVersion, p.FromVersion):
 		p.Notes = append(p.Notes, danger+": change it there too")
 	}
 }
 
-// hasWayBack reports whether the API server would accept a change from next back to earlier.
-func hasWayBack(c *v1alpha2.EtcdCluster, next, earlier string) bool {
+// canRevert reports whether the API server would accept a change from next back to earlier.
+func canRevert(c *v1alpha2.EtcdCluster, next, earlier string) bool {
 	from, knowsNext := etcdversion.Parse(next)
 	to, knowsEarlier := etcdversion.Parse(earlier)
 	inMemory := c.Spec.Storage.Medium == v1alpha2.StorageMediumMemory

@@ -32,11 +32,11 @@ type Proposal struct {
 	ViaVersion string `json:"viaVersion,omitempty"`
 	// Down is true for a downgrade to the previous minor version.
 	Down bool `json:"down,omitempty"`
-	// TakenBack is true if the change only cancels an earlier one: members run ToVersion already, because the change to
+	// CancelsPending is true if the change only cancels an earlier one: members run ToVersion already, because the change to
 	// FromVersion has not begun.
-	TakenBack bool `json:"takenBack,omitempty"`
-	// ByHand is true if members are updated only when the user deletes their Pods, because spec.updateStrategy is OnDelete.
-	ByHand bool `json:"byHand,omitempty"`
+	CancelsPending bool `json:"takenBack,omitempty"`
+	// Manual is true if members are updated only when the user deletes their Pods, because spec.updateStrategy is OnDelete.
+	Manual bool `json:"byHand,omitempty"`
 	// Changes are the fields of the spec that need a restart or a replacement of members.
 	Changes []string `json:"changes,omitempty"`
 	// Refused is why the change would be rejected, in the words of the API server or of the operator. It is empty if it
@@ -45,7 +45,7 @@ type Proposal struct {
 	// Checks are the conditions that must be met first.
 	Checks []Check `json:"checks,omitempty"`
 	// Order in which the members are updated. The leader is last.
-	Order []Stop `json:"order"`
+	Order []MemberUpdate `json:"order"`
 	// Outage says why the cluster would be unavailable for a while. It is empty if it stays available.
 	Outage string `json:"outage,omitempty"`
 	// First is the first decision of the operator after the change. It is absent if the members could not be reached.
@@ -64,8 +64,8 @@ type Check struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Stop is one entry of Proposal.Order: a member that is stopped to update it.
-type Stop struct {
+// MemberUpdate is one entry of Proposal.Order: a member that is stopped to update it.
+type MemberUpdate struct {
 	Member string `json:"member"`
 	// Leads is true if the member first transfers leadership to another one.
 	Leads bool `json:"leads,omitempty"`
@@ -90,7 +90,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	p := Proposal{
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Proposal"},
 		Name:     desired.Name, Namespace: desired.Namespace,
-		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []Stop{},
+		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []MemberUpdate{},
 	}
 	if o.State == nil {
 		p.Notes = append(p.Notes, "cannot see the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
@@ -150,30 +150,30 @@ func (p *Proposal) checkVersions(s *observe.State) (kind etcdversion.Change) {
 
 // orderMembers sets Order to the members that need an update, the leader last, and Changes to the fields that differ.
 func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
-	var leader []Stop
+	var leader []MemberUpdate
 	for i, m := range s.Members {
 		changes := status.PendingChanges(s.Cluster, m)
 		if len(changes) == 0 {
 			continue
 		}
 		p.Changes = status.MergeChanges(p.Changes, changes)
-		stop := Stop{Member: m.Object.Name, Leads: seen.Members[i].Leader(),
+		update := MemberUpdate{Member: m.Object.Name, Leads: seen.Members[i].Leader(),
 			Replaced: m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory}
-		if stop.Leads {
-			leader = append(leader, stop)
+		if update.Leads {
+			leader = append(leader, update)
 			continue
 		}
-		p.Order = append(p.Order, stop)
+		p.Order = append(p.Order, update)
 	}
 	p.Order = append(p.Order, leader...)
 }
 
 // estimateImpact sets the effects on clients, and the duration.
 func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster, podStart time.Duration) {
-	p.TakenBack = len(p.Order) == 0 && p.FromVersion != p.ToVersion
-	p.ByHand = c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete &&
-		slices.ContainsFunc(p.Order, func(stop Stop) bool { return !stop.Replaced })
-	if p.ByHand {
+	p.CancelsPending = len(p.Order) == 0 && p.FromVersion != p.ToVersion
+	p.Manual = c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete &&
+		slices.ContainsFunc(p.Order, func(update MemberUpdate) bool { return !update.Replaced })
+	if p.Manual {
 		return
 	}
 	if seen.Want == 0 {
@@ -188,7 +188,7 @@ func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster, po
 }
 
 // outageReason returns why the cluster is unavailable during a rolling restart, or "" if it stays available.
-func outageReason(seen plan.Cluster, order []Stop) string {
+func outageReason(seen plan.Cluster, order []MemberUpdate) string {
 	n := seen.Voters()
 	if n > 2 || len(order) == 0 || order[0].Replaced {
 		return ""
@@ -218,9 +218,9 @@ func podStartTime(s *observe.State) time.Duration {
 func estimateDuration(seen plan.Cluster, p Proposal, podStart time.Duration) time.Duration {
 	took := time.Duration(len(p.Order)) * max(podStart-quickPodStart, 0)
 	copied := time.Duration(float64(seen.DBSize) / copyBytesPerSecond * float64(time.Second))
-	for _, stop := range p.Order {
+	for _, update := range p.Order {
 		took += restartDuration
-		if stop.Replaced {
+		if update.Replaced {
 			took += replaceDuration - restartDuration + copied
 		}
 	}

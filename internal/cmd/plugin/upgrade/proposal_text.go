@@ -34,7 +34,7 @@ func orderText(out *strings.Builder, r Proposal, p ui.Page) {
 		defer func() { out.WriteString(d.Field("Decision", p)) }()
 	}
 	switch {
-	case r.TakenBack:
+	case r.CancelsPending:
 		out.WriteString(p.Field("Order", fmt.Sprintf("no member is restarted: all of them run %s, and the change to %s is cancelled",
 			r.ToVersion, r.FromVersion), ui.Plain))
 		return
@@ -54,7 +54,7 @@ func orderText(out *strings.Builder, r Proposal, p ui.Page) {
 
 // impactText renders the effects on clients, and the duration.
 func impactText(r Proposal, p ui.Page) string {
-	if r.ByHand {
+	if r.Manual {
 		return p.Field("Manual", "members are updated when you delete their Pods (spec.updateStrategy is OnDelete)", ui.Yellow)
 	}
 	impact := ""
@@ -85,12 +85,12 @@ func (r Proposal) title() string {
 // order lists the members in their order.
 func (r Proposal) order() string {
 	parts := make([]string, len(r.Order))
-	for i, stop := range r.Order {
-		parts[i] = stop.Member
-		if stop.Replaced {
+	for i, update := range r.Order {
+		parts[i] = update.Member
+		if update.Replaced {
 			parts[i] += " (replaced)"
 		}
-		if stop.Leads && len(r.Order) > 1 {
+		if update.Leads && len(r.Order) > 1 {
 			parts[i] = "then the leader " + parts[i] + ", after it has transferred leadership"
 		}
 	}

@@ -52,7 +52,7 @@ func (r *rolloutRequest) run(ctx context.Context, arg string) error {
 	if err := r.Print(cli.Result{Text: p.Text, Object: p}, r.output); err != nil {
 		return err
 	}
-	changesNothing := p.First != nil && len(p.Order) == 0 && !p.TakenBack
+	changesNothing := p.First != nil && len(p.Order) == 0 && !p.CancelsPending
 	switch {
 	case p.Refused != "":
 		return cli.Exit(cli.ExitError)
@@ -152,10 +152,10 @@ func (r *rolloutRequest) apply(ctx context.Context, c *v1alpha2.EtcdCluster, p P
 		return err
 	}
 	if !r.watch {
-		if err := r.WatchEdit(ctx, c, func() error { return r.readChanged(ctx, &v1alpha2.EtcdCluster{}) }); err != nil {
+		if err := r.WatchForRevert(ctx, c, func() error { return r.readChanged(ctx, &v1alpha2.EtcdCluster{}) }); err != nil {
 			return err
 		}
-		return r.Say(r.ErrOut, "The change is requested. Follow it with: kubectl etcd status %s -w\n", c.Name)
+		return r.Fprintf(r.ErrOut, "The change is requested. Follow it with: kubectl etcd status %s -w\n", c.Name)
 	}
 	return r.followRollout(ctx)
 }
@@ -172,7 +172,7 @@ func (r *rolloutRequest) readChanged(ctx context.Context, c *v1alpha2.EtcdCluste
 	desired := c.DeepCopy()
 	r.change(desired)
 	if !equality.Semantic.DeepEqual(c, desired) {
-		return cli.Undone(c)
+		return cli.RevertedError(c)
 	}
 	return nil
 }

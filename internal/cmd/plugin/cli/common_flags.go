@@ -12,9 +12,9 @@ func (s *Session) DryRunFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&s.DryRun, "dry-run", false, "Show what the command would do, and change nothing")
 }
 
-// Would prints the result of a dry run: "Would <action>. Nothing was changed."
-func (s *Session) Would(format string, args ...any) error {
-	return s.Say(s.Out, "Would "+format+". Nothing was changed.\n", args...)
+// PrintDryRun prints the result of a dry run: "Would <action>. Nothing was changed."
+func (s *Session) PrintDryRun(format string, args ...any) error {
+	return s.Fprintf(s.Out, "Would "+format+". Nothing was changed.\n", args...)
 }
 
 // Writer returns kube, or with --dry-run a client that makes every write a server-side dry run.

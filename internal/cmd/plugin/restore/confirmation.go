@@ -12,30 +12,30 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// consentFlags confirm the risks of a request, limit its validity, or cancel it. "recover" and "restore --in-place" share them.
-type consentFlags struct {
+// confirmationFlags confirm the risks of a request, limit its validity, or cancel it. "recover" and "restore --in-place" share them.
+type confirmationFlags struct {
 	force, cancel bool
 	nodesOff      []string
 	expect        string
 	validFor      optionalDuration
 }
 
-// usualValidity is the API's default for spec.recovery.timeoutSeconds.
-var usualValidity = optionalDuration{Duration: plan.ConsentTimeout}
+// defaultValidity is the API's default for spec.recovery.timeoutSeconds.
+var defaultValidity = optionalDuration{Duration: plan.ConsentTimeout}
 
-func (f *consentFlags) addFlags(cmd *cobra.Command) {
+func (f *confirmationFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.nodesOff, "node-off", nil, "Node that you know is powered off, while Kubernetes only sees it as unreachable")
 	flags.BoolVar(&f.force, "force", false,
 		"Abandon members that could come back and in-memory data that cannot be saved, and stop members early if no node has capacity")
 	flags.StringVar(&f.expect, "expect", "", "Abort unless the plan's data source has this name")
-	f.validFor = usualValidity
+	f.validFor = defaultValidity
 	flags.Var(&f.validFor, "valid-for", "Time after which the request expires, unless members have begun to stop"+growsWithQuota)
 	flags.BoolVar(&f.cancel, "cancel", false, "Cancel the pending or running recovery or restore")
 }
 
 // text returns the flags that a suggested command has to repeat.
-func (f *consentFlags) text() (out string) {
+func (f *confirmationFlags) text() (out string) {
 	if f.force {
 		out += " --force"
 	}
@@ -48,14 +48,14 @@ func (f *consentFlags) text() (out string) {
 	return out
 }
 
-func (f *consentFlags) isSet() bool { return f.cancel || f.shapesRequest() }
+func (f *confirmationFlags) isSet() bool { return f.cancel || f.shapesRequest() }
 
 // shapesRequest reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
-func (f *consentFlags) shapesRequest() bool {
+func (f *confirmationFlags) shapesRequest() bool {
 	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConsentTimeout
 }
 
-func (f *consentFlags) check(from string) error {
+func (f *confirmationFlags) check(from string) error {
 	switch {
 	case f.cancel && (from != "" || f.shapesRequest()):
 		return errors.New("--cancel applies to whichever request is active: remove --from, --expect, --force, --node-off and --valid-for")
@@ -66,7 +66,7 @@ func (f *consentFlags) check(from string) error {
 }
 
 // addTo returns the request with --force and --node-off merged in.
-func (f *consentFlags) addTo(request v1alpha2.RecoverySpec) v1alpha2.RecoverySpec {
+func (f *confirmationFlags) addTo(request v1alpha2.RecoverySpec) v1alpha2.RecoverySpec {
 	request.Force = request.Force || f.force
 	request.NodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.NodesOff, f.nodesOff))))
 	return request

@@ -21,8 +21,8 @@ const minSecretLength = 8
 var (
 	// encodedSettings matches variables and flags in the JSON of an annotation or argument.
 	encodedSettings = regexp.MustCompile(`"(env|extraArgs)":\s*(\[([^"\]]|"([^"\\]|\\.)*")*\]|\{([^"}]|"([^"\\]|\\.)*")*\})`)
-	// urlLogin matches credentials in a URL, even a password with a slash, because errors quote such invalid URLs.
-	urlLogin = regexp.MustCompile(`://([^\s"/:]*:[^\s",]*|[^\s"/]*)@`)
+	// urlCredentials matches credentials in a URL, even a password with a slash, because errors quote such invalid URLs.
+	urlCredentials = regexp.MustCompile(`://([^\s"/:]*:[^\s",]*|[^\s"/]*)@`)
 	// urlQuery matches a query string, which holds the token of a signed URL. In JSON, "&" may be escaped.
 	urlQuery = regexp.MustCompile(`(://[^\s"?]*)\?([^\s"'\\]|\\+u0026)+`)
 )
@@ -31,8 +31,8 @@ var (
 // whether its value is secret.
 type secretValues struct{ replacements map[string]string }
 
-// hideIn returns the fields of an object without the value of any environment variable or extra flag.
-func (v *secretValues) hideIn(o client.Object) (any, error) {
+// redactFields returns the fields of an object without the value of any environment variable or extra flag.
+func (v *secretValues) redactFields(o client.Object) (any, error) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
 		return nil, fmt.Errorf("convert %s: %w", o.GetName(), err)
@@ -48,7 +48,7 @@ func (v *secretValues) hideIn(o client.Object) (any, error) {
 		if isSetting(path) {
 			return "(cut)"
 		}
-		return v.cutFrom(encodedSettings.ReplaceAllString(text, `"$1":"(cut)"`))
+		return v.redactText(encodedSettings.ReplaceAllString(text, `"$1":"(cut)"`))
 	}), nil
 }
 
@@ -77,12 +77,12 @@ func (v *secretValues) remember(path, value string) {
 	}
 }
 
-// cutFrom redacts the remembered values, and credentials and tokens in URLs. The longest value goes first, as it may contain another.
-func (v *secretValues) cutFrom(text string) string {
+// redactText redacts the remembered values, and credentials and tokens in URLs. The longest value goes first, as it may contain another.
+func (v *secretValues) redactText(text string) string {
 	for _, value := range slices.SortedFunc(maps.Keys(v.replacements), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
 		text = strings.ReplaceAll(text, value, v.replacements[value])
 	}
-	return urlQuery.ReplaceAllString(urlLogin.ReplaceAllString(text, "://(cut)@"), "$1?(cut)")
+	return urlQuery.ReplaceAllString(urlCredentials.ReplaceAllString(text, "://(cut)@"), "$1?(cut)")
 }
 
 // rewriteTexts replaces each string below node. A path has the names of the fields, such as ".spec.env.value".
