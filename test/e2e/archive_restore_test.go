@@ -50,7 +50,7 @@ func (c *cluster) awaitArchived(flag, value string) {
 	c.awaitFor(time.Minute, "the archive reaches "+value, func() {
 		out, err := c.tryPlugin("restore", c.name, "--in-place", flag, value)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
-		c.Expect(out).To(gomega.ContainSubstring("the point is revision"))
+		c.Expect(out).To(gomega.ContainSubstring("the restore point is revision"))
 	})
 }
 

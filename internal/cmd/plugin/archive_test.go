@@ -207,7 +207,7 @@ func TestRestoredKeysNeverReplaceAWriteAfterThePlan(t *testing.T) {
 		member.put("/app/lock/alive", "during", 0)
 		return nil
 	})
-	contains(t, env.transcript(t, apply), "error: could not bring back 4 keys", "! /app/config2", "! /app/config3")
+	contains(t, env.transcript(t, apply), "error: could not restore 4 keys", "! /app/config2", "! /app/config3")
 	member.has(t, 300, "config=after config2=during config3=after lock/alive=during same=old /other=new")
 }
 

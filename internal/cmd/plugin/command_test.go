@@ -278,7 +278,7 @@ func TestMissingRightsReduceTheOutput(t *testing.T) {
 		},
 		"a restart is planned without volumes, Services, disruption budget and snapshots": {
 			testEnv{forbidden: append([]string{"EtcdSnapshotList"}, optional...)}, []string{"restart", "demo", "--plan"},
-			[]string{"UpdatingMember", "you may not read EtcdSnapshots, so this plan assumes that no snapshot is being taken"},
+			[]string{"UpdatingMember", "you lack permission to read EtcdSnapshots, so this plan assumes that no snapshot is being taken"},
 		},
 		"without Pods, the last status is shown": {
 			testEnv{forbidden: []string{"PodList"}}, []string{"status", "demo"},

@@ -116,7 +116,7 @@ func TestShellEndsWithExitAndReportsOpenQuotes(t *testing.T) {
 		}
 	}
 	out, _ := runShell(t, `put "a`)
-	contains(t, out, "cannot be read")
+	contains(t, out, "parse the command")
 }
 
 // runShell gives the shell this input. It returns what the user sees, and the calls of etcdctl.

@@ -93,7 +93,7 @@ func TestAStepThatFollowsFromMeasurementsIsNotCalledUnexpected(t *testing.T) {
 		t.Error(out)
 	}
 	out, _ := testEnv{state: s}.run(t, "explain", "demo")
-	contains(t, out, "follows from the operator's measurements")
+	contains(t, out, "is based on the operator's measurements")
 }
 
 func TestAPausedClusterIsNotSlow(t *testing.T) {

@@ -34,7 +34,7 @@ func TestScheduleSetUnderGitOps(t *testing.T) {
 		heals, fails bool
 	}{
 		"the edit stays":        {flags: "--every 7h", want: "Warning: Argo CD manages"},
-		"the edit is undone":    {flags: "--every 7h", want: "was undone", heals: true, fails: true},
+		"the edit is undone":    {flags: "--every 7h", want: "was reverted", heals: true, fails: true},
 		"another kind of store": {flags: "--to gs://other/demo --credentials gcs", want: "change spec.destination in Git", fails: true},
 	} {
 		inGit := snapshotObjects()[4].(*v1alpha2.EtcdSnapshotSchedule)

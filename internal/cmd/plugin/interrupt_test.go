@@ -46,7 +46,7 @@ func TestLeadershipMovesToAMemberThatStays(t *testing.T) {
 	s := roomyState(3)
 	s.Members[1].Object.Spec.Removal = &v1alpha2.MemberRemoval{}
 	out, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, new([]string), nil}}.run(t, "move-leader", "demo")
-	if want := s.Members[2].Object.Name + " leads now"; err != nil || !strings.Contains(out, want) {
+	if want := s.Members[2].Object.Name + " is now the leader"; err != nil || !strings.Contains(out, want) {
 		t.Errorf("got %q, %v; want %q", out, err, want)
 	}
 }
@@ -81,7 +81,7 @@ func TestDefragWithdrawsItsRequestWhenItGivesUp(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || len(left.Items) > 0 {
 		t.Errorf("got %v, and %d EtcdDefrags are left", err, len(left.Items))
 	}
-	contains(t, out, "is withdrawn")
+	contains(t, out, "is cancelled")
 }
 
 // The API server has stored the request when the user presses Ctrl-C, and only its answer has the generated name.

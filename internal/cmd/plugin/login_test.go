@@ -44,7 +44,7 @@ func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
 		"with the operator's password": {"first", nil, cli.ExitHealthy, []string{"HEALTHY", "12,004,118"}},
 		"during a password change":     {"second", nil, cli.ExitHealthy, []string{"HEALTHY", "12,004,118"}},
 		"without the right to read Secrets, the last status is shown": {"first", []string{"Secret"}, cli.ExitHealthy,
-			[]string{"HEALTHY", "from the last status", "the members need a login, and the password of root cannot be read", "jane may not"}},
+			[]string{"HEALTHY", "from the last status", "authentication is enabled, and the root password cannot be read", "jane may not"}},
 		"etcd has another password: the refused login is reported": {"other", nil, cli.ExitUnavailable,
 			[]string{"AuthRequiredNotConfigured", "access denied"}},
 	} {

@@ -157,8 +157,8 @@ func TestMaintenanceCommands(t *testing.T) {
 	s.Members[0].Answer.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[0].Answer.Status.MemberID, Type: etcd.AlarmNoSpace}}
 	for args, want := range map[string]string{
 		"members demo": "PEER URL", "alarm list demo": "NOSPACE on " + s.Members[0].Object.Name, "alarm disarm demo": "Alarms disarmed: 1",
-		"move-leader demo": "leads now, instead of", "forfeit-leadership demo": "leads now, instead of",
-		"compact demo": "The history before revision", "compact demo --keep 999999999999": "There are only 9,112,404 revisions: nothing to drop",
+		"move-leader demo": "is now the leader, instead of", "forfeit-leadership demo": "is now the leader, instead of",
+		"compact demo": "The history before revision", "compact demo --keep 999999999999": "There are only 9,112,404 revisions: nothing to compact",
 	} {
 		out, _, err := recordRun(t, s, nil, strings.Fields(args)...)
 		if err != nil || !strings.Contains(out, want) {
@@ -186,7 +186,7 @@ func TestMoveLeaderReportsThatTheLeaderHasResignedMeanwhile(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	contains(t, out, leader.Object.Name+" no longer leads")
+	contains(t, out, leader.Object.Name+" is no longer the leader")
 }
 
 func (c stateClient) HashKV(_ context.Context, revision int64) (etcd.HashKV, error) {

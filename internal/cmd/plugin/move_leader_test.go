@@ -31,7 +31,7 @@ func TestMoveLeaderGivesTheLeadToTheNamedMember(t *testing.T) {
 		if err != nil || got != m.Answer.Status.MemberID {
 			t.Errorf("%s: moved to %x, %v", m.Object.Name, got, err)
 		}
-		contains(t, out, m.Object.Name+" leads now, instead of "+names[0])
+		contains(t, out, m.Object.Name+" is now the leader, instead of "+names[0])
 	}
 }
 
@@ -40,7 +40,7 @@ func TestMoveLeaderToTheLeaderDoesNothing(t *testing.T) {
 	if err != nil || len(calls) > 0 {
 		t.Errorf("got %v after %q", err, calls)
 	}
-	contains(t, out, names[0]+" leads already: nothing to do")
+	contains(t, out, names[0]+" is already the leader: nothing to do")
 }
 
 func TestMoveLeaderRefusesAMemberThatCannotLead(t *testing.T) {

@@ -63,7 +63,7 @@ func TestTheRoleOnTheReferencePageIsEnough(t *testing.T) {
 		}
 		// This message is expected: a Role cannot allow reading nodes, which belong to no namespace.
 		out = strings.ReplaceAll(out, "cannot read the zones of the nodes: NodeList is forbidden: jane may not", "")
-		if strings.Contains(out, "may not read") || strings.Contains(out, "forbidden") {
+		if strings.Contains(out, "lack permission") || strings.Contains(out, "forbidden") {
 			t.Errorf("%v:\n%s", args, out)
 		}
 	}

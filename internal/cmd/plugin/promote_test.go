@@ -93,7 +93,7 @@ func TestPromoteFindsNewerDataAtItsOwnSite(t *testing.T) {
 	}
 	for name, st := range map[string]testEnv{"archive": withPoints(t, testEnv{state: demoState(1)}), "snapshot": withSnapshot()} {
 		out, isPromoted := promote(t, st, status, "")
-		if isPromoted || !strings.Contains(out, "has other data") || strings.Contains(out, "none") {
+		if isPromoted || !strings.Contains(out, "has diverging data") || strings.Contains(out, "none") {
 			t.Errorf("in its %s:\n%s", name, out)
 		}
 	}

@@ -96,7 +96,7 @@ func TestWrongSourcesAndFlagsChangeNothing(t *testing.T) {
 		"recover demo --from last-week":              `no EtcdSnapshot "last-week"`,
 		"recover demo --yes --valid-for 0":           "between 1s and 24h",
 		"recover demo --yes --valid-for 25h":         "between 1s and 24h",
-		"recover demo --cancel --force":              "--cancel withdraws whichever",
+		"recover demo --cancel --force":              "--cancel applies to whichever",
 		"recover demo --cancel --drill":              "--drill works on a copy",
 		"restore demo --cancel":                      "add --in-place",
 		"restore demo --in-place":                    `"from" not set`,

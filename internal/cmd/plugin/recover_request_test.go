@@ -117,26 +117,26 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		"an expected snapshot":       {lossEnv(onlySnapshot), yes + " --force --expect nightly", succeeds, "serves again", ""},
 		"a refusal after the record": {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest}, "not recover demo: the cluster is paused", ""},
 		"a brief refusal":            {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest, endsRequest}, "serves again", ""},
-		"a timeout":                  {lossEnv(nil), yes + " --timeout 2s", steps{acceptsRequest}, "Withdraw it with", lossToken},
+		"a timeout":                  {lossEnv(nil), yes + " --timeout 2s", steps{acceptsRequest}, "Cancel it with", lossToken},
 		"no operator":                {lossEnv(nil), yes + " --timeout 2s --valid-for 5m", nil, "until 5m after the operator", lossToken},
-		"replaced by somebody":       {lossEnv(nil), yes, steps{asks(earlierToken)}, "withdrawn or replaced", earlierToken},
+		"replaced by somebody":       {lossEnv(nil), yes, steps{asks(earlierToken)}, "cancelled or replaced", earlierToken},
 		"joined":                     {recovering(), yes, steps{endsRequest}, "serves again", ""},
 		"joined and refused":         {recovering().after(holdsRequest), yes, nil, "The request stays", lossToken},
 		"joined with another source": {recovering(), yes + " --from last-week", nil, "does not use last-week", lossToken},
-		"joined to force a snapshot": {recovering().after(namesNoData, onlySnapshot), yes + " --force", nil, "agree to the", lossToken},
+		"joined to force a snapshot": {recovering().after(namesNoData, onlySnapshot), yes + " --force", nil, "confirm the backup", lossToken},
 		"just after a withdrawal": {
 			recovering().after(withdrawn), yes, steps{endsRequest, newToken, acceptsRequest, endsRequest}, "serves again", "",
 		},
-		"canceled in time":            {earlier(), "restore demo --in-place --cancel", steps{endsRequest}, "withdrawn in time", ""},
-		"canceled without a spec":     {earlier().after(removesRequest), cancel, steps{endsRequest}, "withdrawn in time", ""},
-		"canceled before the record":  {lossEnv(asks(lossToken)), cancel, steps{observes}, "withdrawn in time", ""},
-		"two canceled":                {earlier().after(asks(earlierToken + "1")), cancel, steps{observes, endsRequest}, "withdrawn in time", ""},
+		"canceled in time":            {earlier(), "restore demo --in-place --cancel", steps{endsRequest}, "cancelled in time", ""},
+		"canceled without a spec":     {earlier().after(removesRequest), cancel, steps{endsRequest}, "cancelled in time", ""},
+		"canceled before the record":  {lossEnv(asks(lossToken)), cancel, steps{observes}, "cancelled in time", ""},
+		"two canceled":                {earlier().after(asks(earlierToken + "1")), cancel, steps{observes, endsRequest}, "cancelled in time", ""},
 		"canceled a moment too late":  {earlier(), cancel, steps{passesNoReturn}, "error: it is too late", earlierToken},
 		"canceled after the end":      {earlier().after(endsRequest), cancel, nil, "error: it is too late", ""},
-		"nothing to cancel":           {lossEnv(nil), cancel, nil, "has no request", ""},
-		"a second restore":            {earlier(), restore, steps{endsRequest, acceptsRequest, endsRequest}, "withdraws and replaces", ""},
+		"nothing to cancel":           {lossEnv(nil), cancel, nil, "has no pending or running request", ""},
+		"a second restore":            {earlier(), restore, steps{endsRequest, acceptsRequest, endsRequest}, "cancels and replaces", ""},
 		"a second restore too late":   {earlier(), restore, steps{passesNoReturn}, "the new restore was not requested", earlierToken},
-		"a restore during a recovery": {recovering(), restore, nil, "first withdraw it", lossToken},
+		"a restore during a recovery": {recovering(), restore, nil, "first cancel it", lossToken},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, c := tc.env.play(t, tc.line, tc.steps...)
@@ -169,13 +169,13 @@ func TestTheAdviceAfterThePointOfNoReturnIsAccepted(t *testing.T) {
 
 func TestAnUnansweredWithdrawalStaysAndIsNotCalledASuccess(t *testing.T) {
 	out, c := lossEnv(asks(lossToken)).after(acceptsRequest).play(t, "recover demo --cancel --timeout 2s")
-	if contains(t, out, "error: the operator has not answered", "unknown whether it was in time"); !c.Spec.Recovery.Cancel {
+	if contains(t, out, "error: the operator did not respond", "unknown whether it was in time"); !c.Spec.Recovery.Cancel {
 		t.Error("the withdrawal is gone")
 	}
 }
 
 func TestAWithdrawalAcceptsTheUsualValidity(t *testing.T) {
-	contains(t, lossEnv(nil).transcript(t, "recover demo --cancel --valid-for 30m"), "has no request")
+	contains(t, lossEnv(nil).transcript(t, "recover demo --cancel --valid-for 30m"), "has no pending or running request")
 }
 
 func TestARequestHasTheFlagsAndNothingOfAnEarlierOne(t *testing.T) {
@@ -192,8 +192,8 @@ func TestARequestHasTheFlagsAndNothingOfAnEarlierOne(t *testing.T) {
 // The cluster has a quota of 8 GiB.
 func TestOnlyTheDefaultTimesGrowWithTheQuota(t *testing.T) {
 	for flags, want := range map[string][]string{
-		"":                             {"has not ended after 1h40m0s", "until 120m after"},
-		"--timeout 2s --valid-for 30m": {"has not ended after 2s", "until 30m after"},
+		"":                             {"did not finish within 1h40m0s", "until 120m after"},
+		"--timeout 2s --valid-for 30m": {"did not finish within 2s", "until 30m after"},
 	} {
 		out, _ := lossEnv(nil).play(t, strings.TrimSpace("recover demo --yes "+flags))
 		contains(t, out, want...)
@@ -223,7 +223,7 @@ func TestARequestThatComesDuringTheSnapshotIsNotOverwritten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	contains(t, env.transcript(t, "restore demo --in-place --from last-week --apply"), "is saved as", "another request has come")
+	contains(t, env.transcript(t, "restore demo --in-place --from last-week --apply"), "is saved as", "another request has started")
 }
 
 func TestAnInterruptedCommandSaysThatTheRequestStays(t *testing.T) {
@@ -236,11 +236,11 @@ func TestAnInterruptedCommandSaysThatTheRequestStays(t *testing.T) {
 
 func TestStatusAndDoctorShowARequest(t *testing.T) {
 	for want, steps := range map[string][]operatorStep{
-		"waits: the operator has not answered yet": nil,
-		"waits: the new member fetches the data":   {acceptsRequest},
-		"runs: the new member fetches the data":    {acceptsRequest, passesNoReturn},
-		"has no effect: the cluster is paused":     {acceptsRequest, holdsRequest},
-		"has failed: it has expired":               {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
+		"pending: the operator has not answered yet": nil,
+		"pending: the new member fetches the data":   {acceptsRequest},
+		"runs: the new member fetches the data":      {acceptsRequest, passesNoReturn},
+		"has no effect: the cluster is paused":       {acceptsRequest, holdsRequest},
+		"has failed: it has expired":                 {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
 	} {
 		env := servingEnv("").after(asks(earlierToken)).after(steps...)
 		_, message, _ := strings.Cut(want, ": ")

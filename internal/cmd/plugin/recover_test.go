@@ -82,7 +82,7 @@ func TestARefusedRecoveryIsTakenBack(t *testing.T) {
 		}
 	}
 	_, err := env.run(t, "recover", "demo", "--yes")
-	if err == nil || !strings.Contains(err.Error(), "the operator does not recover demo: enough members have their data") {
+	if err == nil || !strings.Contains(err.Error(), "the operator refuses to recover demo: enough members have their data") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -158,7 +158,7 @@ func TestADrillSaysThatItsCopyMayBeLeft(t *testing.T) {
 		return errors.New("the API server is down")
 	}
 	out := env.transcript(t, "recover demo --drill")
-	if strings.Contains(out, "leaves no copy") || !strings.Contains(out, "delete EtcdCluster demo-drill") {
+	if strings.Contains(out, "left no copy") || !strings.Contains(out, "delete EtcdCluster demo-drill") {
 		t.Error(out)
 	}
 }
@@ -231,7 +231,7 @@ func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {
 			if !errors.Is(err, env.patchError) {
 				t.Errorf("the restore is not requested: %v", err)
 			}
-			contains(t, out, "No snapshot is taken", cause, "The present data stays on the old volumes")
+			contains(t, out, "No snapshot is taken", cause, "The current data stays on the old volumes")
 		})
 	}
 }

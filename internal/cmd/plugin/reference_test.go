@@ -31,7 +31,7 @@ func TestReferencePageIsUpToDate(t *testing.T) {
 	}
 }
 
-func TestEveryCommandListsRightsAndAnExample(t *testing.T) {
+func TestEveryCommandListsPermissionsAndAnExample(t *testing.T) {
 	for _, cmd := range verbs(Command(cli.NewSession(cli.Environment{}))) {
 		if cmd.Example == "" || cmd.Annotations[cli.PermissionsAnnotation] == "" {
 			t.Errorf("%s: example %q, rights %q", cmd.CommandPath(), cmd.Example, cmd.Annotations[cli.PermissionsAnnotation])
@@ -61,12 +61,12 @@ func pluginPage(root *cobra.Command) string {
 	for _, cmd := range all {
 		fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", path(cmd), anchor(cmd), cmd.Short)
 	}
-	b.WriteString("\n## Required rights\n\nThe commands need only these rights, in the API group of the operator unless another one " +
-		"is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n| Command | Rights |\n|---|---|\n")
+	b.WriteString("\n## Required permissions\n\nThe commands need only these RBAC permissions, in the operator's API group unless another one " +
+		"is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n| Command | Permissions |\n|---|---|\n")
 	for _, cmd := range all {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", path(cmd), cmd.Annotations[cli.PermissionsAnnotation])
 	}
-	b.WriteString("\nThe ClusterRoles `view` and `edit` of Kubernetes include the rights on the operator's kinds " +
+	b.WriteString("\nThe ClusterRoles `view` and `edit` of Kubernetes include the permissions on the operator's kinds " +
 		"(`rbac.aggregate` of the chart).\n\nThis Role has all that `status` and `doctor` read in the namespace of the cluster `demo`. Only " +
 		"the zones of the nodes need a ClusterRole, with `list` on `nodes`.\n\n```yaml\n" + readerRole + "```\n")
 	for _, cmd := range all {

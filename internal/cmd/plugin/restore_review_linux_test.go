@@ -26,7 +26,7 @@ func TestARecordedSpecNeedsConsentOnATerminal(t *testing.T) {
 			t.Errorf("%s, answer %q: created %t, %v\n%s", c.flags, c.answer, isCreated, err, out)
 		}
 		beforeQuestion, _, _ := strings.Cut(out, "[y/N]")
-		contains(t, beforeQuestion, "feature-gates: A=true", "Note: the point is revision")
+		contains(t, beforeQuestion, "feature-gates: A=true", "Note: the restore point is revision")
 	}
 }
 

@@ -68,7 +68,7 @@ func TestRestoreRejectsUnsuitableSnapshots(t *testing.T) {
 		"a failed verification": {func(o *v1alpha2.EtcdSnapshot) {
 			o.Status.Verification = &v1alpha2.SnapshotVerification{Message: "other keys"}
 			setVerified(o, metav1.ConditionFalse)
-		}, "copy --from now --apply", "the verification of now failed, its data is not the data that was saved: other keys; " +
+		}, "copy --from now --apply", "the verification of now failed, its data differs from what was saved: other keys; " +
 			"to restore it anyway, use its location: kubectl etcd -n default restore copy --from s3://backup/demo/now.db "},
 		"a missing snapshot": {nil, "copy --from then", `no EtcdSnapshot "then"`},
 		"an older etcd": {nil, "copy --from now --version 3.6.16",

@@ -38,7 +38,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 				return s.Schedule == "@daily" && s.TimeZone == "Europe/Berlin" && s.Retention.KeepLast == nil &&
 					s.Retention.KeepFor.Duration == 48*time.Hour && s.Verify.Period.Duration == 24*time.Hour
 			}},
-		"--keep 3":                    {nil, "needs times for its snapshots: add --every 30m", nil},
+		"--keep 3":                    {nil, "needs an interval or a cron expression: add --every 30m", nil},
 		"--every 1h --cron @daily":    {nil, "use either --every or --cron", nil},
 		"--every 1h":                  {[]client.Object{existing("a"), existing("b")}, "has several schedules: add --name a or --name b", nil},
 		"--every 1h --to s3://b/k":    {nil, "add --endpoint https://..., or --region for Amazon S3", nil},
@@ -95,7 +95,7 @@ func TestStatusSaysWhenTheFirstSnapshotComes(t *testing.T) {
 	}{
 		"soon":             {func(*v1alpha2.EtcdSnapshotSchedule) {}, "none yet; schedule nightly takes the first one in 29m"},
 		"now":              {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.Active = []string{"a"} }, "nightly is taking the first"},
-		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and tries again in 29m"},
+		"after a failure":  {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Status.ConsecutiveFailures = 1 }, "has failed, and retries in 29m"},
 		"never, suspended": {func(o *v1alpha2.EtcdSnapshotSchedule) { o.Spec.Suspend = true }, "Backup     none; take snapshots with: "},
 	} {
 		s := demoState(3)

@@ -94,9 +94,9 @@ func TestStatusUsesTLSIfTheUserMayReadTheCertificates(t *testing.T) {
 		"with the right to read the client certificate":          {true, nil, []string{"HEALTHY   3/3 members ready"}},
 		"without the right to read Secrets, which is not needed": {false, []string{"Secret"}, []string{"HEALTHY   3/3 members ready"}},
 		"without the right to read Secrets, which is needed": {true, []string{"Secret"},
-			[]string{"the members use TLS, and you may not read the certificates", "jane may not"}},
+			[]string{"the members use TLS, and you lack permission to read the certificates", "jane may not"}},
 		"without the right to read the CAs": {false, []string{"ConfigMap"},
-			[]string{"the members use TLS, and you may not read the certificates", "ConfigMap is forbidden"}},
+			[]string{"the members use TLS, and you lack permission to read the certificates", "ConfigMap is forbidden"}},
 		"without the right to read Pods": {true, []string{"PodList"}, []string{"cannot reach the members", "PodList"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestStatusUsesTLSIfTheUserMayReadTheCertificates(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			if len(c.forbidden) > 0 && strings.Contains(c.output[0], "may not") {
+			if len(c.forbidden) > 0 && strings.Contains(c.output[0], "lack permission") {
 				contains(t, out, "the rules cannot be evaluated: the members use TLS")
 			}
 		})
@@ -188,7 +188,7 @@ func TestErrorsOfCertificateRequests(t *testing.T) {
 			"Secret demo-client-shop already exists"},
 		"the operator refuses": {auto, func(st *testEnv) {
 			st.onCreateSecret = func(s *corev1.Secret) { s.Annotations[v1alpha2.AnnotationCertificateRefused] = "because" }
-		}, nil, "the operator rejects the request of Secret demo-client-shop: because"},
+		}, nil, "the operator rejected the request in Secret demo-client-shop: because"},
 		"the operator does nothing": {auto, nil, []string{"demo", "shop", "--timeout=0s"},
 			"within 0s: TLSReady is False, SecretMissing: Secret x"},
 		"the name of a member": {nil, nil, []string{"demo-7x2kb", "shop"}, "demo-7x2kb is a member: use the name of its cluster, demo"},

@@ -40,7 +40,7 @@ func TestSupportBundleHasNoSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, out, "explain.txt", "logs/", "metrics/", "Read it before you pass it on")
+	contains(t, out, "explain.txt", "logs/", "metrics/", "Review it before sharing")
 	files := unpack(t, file)
 	var all strings.Builder
 	for name, content := range files {

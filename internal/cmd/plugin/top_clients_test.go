@@ -139,7 +139,7 @@ func TestTopSaysIfItHasReadOnlyAPartOfALog(t *testing.T) {
 }
 
 func TestTopFailsWithoutAnyLog(t *testing.T) {
-	for want, failure := range map[string]error{"needs the right to get pods/log": errMayNot, "no route": errors.New("no route")} {
+	for want, failure := range map[string]error{"needs permission to get pods/log": errMayNot, "no route": errors.New("no route")} {
 		env := testEnv{state: demoState(3), readLog: func(*corev1.Pod, *corev1.PodLogOptions) ([]byte, error) { return nil, failure }}
 		if out, err := env.run(t, "top", "demo", "--clients"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s\n%s", err, want, out)

@@ -42,7 +42,7 @@ func TestTopNamesTheCPU(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, out, "the durations of "+s.Members[2].Object.Name, "--clients")
+	contains(t, out, "the latencies of "+s.Members[2].Object.Name, "--clients")
 	load := maintain.ClusterLoad{Members: []maintain.MemberLoad{{CPUMillicores: 98, CPULimitMillicores: 100, LacksCPU: "CPULimit"}}}
 	contains(t, load.Text(ui.Page{}), "98m/100m", "spec.resources.limits.cpu")
 }

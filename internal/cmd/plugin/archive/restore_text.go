@@ -26,8 +26,9 @@ var outcomeTexts = [numOutcomes]struct {
 }
 
 func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
+	asOf := fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.archived.Time), r.archived.Revision, r.archived.Timeline)
 	text := p.CommandField("Restore", fmt.Sprintf("%s in %s", r.keys, r.name), ui.Plain) +
-		p.Field("As of", fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.archived.Time), r.archived.Revision, r.archived.Timeline), ui.Plain) +
+		p.Field("As of", asOf, ui.Plain) +
 		r.groupsText(p, d.groups)
 	if d.equal > 0 {
 		text += p.Field("Unchanged", ui.Plural(d.equal, "key"), ui.Plain)

@@ -30,8 +30,8 @@ func TestTimesAreReadAsPeopleTypeThem(t *testing.T) {
 			"", "ago", "10", "0", "48211", "+10m", "in 10m", "1 month ago", "1 30m ago", "25:00", "2026-02-30", "12/11/2026", "soon",
 			"0001-01-01T00:00:00Z", "2026-12-114:30",
 		},
-		"unknown zone PST":    {"14:30 PST", "Sun Dec 27 14:30:00 PST 2026"},
-		"clocks were changed": {"2026-10-25 02:30", "2026-03-29 02:30"},
+		"unknown zone PST":       {"14:30 PST", "Sun Dec 27 14:30:00 PST 2026"},
+		"daylight saving change": {"2026-10-25 02:30", "2026-03-29 02:30"},
 	} {
 		for _, text := range texts {
 			if at, err := ParseTime(text, now); !strings.Contains(fmt.Sprint(at.Format(time.RFC3339Nano), err), want) {

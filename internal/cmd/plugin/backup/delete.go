@@ -36,8 +36,9 @@ func deleteCommand(s *cli.Session) *cobra.Command {
 		Long: `Delete a snapshot. The stored data stays where it is, unless you add --with-data.
 
 Without --yes, the command says what it would delete, and fails.`,
-		Example:           `  kubectl etcd snapshot delete nightly-20261121-020000 --with-data --yes`,
-		Annotations:       cli.RequiresPermissions("`get` and `delete` on `etcdsnapshots`; with `--with-data` or `deletionProtection` also `patch`"),
+		Example: `  kubectl etcd snapshot delete nightly-20261121-020000 --with-data --yes`,
+		Annotations: cli.RequiresPermissions("`get` and `delete` on `etcdsnapshots`; " +
+			"with `--with-data` or `deletionProtection` also `patch`"),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: CompleteSnapshot(s),
 		RunE: func(cmd *cobra.Command, args []string) error {

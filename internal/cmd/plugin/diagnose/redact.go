@@ -58,7 +58,8 @@ func redactUnrelatedPod(pod *corev1.Pod) {
 	}
 }
 
-// redactFlags redacts the values of etcd flags that may come from spec.extraArgs. An outdated Pod may have flags that the spec no longer has.
+// redactFlags redacts the values of etcd flags that may come from spec.extraArgs. An outdated Pod may have flags that the spec no longer
+// has.
 func redactFlags(pod *corev1.Pod) {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		for _, words := range [][]string{c.Command, c.Args} {

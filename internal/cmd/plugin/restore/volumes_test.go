@@ -23,7 +23,7 @@ func TestTheChoiceOfVolumesSaysWhoUsesThem(t *testing.T) {
 		{ObjectMeta: metav1.ObjectMeta{Name: "b"}},
 		{ObjectMeta: metav1.ObjectMeta{Name: "c", OwnerReferences: []metav1.OwnerReference{{Controller: new(true)}}}},
 	}, "demo")
-	for member, use := range map[string]string{"a": "not in use", "b": "orphaned members", "c": "the present cluster"} {
+	for member, use := range map[string]string{"a": "not in use", "b": "orphaned members", "c": "the current cluster"} {
 		if want := use + ": --from volume/data-" + member; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q in: %v", want, err)
 		}

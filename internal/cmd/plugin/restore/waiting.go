@@ -94,7 +94,8 @@ func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
 	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
 }
 
-// setInitialData records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started meanwhile.
+// setInitialData records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started
+// meanwhile.
 func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c := &v1alpha2.EtcdCluster{}

@@ -22,7 +22,7 @@ func TestStatusAndDoctorShowAJoin(t *testing.T) {
 	}}
 	text := Recorded(c, time.Time{}).Text(ui.Page{})
 	for _, want := range []string{
-		"DEGRADED", "no learner follows", "quorum 2 of 3, 0 may fail", "in the stage Learn", "c (voter) at http://c:2379: not healthy",
+		"DEGRADED", "no healthy learner", "quorum 2 of 3, 0 may fail", "in stage Learn", "c (voter) at http://c:2379: not healthy",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, text)
