@@ -158,7 +158,8 @@ func TestMaintenanceCommands(t *testing.T) {
 	for args, want := range map[string]string{
 		"members demo": "PEER URL", "alarm list demo": "NOSPACE on " + s.Members[0].Object.Name, "alarm disarm demo": "Alarms disarmed: 1",
 		"move-leader demo": "is now the leader, instead of", "forfeit-leadership demo": "is now the leader, instead of",
-		"compact demo": "The history before revision", "compact demo --keep 999999999999": "There are only 9,112,404 revisions: nothing to compact",
+		"compact demo":                     "The history before revision",
+		"compact demo --keep 999999999999": "There are only 9,112,404 revisions: nothing to compact",
 	} {
 		out, _, err := recordRun(t, s, nil, strings.Fields(args)...)
 		if err != nil || !strings.Contains(out, want) {

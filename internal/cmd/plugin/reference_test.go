@@ -61,8 +61,9 @@ func pluginPage(root *cobra.Command) string {
 	for _, cmd := range all {
 		fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", path(cmd), anchor(cmd), cmd.Short)
 	}
-	b.WriteString("\n## Required permissions\n\nThe commands need only these RBAC permissions, in the operator's API group unless another one " +
-		"is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n| Command | Permissions |\n|---|---|\n")
+	b.WriteString("\n## Required permissions\n\nThe commands need only these RBAC permissions, in the operator's API group " +
+		"unless another one is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n" +
+		"| Command | Permissions |\n|---|---|\n")
 	for _, cmd := range all {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", path(cmd), cmd.Annotations[cli.PermissionsAnnotation])
 	}

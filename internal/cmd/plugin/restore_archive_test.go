@@ -137,7 +137,7 @@ func TestAPlanNamesOrRefusesPlainObjectsAtALocationWithKeys(t *testing.T) {
 		t.Errorf("with the location of the schedule: got %v, want a refusal", err)
 	}
 	_, err = st.run(t, strings.Fields("restore other --from nightly --require-encryption")...)
-	if err == nil || !strings.Contains(err.Error(), "belongs to a location") {
+	if err == nil || !strings.Contains(err.Error(), "needs a location") {
 		t.Errorf("with an EtcdSnapshot, the flag would have no effect: %v", err)
 	}
 }

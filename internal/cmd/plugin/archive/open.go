@@ -31,9 +31,9 @@ import (
 // ErrNoAccess means that the plugin lacks credentials or connectivity. The operator's Pods may still be able to read the archive.
 var ErrNoAccess = errors.New("this machine cannot read the archive")
 
-// localCredentials is the environment variable that makes the plugin use the user's own credentials. It is opt-in, because
+// localCredentialsEnv is the environment variable that makes the plugin use the user's own credentials. It is opt-in, because
 // anyone who can edit a schedule controls the endpoint that receives them.
-const localCredentials = "KUBECTL_ETCD_LOCAL_CREDENTIALS" //nolint:gosec // the name of a variable
+const localCredentialsEnv = "KUBECTL_ETCD_LOCAL_CREDENTIALS" //nolint:gosec // the name of a variable
 
 // googleKeyFile is the variable with the path of a key, as Google's tools know it.
 const googleKeyFile = "GOOGLE_APPLICATION_CREDENTIALS"
@@ -128,11 +128,11 @@ func (o opener) keys(ctx context.Context) (keys encryption.Keys, err error) {
 }
 
 func (o opener) access(ctx context.Context) (access store.Access, err error) {
-	login, err := o.login(ctx)
+	credentials, err := o.credentials(ctx)
 	if err != nil {
 		return access, err
 	}
-	access.Secret = func(key string) string { return string(login[key]) }
+	access.Secret = func(key string) string { return string(credentials[key]) }
 	if secret, key := task.CABundleOf(o.at); secret != nil {
 		data, err := o.secret(ctx, secret.Name)
 		if err != nil {
@@ -146,20 +146,20 @@ func (o opener) access(ctx context.Context) (access store.Access, err error) {
 	return access, nil
 }
 
-func hasLocalLogin(s *cli.Session) bool {
-	isSet, _ := strconv.ParseBool(s.Getenv(localCredentials))
+func usesLocalCredentials(s *cli.Session) bool {
+	isSet, _ := strconv.ParseBool(s.Getenv(localCredentialsEnv))
 	return isSet
 }
 
-func (o opener) login(ctx context.Context) (map[string][]byte, error) {
-	if hasLocalLogin(o.Session) {
-		return o.localLogin()
+func (o opener) credentials(ctx context.Context) (map[string][]byte, error) {
+	if usesLocalCredentials(o.Session) {
+		return o.credentialsFromEnv()
 	}
 	if ref := task.CredentialsOf(o.at); ref != nil {
 		return o.secret(ctx, ref.Name)
 	}
 	return nil, fmt.Errorf("%w: %s names no Secret with credentials, and only Pods have a workload identity. To use your own, set %s=true "+
-		"and %s", ErrNoAccess, task.URI(o.at), localCredentials, o.variables())
+		"and %s", ErrNoAccess, task.URI(o.at), localCredentialsEnv, o.variables())
 }
 
 func (o opener) variables() string {
@@ -172,27 +172,27 @@ func (o opener) variables() string {
 	return task.S3AccessKey + " with " + task.S3SecretKey
 }
 
-func (o opener) localLogin() (map[string][]byte, error) {
-	login := map[string][]byte{}
+func (o opener) credentialsFromEnv() (map[string][]byte, error) {
+	credentials := map[string][]byte{}
 	for _, key := range []string{task.S3AccessKey, task.S3SecretKey, task.S3SessionToken, task.AzureKey, task.AzureSASToken} {
-		login[key] = []byte(o.Getenv(key))
+		credentials[key] = []byte(o.Getenv(key))
 	}
-	isSet := len(login[task.S3AccessKey]) > 0 && len(login[task.S3SecretKey]) > 0
+	isSet := len(credentials[task.S3AccessKey]) > 0 && len(credentials[task.S3SecretKey]) > 0
 	switch {
 	case o.at.Azure != nil:
-		isSet = len(login[task.AzureKey])+len(login[task.AzureSASToken]) > 0
+		isSet = len(credentials[task.AzureKey])+len(credentials[task.AzureSASToken]) > 0
 	case o.at.GCS != nil:
 		key, err := os.ReadFile(o.Getenv(googleKeyFile))
 		if err != nil {
 			return nil, fmt.Errorf("read the file in %s: %w", googleKeyFile, err)
 		}
-		login[task.GoogleKey] = key
+		credentials[task.GoogleKey] = key
 		isSet = true
 	}
 	if !isSet {
-		return nil, fmt.Errorf("%s needs %s", localCredentials, o.variables())
+		return nil, fmt.Errorf("%s needs %s", localCredentialsEnv, o.variables())
 	}
-	return login, nil
+	return credentials, nil
 }
 
 // forward sets access.Dial if the store is a Service. Its connections are closed when ctx is done.

@@ -36,7 +36,7 @@ func TestTheCredentialsOfThisMachineAreUsedOnlyOnRequest(t *testing.T) {
 	if err := open(); !errors.Is(err, ErrNoAccess) || !strings.Contains(err.Error(), task.AzureSASToken) || sent != "" {
 		t.Errorf("sent %q: %v", sent, err)
 	}
-	variables[localCredentials] = "true"
+	variables[localCredentialsEnv] = "true"
 	if err := open(); err != nil || sent != "mine in a Pod: false" {
 		t.Errorf("sent %q: %v", sent, err)
 	}

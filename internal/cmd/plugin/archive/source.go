@@ -70,7 +70,7 @@ func (s *source) find(ctx context.Context, arg string) (err error) {
 	} else if s.schedule != "" {
 		return errors.New("use either --schedule or the URL of an archive")
 	}
-	if before == nil && hasLocalLogin(s.Session) {
+	if before == nil && usesLocalCredentials(s.Session) {
 		before = placeholderCredentials()
 	}
 	s.at, err = s.location.Parse(arg, before)

@@ -31,7 +31,7 @@ func TestEveryStoreAcceptsLocalCredentials(t *testing.T) {
 			}
 			return ""
 		}
-		credentials, err := o.localLogin()
+		credentials, err := o.credentialsFromEnv()
 		if err != nil {
 			t.Fatalf("the variables in the help and in opener.variables are not enough for %s: %v", s.Field, err)
 		}

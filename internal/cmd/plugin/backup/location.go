@@ -28,15 +28,15 @@ type LocationFlags struct {
 func (p *LocationFlags) AddFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&p.endpoint, "endpoint", "",
-		"URL of the store or of Azure's storage account, such as https://s3.example.com:9000 (default: Amazon S3 in --region, or Google's)")
+		"Object store or Azure storage account URL, such as https://s3.example.com:9000 (default: Amazon S3 in --region, or Google's)")
 	flags.StringVar(&p.region, "region", "", "Region of the bucket (default: the store is queried for it)")
 	flags.StringVar(&p.credentials, "credentials", "",
 		"Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_KEY, or key.json (default for S3: the Pod's identity)")
 	flags.StringVar(&p.ca, "ca", "", "Secret whose ca.crt is trusted instead of the system's CAs; NAME/KEY for another key")
-	flags.StringVar(&p.serviceAccount, "service-account", "", "ServiceAccount whose identity in the cloud is used")
+	flags.StringVar(&p.serviceAccount, "service-account", "", "ServiceAccount for cloud workload identity")
 	flags.StringVar(&p.identity, "identity", "",
 		"Workload identity of --service-account: TENANT-ID/CLIENT-ID for Azure, the provider for Google")
-	flags.StringVar(&p.encryption, "encryption", "", "Secret with private keys of age in keys.txt, to encrypt and decrypt")
+	flags.StringVar(&p.encryption, "encryption", "", "Secret with age private keys in keys.txt, to encrypt and decrypt")
 	flags.BoolVar(&p.requireEncryption, "require-encryption", false, "Refuse to restore snapshots and changes that are not encrypted")
 	flags.BoolVar(&p.pathStyle, "path-style", false,
 		"Put the bucket into the path of the URL instead of the host name (default: true, except for Amazon S3)")
@@ -51,7 +51,7 @@ func IsLocation(text string) bool { return strings.Contains(text, "://") }
 // CheckUnused returns an error if flags for a store are set. Callers use it when the command names no location.
 func (p *LocationFlags) CheckUnused() error {
 	if p.requireEncryption {
-		return errors.New("--require-encryption belongs to a location: use it with one such as s3://bucket/key, and with --encryption")
+		return errors.New("--require-encryption needs a location: use it with one such as s3://bucket/key, and with --encryption")
 	}
 	return p.CheckNoStore()
 }
@@ -62,7 +62,7 @@ func (p *LocationFlags) RequiresEncryption() bool { return p.requireEncryption }
 // CheckNoStore is like CheckUnused, for callers that apply --require-encryption to a location from elsewhere.
 func (p *LocationFlags) CheckNoStore() error {
 	if p.encryption != "" {
-		return errors.New("--encryption belongs to a location: use it with one such as s3://bucket/key or pvc://claim/directory")
+		return errors.New("--encryption needs a location: use it with one such as s3://bucket/key or pvc://claim/directory")
 	}
 	return p.checkNoBucket()
 }
@@ -79,24 +79,25 @@ func (p *LocationFlags) checkNoBucket() error {
 // Fields whose flags are not given keep the values that they have in before.
 func (p *LocationFlags) Parse(uri string, before *v1alpha2.SnapshotLocation) (v1alpha2.SnapshotLocation, error) {
 	scheme, rest, _ := strings.Cut(uri, "://")
-	first, below, _ := strings.Cut(rest, "/")
+	bucket, path, _ := strings.Cut(rest, "/")
 	before = cmp.Or(before.DeepCopy(), &v1alpha2.SnapshotLocation{})
 	at := v1alpha2.SnapshotLocation{EncryptionSecretRef: before.EncryptionSecretRef, RequireEncryption: before.RequireEncryption}
-	switch scheme = strings.ToLower(scheme); {
-	case first != "" && scheme == "pvc":
-		at.PVC = &v1alpha2.PVCLocation{ClaimName: first, SubPath: below}
-	case first != "" && scheme == "s3":
+	scheme = strings.ToLower(scheme)
+	switch {
+	case bucket != "" && scheme == "pvc":
+		at.PVC = &v1alpha2.PVCLocation{ClaimName: bucket, SubPath: path}
+	case bucket != "" && scheme == "s3":
 		at.S3 = cmp.Or(before.S3, &v1alpha2.S3Location{})
-		at.S3.Bucket = first
-		at.S3.Key = below
-	case first != "" && scheme == "az":
+		at.S3.Bucket = bucket
+		at.S3.Key = path
+	case bucket != "" && scheme == "az":
 		at.Azure = cmp.Or(before.Azure, &v1alpha2.AzureLocation{})
-		at.Azure.Container = first
-		at.Azure.Key = below
-	case first != "" && scheme == "gs":
+		at.Azure.Container = bucket
+		at.Azure.Key = path
+	case bucket != "" && scheme == "gs":
 		at.GCS = cmp.Or(before.GCS, &v1alpha2.GCSLocation{})
-		at.GCS.Bucket = first
-		at.GCS.Key = below
+		at.GCS.Bucket = bucket
+		at.GCS.Key = path
 	default:
 		return at, fmt.Errorf("%q is not a location: use s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or "+
 			"pvc://claim/directory", uri)
@@ -170,21 +171,28 @@ func (p *LocationFlags) applyToCloud(at v1alpha2.SnapshotLocation) error {
 	if identity == "" {
 		secret = cmp.Or(secret, task.CredentialsOf(at))
 	}
-	if (secret == nil) == (identity == "") || (account == "") != (identity == "") {
+	hasOneMethod := (secret != nil) != (identity != "")
+	identityIncomplete := (account != "") != (identity != "")
+	if !hasOneMethod || identityIncomplete {
 		return fmt.Errorf("%s needs either --credentials, or --service-account with --identity", task.URI(at))
 	}
 	if gcs := at.GCS; gcs != nil {
-		if gcs.CredentialsSecretRef, gcs.WorkloadIdentity = secret, nil; secret == nil {
+		gcs.CredentialsSecretRef = secret
+		gcs.WorkloadIdentity = nil
+		if secret == nil {
 			gcs.WorkloadIdentity = &v1alpha2.GoogleIdentity{ServiceAccountName: account, Provider: identity}
 		}
 		setGiven(p, "endpoint", &gcs.Endpoint, p.endpoint)
 		return nil
 	}
-	if at.Azure.CredentialsSecretRef, at.Azure.WorkloadIdentity = secret, nil; secret == nil {
+	at.Azure.CredentialsSecretRef = secret
+	at.Azure.WorkloadIdentity = nil
+	if secret == nil {
 		tenant, client, _ := strings.Cut(identity, "/")
 		at.Azure.WorkloadIdentity = &v1alpha2.AzureIdentity{ServiceAccountName: account, TenantID: tenant, ClientID: client}
 	}
-	if setGiven(p, "endpoint", &at.Azure.Endpoint, p.endpoint); at.Azure.Endpoint == "" {
+	setGiven(p, "endpoint", &at.Azure.Endpoint, p.endpoint)
+	if at.Azure.Endpoint == "" {
 		return errors.New("the storage account is missing: add --endpoint https://ACCOUNT.blob.core.windows.net")
 	}
 	return nil
@@ -208,7 +216,7 @@ func (p *LocationFlags) applyToS3(at *v1alpha2.S3Location) error {
 	case ca == "" && p.ca != "":
 		return fmt.Errorf("--ca %s names no Secret: use NAME or NAME/KEY", p.ca)
 	case at.Endpoint == "" && at.Region == "":
-		return errors.New("the address of the S3 store is missing: add --endpoint https://..., or --region for Amazon S3")
+		return errors.New("the S3 endpoint is missing: add --endpoint https://..., or --region for Amazon S3")
 	case at.Endpoint == "":
 		at.Endpoint = amazonEndpoint(at.Region)
 	}

@@ -30,13 +30,13 @@ func saveCommand(s *cli.Session) *cobra.Command {
 port forwarding of the API server. The command verifies etcd's checksum, and the file appears only when it is
 complete. You can restore it with "etcdutl snapshot restore".
 
-If the connection is too slow for the writes of the cluster, the command stops before the database of the member
+If the connection is too slow for the cluster's write rate, the command aborts before the member's database
 reaches its quota.
 
 With --member, the data comes from that member, even without a quorum. It may then lack acknowledged writes. etcd checks
-passwords only with a quorum, so this does not work with a login by password.
+passwords only with a quorum, so this does not work with password authentication.
 
-The file has all keys and values unencrypted. Only you can read it.`,
+The file contains all keys and values unencrypted. Only you can read it.`,
 		Example:     `  kubectl etcd snapshot save demo demo.db`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions),
 		Args:        cobra.ExactArgs(2),
@@ -84,14 +84,14 @@ func checkOverwrite(file string, force bool) error {
 	return nil
 }
 
-// saveFromMember saves the data of a member that answers, whether it is healthy or not.
+// saveFromMember saves the data of a member that responds, whether it is healthy or not.
 func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, name, file string, force bool) error {
 	m := o.State.Find(name)
 	switch {
 	case m == nil:
 		return o.NotAMember(name)
 	case m.Answer.Status == nil || m.Answer.Client == nil:
-		return fmt.Errorf("%s does not answer: see kubectl etcd status %s", name, o.Cluster.Name)
+		return fmt.Errorf("%s is unreachable: see kubectl etcd status %s", name, o.Cluster.Name)
 	case !slices.Contains(o.UsableVoters(), m):
 		fmt.Fprintf(s.ErrOut, "warning: %s is not a healthy voter, so its data may lack acknowledged writes\n", name)
 	}
@@ -119,8 +119,8 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 		return fmt.Errorf("no member of %[1]s is healthy enough for a snapshot: see kubectl etcd status %[1]s. To save the data of a "+
 			"member anyway: kubectl etcd snapshot save %[1]s FILE --member MEMBER", o.Cluster.Name)
 	}
-	ctx, end := context.WithCancelCause(ctx) // ends the stream
-	defer end(nil)
+	ctx, abort := context.WithCancelCause(ctx) // closes the stream
+	defer abort(nil)
 	var refusals []error
 	for _, m := range from {
 		data, size, err := s.Stream(ctx, m.Answer.Client)
@@ -128,7 +128,7 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 			refusals = append(refusals, fmt.Errorf("request a snapshot from %s: %w", m.Object.Name, err))
 			continue
 		}
-		go watchFreeSpace(ctx, s, m, quotaOf(o, m.Object.Name), end)
+		go watchFreeSpace(ctx, s, m, quotaOf(o, m.Object.Name), abort)
 		return writeFile(ctx, s, m.Object.Name, data, size, file, force)
 	}
 	return errors.Join(refusals...)

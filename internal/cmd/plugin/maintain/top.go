@@ -97,8 +97,8 @@ func topCommand(s *cli.Session) *cobra.Command {
   kubectl etcd top demo -o json
   kubectl etcd top demo --keys --depth 3
   kubectl etcd top demo --clients --since 1h`,
-		Annotations: cli.RequiresPermissions(cli.ReadPermissions + ". With `--clients`: `get` on `etcdclusters` and core `pods/log`, and `list` on " +
-			"core `pods`, in all namespaces to name clients there"),
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + ". With `--clients`: `get` on `etcdclusters` and core `pods/log`, and " +
+			"`list` on core `pods`, in all namespaces to name clients there"),
 		Args: cobra.ExactArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch err := f.check(cmd); {

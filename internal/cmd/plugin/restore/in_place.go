@@ -114,7 +114,8 @@ func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
 	case active != nil && !observe.CanCancel(active):
 		return false, tooLate(c)
 	case !isRestore(current.Token):
-		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s", requestName(current), cancelCommand(c.Name, current.Token))
+		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s",
+			requestName(current), cancelCommand(c.Name, current.Token))
 	}
 	plan.notes = append(plan.notes, "this restore cancels and replaces the "+requestName(current))
 	return true, nil

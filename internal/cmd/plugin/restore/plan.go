@@ -170,7 +170,8 @@ func (plan *recoveryPlan) oldDataText(p ui.Page) string {
 			"storage.replacedVolumeTTLSeconds is 0"+plan.safetySnapshotNote, ui.Yellow) + p.Field("Undo", "only from a snapshot", ui.Yellow)
 	}
 	return p.Field("Old data", "all members stop, and new ones replace them. The current data stays on the old volumes for "+
-		ui.Seconds(retentionSeconds(c))+plan.safetySnapshotNote, ui.Plain) + p.CommandField("Undo", restoreCommandLine(c.Name, previousData), ui.Plain)
+		ui.Seconds(retentionSeconds(c))+plan.safetySnapshotNote, ui.Plain) +
+		p.CommandField("Undo", restoreCommandLine(c.Name, previousData), ui.Plain)
 }
 
 func (plan *recoveryPlan) memoryText(p ui.Page) string {

@@ -37,11 +37,11 @@ func promoteCommand(s *cli.Session) *cobra.Command {
 	r := &promoteRequest{Session: s}
 	cmd := &cobra.Command{
 		Use:   "promote STANDBY",
-		Short: "Make a standby serve",
-		Long: `Make a standby serve, with all that it can still get from the archive. This cannot be undone.
+		Short: "Promote a standby, for a switchover or failover",
+		Long: `Promote a standby. It applies what is left in the archive, and starts serving clients. This cannot be undone.
 
-For a planned switch, pause the primary first. Its archive then gets an end record, which proves that no write is lost.
-Without that record, or if another timeline is newer, the command only says what may be lost, unless you add --force.
+For a switchover, pause the primary first. Its archive then gets an end record, which proves that no write is lost.
+Without that record, or if another timeline is newer, the command only shows the possible data loss, unless you add --force.
 It cannot stop the primary.
 
 The spec stays as it is, so the manifest of the standby remains valid. Users and passwords stay as on the primary.`,
@@ -65,18 +65,18 @@ The spec stays as it is, so the manifest of the standby remains valid. Users and
 		},
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&r.force, "force", false, "Promote without proof that no write is lost, and give up the writes that the standby lacks")
+	flags.BoolVar(&r.force, "force", false, "Promote without proof that no write is lost, and discard the writes that the standby lacks")
 	s.DryRunFlag(cmd)
-	flags.StringVar(&r.overwrite, "overwrite", "", "Replace the primary's access by spec.auth and its Secrets: the password of root, or all")
+	flags.StringVar(&r.overwrite, "overwrite", "", "Apply spec.auth over the primary's auth data: root (only the root password) or all")
 	r.timeout.Duration = 10 * time.Minute
 	flags.Var(&r.timeout, "timeout", "How long to wait until the cluster serves"+growsWithQuota)
 	return cmd
 }
 
-// promotion is what a promotion would give.
+// promotion is the expected result of a promotion.
 type promotion struct {
 	v1alpha2.StandbyStatus
-	unchecked []string // the places in which newer data could not be looked for
+	unchecked []string // the backups that could not be checked for newer data
 	overwrite v1alpha2.Overwrite
 }
 
@@ -88,15 +88,15 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	p := promotion{StandbyStatus: *cmp.Or(c.Status.Standby, &v1alpha2.StandbyStatus{}).DeepCopy()}
 	switch {
 	case c.Status.Promotion != nil:
-		return fmt.Errorf("%[1]s is promoted already: see kubectl etcd status %[1]s", c.Name)
+		return fmt.Errorf("%[1]s is already promoted: see kubectl etcd status %[1]s", c.Name)
 	case !resource.IsStandby(c):
-		return fmt.Errorf("%[1]s is no standby: see kubectl etcd status %[1]s", c.Name)
+		return fmt.Errorf("%[1]s is not a standby: see kubectl etcd status %[1]s", c.Name)
 	case p.Reached == nil:
 		return fmt.Errorf("%s has no data yet: %s", c.Name, cmp.Or(p.Message, "the operator has not reported on it"))
 	case p.Comparison == nil:
 		return fmt.Errorf("the operator is older than this plugin: to promote %s, remove spec.standby from its manifest", c.Name)
 	}
-	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status stands still without the operator
+	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status is stale if the operator is down
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
 	ofSpec := plan.Standby{Wanted: true, Unsecured: !resource.CanSecure(c), Paused: remote.DesiredMembers(c) == 0}
 	p.Comparison.Obstacle = cmp.Or(ofSpec.Unfit(), p.Comparison.Obstacle)
@@ -130,7 +130,7 @@ func (r *promoteRequest) refusal(p promotion) error {
 	case r.force:
 		return nil
 	case len(p.Comparison.Newer) > 0:
-		return fmt.Errorf("%s lacks the data of a newer timeline, so nothing was changed. Restore that one instead; to give it up, %s",
+		return fmt.Errorf("%s lacks the data of a newer timeline, so nothing was changed. Restore that one instead; to discard it, %s",
 			name, force)
 	case p.Ended:
 		return nil
@@ -142,14 +142,14 @@ func (r *promoteRequest) refusal(p promotion) error {
 	return fmt.Errorf("%s has no recent end record of its primary, so nothing was changed. %s, %s", name, advice, force)
 }
 
-// submit changes only annotations. Their values have the UID, so they do nothing to a cluster that has replaced c meanwhile.
+// submit requests the promotion with annotations. They contain the UID, so they have no effect if c was recreated meanwhile.
 func (r *promoteRequest) submit(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	asked := c.DeepCopy()
-	metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
+	annotated := c.DeepCopy()
+	metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
 	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
-		metav1.SetMetaDataAnnotation(&asked.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
+		metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationOverwriteAccess, resource.OverwriteRequest(c, what))
 	}
-	if err := r.kube.Patch(ctx, asked, client.MergeFrom(c), cli.FieldOwner); err != nil {
+	if err := r.kube.Patch(ctx, annotated, client.MergeFrom(c), cli.FieldOwner); err != nil {
 		return fmt.Errorf("promote %s: %w", c.Name, err)
 	}
 	return nil
@@ -182,7 +182,7 @@ func (p promotion) text(page ui.Page) string {
 		field("Access", access, ui.Plain)
 	}
 	if !p.Ended {
-		field("Warning", "the primary may still run: keep its clients away, or both clusters take writes", ui.Yellow)
+		field("Warning", "risk of split brain: the primary may still be running. Keep clients away from it", ui.Yellow)
 	}
 	return out.String() + "\n"
 }
@@ -220,7 +220,7 @@ func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) er
 	case errors.Is(err, errRequestRemoved):
 		return err
 	case err != nil:
-		return fmt.Errorf("%w\nThe promotion goes on. Follow it with: kubectl etcd status %s -w", err, r.key.Name)
+		return fmt.Errorf("%w\nThe promotion continues. Follow it with: kubectl etcd status %s -w", err, r.key.Name)
 	}
 	return r.Fprintf(r.Out, "%s serves, %s after the request. Its data: %s.\n"+
 		"Its manifest stays valid. Once the former primary is gone, remove spec.standby and spec.bootstrap.\n",

@@ -48,8 +48,8 @@ operator's rules give a different decision than the operator last reported. "kub
   kubectl etcd status demo -w
   kubectl etcd status -A
   kubectl etcd status demo -o json | jq .health`,
-		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, or for completion, `list` on `etcdclusters`. To show when the " +
-			"first snapshot is due, `list` on `etcdsnapshotschedules`"),
+		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, or for completion, `list` on `etcdclusters`. " +
+			"To show when the first snapshot is due, `list` on `etcdsnapshotschedules`"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
