@@ -15,13 +15,13 @@ import (
 )
 
 // addArchive adds a point of an archive to the sources of a recovery. Its name has the host only if another store has the same URI.
-func (s *State) addArchive(at v1alpha2.SnapshotLocation, until v1alpha2.ArchiveTarget) *RecoverySource {
+func (ro *RecoveryObserver) addArchive(at v1alpha2.SnapshotLocation, until v1alpha2.ArchiveTarget) *RecoverySource {
 	at = task.FolderOf(task.Source(at))
 	name := task.URI(at)
-	if slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name }) {
+	if slices.ContainsFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name }) {
 		name = ArchiveNameWithHost(at)
 	}
-	return s.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
+	return ro.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
 }
 
 // ArchiveNameWithHost returns the name of an archive whose prefix another store has too.
@@ -30,49 +30,49 @@ func ArchiveNameWithHost(folder v1alpha2.SnapshotLocation) string {
 }
 
 // addArchives adds the end of each archive of the present data. Its revision and time are those that it reaches at least.
-func (s *State) addArchives() {
-	id := s.Cluster.Status.ClusterID
+func (ro *RecoveryObserver) addArchives() {
+	id := ro.cluster.Status.ClusterID
 	var known []v1alpha2.SnapshotLocation
 	isKnown := func(at v1alpha2.SnapshotLocation) bool {
 		return slices.ContainsFunc(known, func(other v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, other) })
 	}
-	for _, schedule := range s.schedules {
+	for _, schedule := range ro.schedules {
 		st := schedule.Status.Continuous
 		at := schedule.Spec.Destination
 		isRestorable := st != nil && st.Timeline == id && st.RestorableSince != nil
 		if isRestorable && task.InBucket(at) && !isKnown(at) {
 			known = append(known, at)
-			s.addEnd(at, st.End)
+			ro.addEnd(at, st.End)
 		}
 	}
 	// An archive outlives its schedule, and stays behind when the destination changes. Its snapshots still show where it is.
-	for _, o := range s.snapshots {
-		if at := o.Spec.Destination; s.isUsableBase(o) && !isKnown(at) {
+	for _, o := range ro.snapshots {
+		if at := o.Spec.Destination; ro.isUsableBase(o) && !isKnown(at) {
 			known = append(known, at)
-			s.addEnd(at, nil)
+			ro.addEnd(at, nil)
 		}
 	}
 }
 
 // addEnd adds the end of an archive. It reaches its newest snapshot at least, which matters until a schedule has reported more.
-func (s *State) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
-	source := s.addArchive(at, v1alpha2.ArchiveTarget{Timeline: s.Cluster.Status.ClusterID})
-	source.ClusterID = s.Cluster.Status.ClusterID
+func (ro *RecoveryObserver) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
+	source := ro.addArchive(at, v1alpha2.ArchiveTarget{Timeline: ro.cluster.Status.ClusterID})
+	source.ClusterID = ro.cluster.Status.ClusterID
 	if reported != nil {
 		source.Revision = reported.Revision
 		source.CurrentAt = reported.Time.Time
 	}
-	for _, o := range s.snapshots {
-		data := resource.SnapshotData(s.Cluster, o)
-		if s.isUsableBase(o) && task.SamePlace(o.Spec.Destination, at) && data.Revision > source.Revision {
+	for _, o := range ro.snapshots {
+		data := resource.SnapshotData(ro.cluster, o)
+		if ro.isUsableBase(o) && task.SamePlace(o.Spec.Destination, at) && data.Revision > source.Revision {
 			source.Revision = data.Revision
 			source.CurrentAt = PromiseOf(&data).CurrentAt
 		}
 	}
 }
 
-func (s *State) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
-	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && s.isRestorable(o) && SnapshotObstacle(s.Cluster, o) == ""
+func (ro *RecoveryObserver) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
+	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
 }
 
 // FetchedPoint returns the point that a Pod has fetched, or nil. pod may be nil.

@@ -31,9 +31,9 @@ func TestEachArchiveIsOfferedWithItsOwnEnd(t *testing.T) {
 	unsure := &v1alpha2.EtcdSnapshotSchedule{Spec: v1alpha2.EtcdSnapshotScheduleSpec{Destination: at("unscheduled")}}
 	unsure.Status.Continuous = &v1alpha2.ContinuousStatus{Timeline: "1"} // it must not hide what its snapshots show
 	s.schedules = append(s.schedules, unsure)
-	s.addArchives()
+	s.Recovery().addArchives()
 	var got []string
-	for _, source := range s.RecoverySources {
+	for _, source := range s.recovery.Sources {
 		got = append(got, fmt.Sprint(source.Name, ": ", source.Revision))
 	}
 	NewWithT(t).Expect(got).To(HaveExactElements(

@@ -19,15 +19,13 @@ import (
 // BuildCluster turns the observed state into the input for decisions. It is a pure function.
 func BuildCluster(s *State, now time.Time) plan.Cluster {
 	c := plan.Assess(s.buildFacts(now))
-	s.avoid = plan.PlacesToAvoid(c)
-	s.expectsSilence = plan.ExpectsSilence(c)
 	s.setObjects(&c)
 	return c
 }
 
 func (s *State) buildFacts(now time.Time) plan.Facts {
 	c := plan.Facts{
-		Want:             s.wantedMembers(),
+		Want:             wantedMembers(s.Cluster),
 		SizeBeforePause:  cmp.Or(int(s.Cluster.Status.LastReplicas), len(s.Members)),
 		InMemory:         s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory,
 		Disabled:         resource.IsDisabled(s.Cluster),
@@ -41,10 +39,10 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		LegacyAdoption:   s.buildLegacyAdoption(now),
 		TrustUnknown:     s.Cluster.Status.ClusterID == "" && len(s.Members) == 0 && !resource.CanSecure(s.Cluster),
 		RootUnprepared:   s.isRootUnprepared(),
-		LacksMutualTrust: s.lacksMutualTrust(),
+		LacksMutualTrust: lacksMutualTrust(s.Cluster),
 		Restore:          s.restoreSource,
 		Standby:          s.buildStandby(),
-		Recovery:         s.buildRecovery(now),
+		Recovery:         s.Recovery().buildRecovery(now),
 
 		TLSProblem:  s.tlsProblem(),
 		AuthPending: s.authPending(),
@@ -61,7 +59,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),
 		ProgressDeadline: progressDeadline(s.Cluster),
 	}
-	s.setJoin(&c)
+	s.Join().setJoin(&c)
 	s.setReplacementPolicy(&c, now)
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
@@ -70,19 +68,20 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	c.Versions = s.buildVersions(now)
 	c.Space = s.buildSpace()
 	c.History = s.buildHistory(now)
-	s.chooseRoute(&c, now)
-	a := s.newRolloutTarget(s.Target())
-	c.Rollout = s.buildRollout(a, now)
+	c.RolloutChoice, c.StartupCheck = s.rolloutChoice(c, now)
+	rollout := s.Rollout(c.RolloutChoice)
+	a := rollout.newRolloutTarget(rollout.Target())
+	c.Rollout = rollout.buildRollout(a, now)
 	for _, m := range s.Members {
 		c.InMemory = c.InMemory || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-		c.Members = append(c.Members, s.buildMember(a, m, now))
+		c.Members = append(c.Members, s.buildMember(rollout, a, m, now))
 	}
 	for i, m := range s.Members {
 		if c.Members[i].Healthy() && !m.Answer.Status.Learner {
 			c.ObservedID = m.Answer.Status.ClusterID
 		}
 	}
-	c.Spare = s.buildSpare(s.spareTarget(a, c), now)
+	c.Spare = s.buildSpare(rollout, rollout.spareTarget(a, c), now)
 	s.setLogs(&c)
 	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()
@@ -96,7 +95,8 @@ func (s *State) setObjects(c *plan.Cluster) {
 			continue
 		}
 		o := s.Objects[kind]
-		c.Objects = append(c.Objects, plan.Object{Kind: kind, Exists: o != nil, Current: o != nil && resource.IsCurrent(s.Desired(kind), o)})
+		isCurrent := o != nil && resource.IsCurrent(s.Desired(kind, *c), o)
+		c.Objects = append(c.Objects, plan.Object{Kind: kind, Exists: o != nil, Current: isCurrent})
 	}
 }
 
@@ -124,27 +124,24 @@ func (s *State) FindCopy(named plan.Copy) client.Object {
 	return s.Copies[slices.IndexFunc(s.Copies, func(o client.Object) bool { return copyOf(o) == named })]
 }
 
-// chooseRoute decides which template (version, options and other settings) members get now, and stores this "route" in s.route. It needs
-// the members' health, so it builds them with the spec as a provisional target. It decides twice, because route and startup check depend
+// rolloutChoice asks plan which parts of the spec may be rolled out now. It asks twice, because the version and the startup check depend
 // on each other: a refused version is not checked, and an unchecked one is not rolled out.
-func (s *State) chooseRoute(c *plan.Facts, now time.Time) {
-	bare := *c
-	if s.isMinorChanging() {
+func (s *State) rolloutChoice(facts plan.Facts, now time.Time) (plan.RolloutChoice, plan.StartupCheck) {
+	if s.isMinorChanging() { // plan needs the members' health, so build them with the spec as a provisional target
+		rollout := s.Rollout(plan.RolloutChoice{})
 		for _, m := range s.Members {
-			bare.Members = append(bare.Members, s.buildMember(rolloutTarget{target: s.Cluster}, m, now))
+			facts.Members = append(facts.Members, s.buildMember(rollout, rolloutTarget{target: s.Cluster}, m, now))
 		}
 	}
-	s.route = bare.RolloutTarget()
-	c.StartupCheck = s.buildStartupCheck(now)
-	bare.StartupCheck = c.StartupCheck
-	s.route = bare.RolloutTarget()
-	s.skipsStartupCheck = c.SkipsStartupCheck()
+	provisional := plan.RolloutChoice{Version: facts.RolloutTarget()}
+	facts.StartupCheck = s.Rollout(provisional).buildStartupCheck(now)
+	return plan.RolloutChoice{Version: facts.RolloutTarget(), SkipsStartupCheck: facts.SkipsStartupCheck()}, facts.StartupCheck
 }
 
 // lacksMutualTrust reports whether members do not accept each other's certificates. It ignores members that reject only
 // the operator: they may serve their clients well.
-func (s *State) lacksMutualTrust() bool {
-	tls := s.Cluster.Status.TLS
+func lacksMutualTrust(cluster *v1alpha2.EtcdCluster) bool {
+	tls := cluster.Status.TLS
 	return tls != nil && tls.Peer != nil && tls.Peer.AtOnce
 }
 
@@ -170,7 +167,7 @@ func progressDeadline(c *v1alpha2.EtcdCluster) time.Duration {
 func (s *State) InitialCluster() string {
 	var peers []resource.Peer
 	for _, e := range s.MemberList.Members {
-		name := s.peerName(e)
+		name := peerName(s.Cluster, s.MemberList, e)
 		for _, m := range s.membersAndSpares() {
 			if m.Entry != nil && m.Entry.ID == e.ID {
 				name = m.Object.Name
@@ -185,8 +182,8 @@ func (s *State) InitialCluster() string {
 
 // NextPeerURL returns the peer URL for the next start of m. That is the URL that the spec asks for once etcd's member list has
 // it, and the URL in the EtcdMember until then.
-func (s *State) NextPeerURL(m *Member) string {
-	wanted := resource.WantedPeerURLOf(s.Cluster, m.Object)
+func NextPeerURL(cluster *v1alpha2.EtcdCluster, m *Member) string {
+	wanted := resource.WantedPeerURLOf(cluster, m.Object)
 	if m.Entry != nil && slices.Equal(m.Entry.PeerURLs, []string{wanted}) {
 		return wanted
 	}
@@ -206,7 +203,7 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 		name := s.memberWithPeerURL(url)
 		out = append(out, plan.UnknownMember{
 			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasRemains(name),
-			Outside: resource.IsJoinGivenUp(s.Cluster) && s.recordOf(e).PeerURL != "",
+			Outside: resource.IsJoinGivenUp(s.Cluster) && recordOf(s.Cluster, e).PeerURL != "",
 		})
 	}
 	return out

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -237,12 +238,40 @@ func TestAServiceWhoseNameIsTakenIsAConflictAndNotMissing(t *testing.T) {
 // Before 3.5.19 etcd reports a learner as ready. If the budget ignored it, a drain could evict one voter too many.
 func TestDisruptionBudgetCountsReadyLearners(t *testing.T) {
 	s := healthyState()
-	before := s.Desired(plan.DisruptionBudget).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue()
+	before := s.Desired(plan.DisruptionBudget, plan.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue()
 	s.Members = append(s.Members, &Member{
 		Object: s.Members[0].Object, Entry: &etcd.Member{ID: 9, Learner: true},
 		Pod: &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}},
 	})
-	if now := s.Desired(plan.DisruptionBudget).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue(); now != before+1 {
+	if now := s.Desired(plan.DisruptionBudget, plan.Cluster{}).(*policyv1.PodDisruptionBudget).Spec.MinAvailable.IntValue(); now != before+1 {
 		t.Errorf("the budget keeps %d Pods, and %d with the learner", before, now)
 	}
+}
+
+func TestBuildClusterDoesNotChangeTheState(t *testing.T) {
+	for name, change := range map[string]func(*State){
+		"at rest": func(*State) {},
+		"during an upgrade": func(s *State) {
+			s.Members[0].Object.Spec.Version = "3.5.21"
+			s.Cluster.Spec.Version = "3.6.14"
+		},
+		"during a downgrade": func(s *State) { s.Members[0].Answer.Status.Downgrade = "3.5" },
+		"during a recovery":  func(s *State) { s.Recovery().addSource("data-a", plan.OnVolume, nil).reader = &corev1.Pod{} },
+	} {
+		s, want := healthyState(), healthyState()
+		change(s)
+		change(want)
+		BuildCluster(s, noon)
+		if !reflect.DeepEqual(s, want) {
+			t.Errorf("%s: BuildCluster has changed the State", name)
+		}
+	}
+}
+
+// specRollout returns the observer for a rollout that plan does not restrict.
+func specRollout(s *State) *RolloutObserver { return s.Rollout(plan.RolloutChoice{}) }
+
+func observeMember(s *State, m *Member) plan.Member {
+	rollout := specRollout(s)
+	return s.buildMember(rollout, rollout.newRolloutTarget(rollout.Target()), m, noon)
 }

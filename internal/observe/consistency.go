@@ -40,7 +40,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 		if entry.Learner {
 			continue
 		}
-		v := voter{id: entry.ID, problem: "it has no EtcdMember", dbSize: s.databaseSize()}
+		v := voter{id: entry.ID, problem: "it has no EtcdMember", dbSize: databaseSize(s.Cluster, s.Members)}
 		if c := s.join.contactOf(entry.ID); c != nil && s.join.has(entry) {
 			v.client = c.Client
 		}

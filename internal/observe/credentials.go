@@ -39,7 +39,7 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 			s.rootVersion = secret.ResourceVersion
 		}
 	}
-	if len(s.passwords) == 0 && s.usesDeclaredPassword() {
+	if len(s.passwords) == 0 && usesDeclaredPassword(s.Cluster) {
 		s.passwords, s.loginError = o.readDeclaredPassword(ctx, s.Cluster)
 	}
 }
@@ -101,7 +101,7 @@ func (o *Observer) runningVoters(s *State) (all []etcd.Target) {
 		voter := etcd.Target{Endpoint: o.ClientURL(asRunning(m)), Pod: PodOf(m.Object)}
 		switch {
 		case !m.Object.Status.IsVoter || !isRunning(m.Pod):
-		case s.summaryOf(m).Healthy:
+		case summaryOf(s.Cluster, m).Healthy:
 			all = slices.Insert(all, 0, voter)
 		default: // a voter on a dead node would use up the time for the login
 			all = append(all, voter)

@@ -18,9 +18,9 @@ func (s *State) limitCustomization(allowed bool) {
 }
 
 // hasForbiddenCustomization reports whether an EtcdMember asks for what its Pod does not get. A record of its template would permit it.
-func (s *State) hasForbiddenCustomization() bool {
-	return slices.ContainsFunc(s.Members, func(m *Member) bool {
-		reason, _ := resource.CustomizationObstacle(s.Cluster, m.Object.Spec.Customization, s.allowsCustomization)
+func (ro *RolloutObserver) hasForbiddenCustomization() bool {
+	return slices.ContainsFunc(ro.members, func(m *Member) bool {
+		reason, _ := resource.CustomizationObstacle(ro.cluster, m.Object.Spec.Customization, ro.allowsCustomization)
 		return reason != ""
 	})
 }

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -23,9 +24,12 @@ func TestCustomizationAndSchedulingWaitForAStartupCheck(t *testing.T) {
 		s.Cluster.Spec.Version = s.Cluster.Status.Template.Version
 		s.recordStartupCheck(v1alpha2.RehearsalPassed) // of the former settings
 		change(&s.Cluster.Spec)
-		restarts := func() []string { return resource.Differences(s.Target(), s.Members[0].Object, true).Restart }
-		for _, s.skipsStartupCheck = range []bool{false, true} {
-			if !s.buildStartupCheck(noon).Required || len(restarts()) > 0 {
+		var choice plan.RolloutChoice
+		restarts := func() []string {
+			return resource.Differences(s.Rollout(choice).Target(), s.Members[0].Object, true).Restart
+		}
+		for _, choice.SkipsStartupCheck = range []bool{false, true} {
+			if !specRollout(s).buildStartupCheck(noon).Required || len(restarts()) > 0 {
 				t.Errorf("members get %s without a check", field)
 			}
 		}
@@ -40,7 +44,7 @@ func TestAForbiddenImageInAllMembersIsNotRecorded(t *testing.T) {
 		s := stateWithNewVersion()
 		s.Members[0].Object.Spec.ImageRepository = "own"
 		s.limitCustomization(allowed)
-		if got := s.buildRollout(s.newRolloutTarget(s.Target()), noon).Unrecorded; got != allowed {
+		if got := specRollout(s).buildRollout(specRollout(s).newRolloutTarget(specRollout(s).Target()), noon).Unrecorded; got != allowed {
 			t.Errorf("allowed: %t, would be recorded: %t", allowed, got)
 		}
 	}

@@ -76,7 +76,7 @@ func isSilent(p *plan.Member) bool { return !p.Answered() && !p.AccessDenied() }
 
 // findingsOf collects the evidence against m.
 func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.Findings) {
-	if s.hasDiverged(p.ID) {
+	if hasDiverged(s.Cluster, p.ID) {
 		all.Comparison = plan.Finding{Reason: v1alpha2.FailureDataDiverged, Message: s.Cluster.Status.Consistency.Message}
 	}
 	if m.Object.Status.Failure != nil {
@@ -98,7 +98,7 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
 		}
 		if !ptr.Deref(resource.EtcdStatus(m.Pod).Started, true) { // its startup probe has not passed
-			all.Leader.Opening = s.databaseSize()
+			all.Leader.Opening = databaseSize(s.Cluster, s.Members)
 		}
 	}
 	if p.Stuck != "" && !p.Healthy() {
@@ -144,14 +144,14 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 
 // unheardFor returns for how long neither the operator nor the leader has heard from m, according to the status.
 func (s *State) unheardFor(m *Member, now time.Time) time.Duration {
-	if since := s.summaryOf(m).MissedSince; since != nil {
+	if since := summaryOf(s.Cluster, m).MissedSince; since != nil {
 		return timeSince(since.Time, now)
 	}
 	return 0
 }
 
-func (s *State) hasDiverged(id uint64) bool {
-	check := s.Cluster.Status.Consistency
+func hasDiverged(cluster *v1alpha2.EtcdCluster, id uint64) bool {
+	check := cluster.Status.Consistency
 	return check != nil && id != 0 && check.Verdict == v1alpha2.ConsistencyDiverged && slices.Contains(check.Diverged, FormatID(id))
 }
 

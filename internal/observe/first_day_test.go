@@ -22,7 +22,7 @@ func TestOrEmptyDoesNotApplyIfThereAreSignsOfEarlierData(t *testing.T) {
 		s.Cluster.Spec.DeletionProtection, s.CopiedVolumes, s.UnusedVolumes = c.protected, c.copied, c.retained
 		s.restoreSource.Wanted = true
 		intent := resource.MemberIntent{InitialMember: true, Ordinal: 1, Restore: &v1alpha2.MemberRestore{OrEmpty: true}}
-		if got := s.NewMember(intent, noon).Spec.Restore.OrEmpty; got != c.orEmpty {
+		if got := specRollout(s).NewMember(intent, BuildCluster(s, noon)).Spec.Restore.OrEmpty; got != c.orEmpty {
 			t.Errorf("%s: orEmpty is %t", name, got)
 		}
 	}

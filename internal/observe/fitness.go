@@ -84,7 +84,7 @@ func (o *Observer) measure(ctx context.Context, s *State) {
 }
 
 func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.History) fitness.History {
-	if s.MemberList == nil && s.wantedMembers() == 0 { // after a pause, the members may run elsewhere
+	if s.MemberList == nil && wantedMembers(s.Cluster) == 0 { // after a pause, the members may run elsewhere
 		return fitness.History{}
 	}
 	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isLegacyAdoptionOpen {
@@ -182,7 +182,7 @@ func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
 // setFitness sets the verdict on m, and for how long the status has had it as stuck.
 func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
 	p.Verdict = s.fitness.Of(p.Name)
-	if recorded := s.summaryOf(m).NotServing; recorded != nil && p.Stuck != "" {
+	if recorded := summaryOf(s.Cluster, m).NotServing; recorded != nil && p.Stuck != "" {
 		p.StuckFor = timeSince(recorded.Since.Time, now)
 	}
 }

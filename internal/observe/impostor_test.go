@@ -91,7 +91,7 @@ func oldMembers(n, peerURLs int) (members []*pb.Member) {
 func TestJoinRecordsAnOrdinaryMemberList(t *testing.T) {
 	machine := &pb.Member{ID: 2, Name: "machine", PeerURLs: []string{"http://198.51.100.7:2380"}}
 	s, _ := newImpostorJoin(t, impostor.Listing(oldMembers(1, 1)[0], machine)).look(t.Context(), t)
-	if got := s.OutsideStatus(); len(got) != 2 || !got[0].Remote || got[1].Remote || !got[1].Healthy {
+	if got := s.Join().OutsideStatus(); len(got) != 2 || !got[0].Remote || got[1].Remote || !got[1].Healthy {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -129,7 +129,7 @@ func TestJoinRecordsOnlySoManyMembers(t *testing.T) {
 	barred := ""
 	for range maxRecorded / 2 {
 		s, seen := j.look(t.Context(), t)
-		j.cluster.Status.Join = &v1alpha2.JoinStatus{Members: s.OutsideStatus()}
+		j.cluster.Status.Join = &v1alpha2.JoinStatus{Members: s.Join().OutsideStatus()}
 		barred += seen.Join.Barred
 	}
 	if n := len(j.cluster.Status.Join.Members); n > maxRecorded || !strings.Contains(barred, "more than 64 members") {
@@ -229,8 +229,8 @@ func FuzzAnyAnswerIsObservedAndDecidedOn(f *testing.F) {
 			j.cluster.Status.ClusterID = impostor.ClusterID
 		}
 		s, seen := j.look(t.Context(), t)
-		if d := plan.Next(seen); len(d.Message) > 4<<10 || len(s.OutsideStatus()) > maxOutside {
-			t.Errorf("%d members, and the message %.200s", len(s.OutsideStatus()), d.Message)
+		if d := plan.Next(seen); len(d.Message) > 4<<10 || len(s.Join().OutsideStatus()) > maxOutside {
+			t.Errorf("%d members, and the message %.200s", len(s.Join().OutsideStatus()), d.Message)
 		}
 	})
 }

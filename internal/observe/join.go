@@ -3,6 +3,7 @@ package observe
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"regexp"
 	"slices"
@@ -20,13 +21,39 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) joinRecord() v1alpha2.JoinStatus {
-	return ptr.Deref(s.Cluster.Status.Join, v1alpha2.JoinStatus{})
+// JoinObserver observes the external members: those of the running etcd that the operator's members join.
+// It writes only to joinState. The other fields are its inputs, as in State.
+type JoinObserver struct {
+	*joinState
+
+	cluster    *v1alpha2.EtcdCluster
+	members    []*Member // the operator's own
+	memberList *etcd.MemberList
+	leaderID   uint64
+	revision   int64
+
+	clientTLS  *tls.Config
+	tlsError   error
+	passwords  []string
+	loginError error
+}
+
+// Join returns the join observer for what has been read so far.
+func (s *State) Join() *JoinObserver {
+	return &JoinObserver{
+		joinState: &s.join, cluster: s.Cluster,
+		members: s.Members, memberList: s.MemberList, leaderID: s.leaderID(), revision: s.Revision(),
+		clientTLS: s.ClientTLS, tlsError: s.tlsError, passwords: s.passwords, loginError: s.loginError,
+	}
+}
+
+func joinRecord(cluster *v1alpha2.EtcdCluster) v1alpha2.JoinStatus {
+	return ptr.Deref(cluster.Status.Join, v1alpha2.JoinStatus{})
 }
 
 // recordOf returns what the status says about an outside member. It is empty for a new one.
-func (s *State) recordOf(e *etcd.Member) v1alpha2.OutsideMember {
-	for _, m := range s.joinRecord().Members {
+func recordOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) v1alpha2.OutsideMember {
+	for _, m := range joinRecord(cluster).Members {
 		if m.PeerURL == peerURLOf(e) {
 			return m
 		}
@@ -35,86 +62,86 @@ func (s *State) recordOf(e *etcd.Member) v1alpha2.OutsideMember {
 }
 
 // setJoin describes the running cluster that the members join.
-func (s *State) setJoin(c *plan.Facts) {
-	c.JoinGivenUp = resource.IsJoinGivenUp(s.Cluster)
-	if !resource.IsJoining(s.Cluster) {
+func (jo *JoinObserver) setJoin(c *plan.Facts) {
+	c.JoinGivenUp = resource.IsJoinGivenUp(jo.cluster)
+	if !resource.IsJoining(jo.cluster) {
 		return
 	}
-	spec := s.Cluster.Spec.Join
-	record := s.joinRecord()
+	spec := jo.cluster.Spec.Join
+	record := joinRecord(jo.cluster)
 	c.Join = &plan.Join{
-		Stage: plan.JoinStage(spec.Stage), Outside: s.buildOutside(),
-		Version:     s.Cluster.Spec.Version,
-		Quota:       resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster)),
-		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.WantedPeerURL(s.Cluster, "")),
-		Barred:      s.join.barred, Mismatch: s.join.mismatch, Compared: record.ComparedAt != nil, CutOff: s.join.isCutOff,
+		Stage: plan.JoinStage(spec.Stage), Outside: jo.buildOutside(),
+		Version:     jo.cluster.Spec.Version,
+		Quota:       resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
+		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.WantedPeerURL(jo.cluster, "")),
+		Barred:      jo.barred, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
 	}
 	c.Want = c.Join.Stage.Want(c.Want)
 	if record.Reached != "" {
 		c.SinceLastStep = 0 // a stage may last for days, and timeouts must not count them
 	}
-	for _, answer := range s.join.contacts {
+	for _, answer := range jo.contacts {
 		if answer.Healthy {
 			c.Join.Versions = append(c.Join.Versions, answer.Status.Version)
-		} else if c.Join.Contact.Message == "" || (!c.Join.Contact.Holds && s.problemAt(answer).Holds) {
-			c.Join.Contact = s.problemAt(answer)
+		} else if c.Join.Contact.Message == "" || (!c.Join.Contact.Holds && jo.problemAt(answer).Holds) {
+			c.Join.Contact = jo.problemAt(answer)
 		}
 	}
-	if slices.ContainsFunc(c.Join.Outside, func(m plan.Member) bool { return s.hasDiverged(m.ID) }) {
-		c.Join.Diverged = s.Cluster.Status.Consistency.Message
+	if slices.ContainsFunc(c.Join.Outside, func(m plan.Member) bool { return hasDiverged(jo.cluster, m.ID) }) {
+		c.Join.Diverged = jo.cluster.Status.Consistency.Message
 	}
 }
 
 // buildOutside returns the outside members in etcd's member list, or the recorded ones while that cannot be read.
-func (s *State) buildOutside() (all []plan.Member) {
-	members := s.join.members
-	if s.MemberList == nil {
-		for _, m := range resource.ListedOutside(s.Cluster) {
+func (jo *JoinObserver) buildOutside() (all []plan.Member) {
+	members := jo.external
+	if jo.memberList == nil {
+		for _, m := range resource.ListedOutside(jo.cluster) {
 			members = append(members, outsideMember{entry: &etcd.Member{
 				ID: ParseID(m.MemberID), Name: m.Name, PeerURLs: []string{m.PeerURL}, Learner: m.Role == v1alpha2.MemberRoleLearner,
 			}})
 		}
 	}
 	for _, m := range members {
-		all = append(all, s.buildOutsideMember(m))
+		all = append(all, jo.buildOutsideMember(m))
 	}
 	return all
 }
 
-func (s *State) buildOutsideMember(m outsideMember) plan.Member {
+func (jo *JoinObserver) buildOutsideMember(m outsideMember) plan.Member {
 	e := m.entry
-	record := s.recordOf(m.entry)
+	record := recordOf(jo.cluster, m.entry)
 	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter}
 	p.ListedPeerURL = peerURLOf(e)
 	if e.Learner {
 		p.Role = plan.Learner
 	}
-	switch answer := s.join.contactOf(e.ID); {
+	switch answer := jo.contactOf(e.ID); {
 	case answer != nil && answer.Status.Learner && !e.Learner:
 		p.Health = plan.Answers
 	case answer != nil:
 		p.Health = plan.Serves
 		p.Quota = answer.Status.DBSizeQuota
-	case !s.join.queried && record.Healthy:
+	case !jo.queried && record.Healthy:
 		p.Health = plan.Serves
 	default:
 		p.Down = m.unheard
-		p.Problem = s.problemOf(e)
+		p.Problem = jo.problemOf(e)
 	}
-	if p.Healthy() && s.leaderID() == e.ID {
+	if p.Healthy() && jo.leaderID == e.ID {
 		p.Health = plan.Leads
 	}
 	return p
 }
 
-func (s *State) problemOf(e *etcd.Member) string {
-	for _, endpoint := range s.clientURLsOf(e) {
-		switch c := s.join.contactAt(endpoint); {
+func (jo *JoinObserver) problemOf(e *etcd.Member) string {
+	for _, endpoint := range clientURLsOf(jo.cluster, e) {
+		switch c := jo.contactAt(endpoint); {
 		case c == nil || c.Healthy:
-		case errors.Is(c.Err, egress.ErrNotAllowed) && s.Cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
+		case errors.Is(c.Err, egress.ErrNotAllowed) && jo.cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
 			return endpoint + " no longer leads to an allowed address, as is usual after a stop"
 		default:
-			return s.problemAt(c).Message
+			return jo.problemAt(c).Message
 		}
 	}
 	return "does not answer"
@@ -124,11 +151,11 @@ func (s *State) problemOf(e *etcd.Member) string {
 var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 
 // problemAt says why a client URL gave no healthy answer. The verdict holds if a person has to act.
-func (s *State) problemAt(c *contact) plan.Condition {
+func (jo *JoinObserver) problemAt(c *contact) plan.Condition {
 	rejected := func(message string) plan.Condition {
 		return plan.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
 	}
-	hasTLS, _ := resource.WantsTLS(s.Cluster, resource.ClientPlane)
+	hasTLS, _ := resource.WantsTLS(jo.cluster, resource.ClientPlane)
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
 		return plan.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
@@ -138,8 +165,8 @@ func (s *State) problemAt(c *contact) plan.Condition {
 		return rejected("set spec.tls.client, with the CA of the outside members")
 	case c.Client == nil:
 		return plan.Condition{Message: c.Err.Error()}
-	case c.access() == plan.LoginRejected && s.loginError != nil:
-		return rejected(s.loginError.Error())
+	case c.access() == plan.LoginRejected && jo.loginError != nil:
+		return rejected(jo.loginError.Error())
 	case c.access() == plan.LoginRejected:
 		return rejected("it rejects the operator: name a Secret with root's present password in spec.auth.rootCredentialsSecretRef")
 	case handshakeError.MatchString(c.Err.Error()):
@@ -160,14 +187,14 @@ func causeOf(err error) string {
 }
 
 // OutsideStatus returns the outside members for the status. Removed ones stay, because they may add themselves again.
-func (s *State) OutsideStatus() []v1alpha2.OutsideMember {
-	all := slices.Clone(s.joinRecord().Members)
-	for _, m := range s.join.members {
-		if m.located && s.recordOf(m.entry).PeerURL == "" {
+func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
+	all := slices.Clone(joinRecord(jo.cluster).Members)
+	for _, m := range jo.external {
+		if m.located && recordOf(jo.cluster, m.entry).PeerURL == "" {
 			all = append(all, v1alpha2.OutsideMember{PeerURL: peerURLOf(m.entry), Remote: m.remote})
 		}
 	}
-	listed := s.buildOutside()
+	listed := jo.buildOutside()
 	for i := range all {
 		m := &all[i]
 		m.Role = v1alpha2.MemberRoleUnlisted
@@ -185,7 +212,7 @@ func (s *State) OutsideStatus() []v1alpha2.OutsideMember {
 		if p.Role == plan.Learner {
 			m.Role = v1alpha2.MemberRoleLearner
 		}
-		if c := s.join.contactOf(p.ID); c != nil {
+		if c := jo.contactOf(p.ID); c != nil {
 			m.ClientURL = c.url
 		}
 	}
@@ -204,17 +231,16 @@ func (s *State) CommonRevision() (lowest int64) {
 
 // peerName returns the name of an entry for --initial-cluster. etcd matches the entries by their URLs, but needs distinct names. Those
 // of outside members may be empty, equal, or any text.
-func (s *State) peerName(e etcd.Member) string {
-	isShared := slices.ContainsFunc(s.MemberList.Members, func(o etcd.Member) bool { return o.Name == e.Name && o.ID != e.ID })
-	if resource.IsJoining(s.Cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
+func peerName(cluster *v1alpha2.EtcdCluster, list *etcd.MemberList, e etcd.Member) string {
+	isShared := slices.ContainsFunc(list.Members, func(o etcd.Member) bool { return o.Name == e.Name && o.ID != e.ID })
+	if resource.IsJoining(cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
 		return FormatID(e.ID)
 	}
 	return e.Name
 }
 
 // usesDeclaredPassword reports whether root's password comes from the user's Secret: the operator records its own only after a join.
-func (s *State) usesDeclaredPassword() bool {
-	c := s.Cluster
+func usesDeclaredPassword(c *v1alpha2.EtcdCluster) bool {
 	return resource.IsJoining(c) || (c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted))
 }
 

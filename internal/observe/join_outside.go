@@ -29,7 +29,7 @@ type joinState struct {
 	queried  bool
 	locate   egress.Locator
 	contacts []*contact
-	members  []outsideMember // in etcd's member list
+	external []outsideMember // in etcd's member list
 	barred   string
 	mismatch string
 	isCutOff bool
@@ -50,13 +50,13 @@ type outsideMember struct {
 }
 
 // queryOutside queries the known client URLs of the running cluster that the members join.
-func (o *Observer) queryOutside(ctx context.Context, s *State) {
-	c := s.Cluster
+func (o *Observer) queryOutside(ctx context.Context, jo *JoinObserver) {
+	c := jo.cluster
 	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.CanSecure(c)) {
 		return
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)
-	for _, m := range s.joinRecord().Members {
+	for _, m := range joinRecord(jo.cluster).Members {
 		if m.Role == v1alpha2.MemberRoleUnlisted { // it would use up the time for an answer
 			urls = slices.DeleteFunc(urls, func(u string) bool { return u == m.ClientURL })
 		}
@@ -64,25 +64,25 @@ func (o *Observer) queryOutside(ctx context.Context, s *State) {
 	for _, m := range resource.ListedOutside(c) {
 		urls = append(urls, m.ClientURL)
 	}
-	s.join.queried = true
-	s.join.locate = o.Locator(c.Namespace)
-	o.queryURLs(ctx, s, urls)
+	jo.queried = true
+	jo.locate = o.Locator(c.Namespace)
+	o.queryURLs(ctx, jo, urls)
 }
 
 // queryURLs queries those URLs in parallel that this observation has not tried. It uses only the schemes of the endpoints, because an
 // endpoint without TLS is the consent to send the password unencrypted.
-func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
+func (o *Observer) queryURLs(ctx context.Context, jo *JoinObserver, urls []string) {
 	var wg conc.WaitGroup
 	for _, u := range urls {
 		hasScheme := func(endpoint string) bool { return resource.IsSecure(endpoint) == resource.IsSecure(u) }
-		if u == "" || s.join.contactAt(u) != nil || len(s.join.contacts) >= maxOutside ||
-			!slices.ContainsFunc(s.Cluster.Spec.Join.Endpoints, hasScheme) {
+		if u == "" || jo.contactAt(u) != nil || len(jo.contacts) >= maxOutside ||
+			!slices.ContainsFunc(jo.cluster.Spec.Join.Endpoints, hasScheme) {
 			continue
 		}
 		c := &contact{url: u}
-		s.join.contacts = append(s.join.contacts, c)
+		jo.contacts = append(jo.contacts, c)
 		wg.Go(func() {
-			c.Err = o.queryContact(ctx, s, c)
+			c.Err = o.queryContact(ctx, jo, c)
 			if c.Err != nil {
 				c.Status = nil
 			}
@@ -92,8 +92,8 @@ func (o *Observer) queryURLs(ctx context.Context, s *State, urls []string) {
 	wg.Wait()
 }
 
-func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error {
-	target, err := s.outsideTarget(ctx, c.url)
+func (o *Observer) queryContact(ctx context.Context, jo *JoinObserver, c *contact) error {
+	target, err := jo.outsideTarget(ctx, c.url)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error
 	if err != nil {
 		return err
 	}
-	if status.ClusterID != ParseID(s.Cluster.Spec.Join.ClusterID) {
+	if status.ClusterID != ParseID(jo.cluster.Spec.Join.ClusterID) {
 		return fmt.Errorf("%w: cluster %x", errForeignEtcd, status.ClusterID)
 	}
 	c.Status = &status
@@ -118,43 +118,43 @@ func (o *Observer) queryContact(ctx context.Context, s *State, c *contact) error
 	if err := client.Read(ctx); err != nil && !errors.Is(err, etcd.ErrAuthChanged) {
 		return err
 	}
-	if c.list, err = client.Members(ctx); err == nil && s.isTwin(c) {
+	if c.list, err = client.Members(ctx); err == nil && jo.isTwin(c) {
 		return errTwin
 	}
 	return err
 }
 
-func (s *State) outsideTarget(ctx context.Context, endpoint string) (t etcd.Target, err error) {
+func (jo *JoinObserver) outsideTarget(ctx context.Context, endpoint string) (t etcd.Target, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	place, err := s.join.locate(ctx, endpoint)
+	place, err := jo.locate(ctx, endpoint)
 	if err != nil {
 		return t, err
 	}
-	t = etcd.Target{Endpoint: endpoint, Address: place.Address, Group: string(s.Cluster.UID)}
+	t = etcd.Target{Endpoint: endpoint, Address: place.Address, Group: string(jo.cluster.UID)}
 	if resource.IsSecure(endpoint) {
-		t.TLS = s.ClientTLS
+		t.TLS = jo.clientTLS
 		if t.TLS == nil {
-			return t, cmp.Or(s.tlsError, errNoCertificates)
+			return t, cmp.Or(jo.tlsError, errNoCertificates)
 		}
 	}
-	if len(s.passwords) > 0 {
+	if len(jo.passwords) > 0 {
 		t.Username = etcd.Root
-		t.Password = etcd.NewSecret(s.passwords[0])
+		t.Password = etcd.NewSecret(jo.passwords[0])
 	}
 	return t, nil
 }
 
 // isTwin recognizes outside members that have formed a cluster again with their first flags. Its cluster ID and member IDs are the same.
 // But it lists none of the operator's members, and its revisions begin again.
-func (s *State) isTwin(c *contact) bool {
-	for _, m := range s.Members {
+func (jo *JoinObserver) isTwin(c *contact) bool {
+	for _, m := range jo.members {
 		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
 			return false
 		}
 	}
 	serves := func(m *Member) bool { return m.Answer.Healthy && !m.Answer.Status.Learner }
-	return slices.ContainsFunc(s.Members, serves) || c.Status.Revision < max(s.joinRecord().Revision, s.Revision())
+	return slices.ContainsFunc(jo.members, serves) || c.Status.Revision < max(joinRecord(jo.cluster).Revision, jo.revision)
 }
 
 func peerURLOf(e *etcd.Member) string { return strings.Join(e.PeerURLs, ",") }
@@ -165,39 +165,39 @@ func (o *Observer) matchOutside(ctx context.Context, s *State) {
 		return
 	}
 	if s.MemberList == nil {
-		s.join.isCutOff = o.isLearnerCutOff(ctx, s)
+		s.join.isCutOff = o.isLearnerCutOff(ctx, s.Join())
 		return
 	}
 	var untried []string
 	for i := range s.MemberList.Members {
 		if e := &s.MemberList.Members[i]; s.isOutside(e) {
-			s.join.members = append(s.join.members, outsideMember{entry: e})
+			s.join.external = append(s.join.external, outsideMember{entry: e})
 			if s.join.contactOf(e.ID) == nil {
-				untried = append(untried, s.clientURLsOf(e)...)
+				untried = append(untried, clientURLsOf(s.Cluster, e)...)
 			}
 		}
 	}
 	if !s.join.queried {
 		return
 	}
-	slices.SortFunc(s.join.members, func(a, b outsideMember) int { return cmp.Compare(peerURLOf(a.entry), peerURLOf(b.entry)) })
-	o.queryURLs(ctx, s, untried)
-	o.checkPeers(ctx, s)
-	o.findStopped(ctx, s)
-	s.checkAuth(ctx)
+	slices.SortFunc(s.join.external, func(a, b outsideMember) int { return cmp.Compare(peerURLOf(a.entry), peerURLOf(b.entry)) })
+	o.queryURLs(ctx, s.Join(), untried)
+	o.checkPeers(ctx, s.Join())
+	o.findStopped(ctx, s.Join(), s.Leader())
+	s.Join().checkAuth(ctx, s.VoterClient())
 }
 
 // isLearnerCutOff reports whether the only member has data, and is not known to hear from another member of etcd.
-func (o *Observer) isLearnerCutOff(ctx context.Context, s *State) bool {
-	if o.Peers == nil || len(s.Members) != 1 || s.Members[0].Object.Status.Incarnation == nil {
+func (o *Observer) isLearnerCutOff(ctx context.Context, jo *JoinObserver) bool {
+	if o.Peers == nil || len(jo.members) != 1 || jo.members[0].Object.Status.Incarnation == nil {
 		return false
 	}
-	if !isRunning(s.Members[0].Pod) {
+	if !isRunning(jo.members[0].Pod) {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(s.Members[0].Object))
+	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(jo.members[0].Object))
 	return err != nil || len(heard) == 0
 }
 
@@ -208,36 +208,35 @@ func (s *State) isOutside(e *etcd.Member) bool {
 		return false
 	}
 	stage := s.Cluster.Spec.Join.Stage
-	return s.recordOf(e).PeerURL != "" || s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
+	return recordOf(s.Cluster, e).PeerURL != "" || s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
 }
 
-func (s *State) clientURLsOf(e *etcd.Member) []string {
-	return append([]string{s.recordOf(e).ClientURL}, e.ClientURLs...)
+func clientURLsOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) []string {
+	return append([]string{recordOf(cluster, e).ClientURL}, e.ClientURLs...)
 }
 
 // findStopped asks the leader which outside members it hears. It also asks while all answer, because the result needs an earlier sample.
-func (o *Observer) findStopped(ctx context.Context, s *State) {
-	leader := s.Leader()
+func (o *Observer) findStopped(ctx context.Context, jo *JoinObserver, leader *Member) {
 	if o.Peers == nil || leader == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(leader.Object))
-	for i, m := range s.join.members {
-		s.join.members[i].unheard = err == nil && !slices.Contains(heard, m.entry.ID)
+	for i, m := range jo.external {
+		jo.external[i].unheard = err == nil && !slices.Contains(heard, m.entry.ID)
 	}
 }
 
 // checkAuth finds, before the first change, a spec that would lock the clients out at the end of the join.
-func (s *State) checkAuth(ctx context.Context) {
-	if s.Cluster.Status.ClusterID != "" || resource.RootLoginOf(s.Cluster) == "" {
+func (jo *JoinObserver) checkAuth(ctx context.Context, voter etcd.Client) {
+	if jo.cluster.Status.ClusterID != "" || resource.RootLoginOf(jo.cluster) == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if status, err := s.VoterClient().AuthStatus(ctx); err == nil && !status.Enabled {
-		s.join.mismatch = "the running cluster has no authentication: set auth.enabled to false, and turn it on after the join"
+	if status, err := voter.AuthStatus(ctx); err == nil && !status.Enabled {
+		jo.mismatch = "the running cluster has no authentication: set auth.enabled to false, and turn it on after the join"
 	}
 }
 
@@ -258,7 +257,7 @@ func (j *joinState) contactOf(id uint64) *contact {
 }
 
 func (j *joinState) has(e *etcd.Member) bool {
-	return slices.ContainsFunc(j.members, func(m outsideMember) bool { return m.entry == e })
+	return slices.ContainsFunc(j.external, func(m outsideMember) bool { return m.entry == e })
 }
 
 func (j *joinState) close() {
@@ -267,37 +266,4 @@ func (j *joinState) close() {
 			_ = c.Client.Close()
 		}
 	}
-}
-
-// answers yields the answers of the members, and then those from outside.
-func (s *State) answers(yield func(ProbeResult) bool) {
-	for _, m := range s.Members {
-		if !yield(m.Answer) {
-			return
-		}
-	}
-	for _, c := range s.join.contacts {
-		if !yield(c.ProbeResult) {
-			return
-		}
-	}
-}
-
-// LeaderIndex returns the end of the leader's log, and whether the leader has answered.
-func (s *State) LeaderIndex() (uint64, bool) {
-	if leader := s.leaderAnswer().Status; leader != nil {
-		return leader.RaftIndex, true
-	}
-	return 0, false
-}
-
-// leaderAnswer returns the answer of the leader, even if that is an outside member. Its Status is nil if the leader is unknown.
-func (s *State) leaderAnswer() ProbeResult {
-	id := s.leaderID()
-	for a := range s.answers {
-		if id != 0 && a.Status != nil && a.Status.MemberID == id {
-			return a
-		}
-	}
-	return ProbeResult{}
 }

@@ -77,7 +77,7 @@ func TestJoinAsksNoConsentForAStoppedMember(t *testing.T) {
 	for stage, asks := range map[v1alpha2.JoinStage]bool{v1alpha2.JoinLearn: true, v1alpha2.JoinOwn: false} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Join: &v1alpha2.JoinSpec{Stage: stage}}}}
 		s.join.contacts = []*contact{{url: "url", ProbeResult: ProbeResult{Err: egress.ErrNotAllowed}}}
-		if got := s.problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == egress.ErrNotAllowed.Error()) != asks {
+		if got := s.Join().problemOf(&etcd.Member{ClientURLs: []string{"url"}}); (got == egress.ErrNotAllowed.Error()) != asks {
 			t.Errorf("%s: %s", stage, got)
 		}
 	}

@@ -28,47 +28,47 @@ type peerURL struct {
 }
 
 // checkPeers checks the peer URLs to which a new member would connect. That of a recorded member may have no address while it is stopped.
-func (o *Observer) checkPeers(ctx context.Context, s *State) {
+func (o *Observer) checkPeers(ctx context.Context, jo *JoinObserver) {
 	var peers []*peerURL
-	for i := range s.join.members {
-		for _, u := range s.join.members[i].entry.PeerURLs {
-			peers = append(peers, &peerURL{url: u, member: &s.join.members[i]})
+	for i := range jo.external {
+		for _, u := range jo.external[i].entry.PeerURLs {
+			peers = append(peers, &peerURL{url: u, member: &jo.external[i]})
 		}
 	}
-	s.join.barred = s.excessOutside(len(peers))
-	if s.join.barred != "" {
+	jo.barred = jo.excessOutside(len(peers))
+	if jo.barred != "" {
 		return
 	}
-	s.locatePeers(ctx, peers)
-	for i := range s.join.members {
-		s.join.members[i].located = true
-		s.join.members[i].remote = true
+	jo.locatePeers(ctx, peers)
+	for i := range jo.external {
+		jo.external[i].located = true
+		jo.external[i].remote = true
 	}
 	for _, p := range peers {
-		isStopped := errors.Is(p.err, egress.ErrNoAddress) && s.recordOf(p.member.entry).PeerURL != ""
+		isStopped := errors.Is(p.err, egress.ErrNoAddress) && recordOf(jo.cluster, p.member.entry).PeerURL != ""
 		if p.err != nil && !isStopped {
 			p.member.located = false
-			s.join.barred = cmp.Or(s.join.barred, "the peer URL "+p.err.Error())
+			jo.barred = cmp.Or(jo.barred, "the peer URL "+p.err.Error())
 		}
 		if p.Local {
 			p.member.remote = false
 		}
 	}
-	if s.Cluster.Status.ClusterID == "" {
-		s.join.mismatch = o.firstMismatch(ctx, s.Cluster, peers)
+	if jo.cluster.Status.ClusterID == "" {
+		jo.mismatch = o.firstMismatch(ctx, jo.cluster, peers)
 	}
 }
 
 // excessOutside describes a member list that is beyond the limits of a join, or returns an empty string.
-func (s *State) excessOutside(peerURLs int) string {
-	recorded := len(s.joinRecord().Members)
-	for _, m := range s.join.members {
-		if s.recordOf(m.entry).PeerURL == "" {
+func (jo *JoinObserver) excessOutside(peerURLs int) string {
+	recorded := len(joinRecord(jo.cluster).Members)
+	for _, m := range jo.external {
+		if recordOf(jo.cluster, m.entry).PeerURL == "" {
 			recorded++
 		}
 	}
 	switch {
-	case max(len(s.join.members), peerURLs) > maxOutside:
+	case max(len(jo.external), peerURLs) > maxOutside:
 		return fmt.Sprintf("the running cluster has more than %d members or peer URLs", maxOutside)
 	case recorded > maxRecorded:
 		return fmt.Sprintf("the running cluster has had more than %d members during this join", maxRecorded)
@@ -76,12 +76,12 @@ func (s *State) excessOutside(peerURLs int) string {
 	return ""
 }
 
-func (s *State) locatePeers(ctx context.Context, peers []*peerURL) {
+func (jo *JoinObserver) locatePeers(ctx context.Context, peers []*peerURL) {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	var wg conc.WaitGroup
 	for _, p := range peers {
-		wg.Go(func() { p.Place, p.err = s.join.locate(ctx, p.url) })
+		wg.Go(func() { p.Place, p.err = jo.locate(ctx, p.url) })
 	}
 	wg.Wait()
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Member {
+func (s *State) buildMember(rollout *RolloutObserver, a rolloutTarget, m *Member, now time.Time) plan.Member {
 	o := m.Object
 	p := plan.Member{
 		Name:        o.Name,
@@ -37,7 +37,7 @@ func (s *State) buildMember(a rolloutTarget, m *Member, now time.Time) plan.Memb
 	}
 	p.Container = s.buildContainer(m, now)
 	s.setMembership(m, &p)
-	s.setDifferences(a, m, &p, now)
+	rollout.setDifferences(a, m, &p, now)
 	s.setTimes(m, &p, now)
 	s.setHealth(m, &p)
 	p.Access = m.Answer.access()

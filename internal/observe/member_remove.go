@@ -48,5 +48,5 @@ func (s *State) isQuorumPaused() bool {
 			}
 		}
 	}
-	return s.wantedMembers() == 0 && stopped > voters/2
+	return wantedMembers(s.Cluster) == 0 && stopped > voters/2
 }

@@ -47,8 +47,8 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 	slices.SortFunc(s.Members, func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(Ordinal(a.Object), Ordinal(b.Object)), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
-	s.recoveryPods = ofCluster(s.Cluster, s.recoveryPods)
-	s.successorPVCs = ofCluster(s.Cluster, s.successorPVCs)
+	s.recovery.recoveryPods = ofCluster(s.Cluster, s.recovery.recoveryPods)
+	s.recovery.successorPVCs = ofCluster(s.Cluster, s.recovery.successorPVCs)
 	slices.Sort(s.CopiedVolumes)
 	slices.Sort(s.UnusedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
@@ -162,7 +162,7 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			continue
 		}
 		if resource.IsOfRecovery(p) {
-			s.recoveryPods = append(s.recoveryPods, p)
+			s.recovery.recoveryPods = append(s.recovery.recoveryPods, p)
 			continue
 		}
 		if isCheck := resource.IsStartupCheck(p); (isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name)) || !s.isOurs("Pod", p) {
@@ -189,7 +189,7 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 	for i := range list.Items {
 		c := &list.Items[i]
 		if resource.IsSuccessor(c) {
-			s.successorPVCs = append(s.successorPVCs, c)
+			s.recovery.successorPVCs = append(s.recovery.successorPVCs, c)
 			continue
 		}
 		member := c.Labels[v1alpha2.LabelMember]

@@ -32,10 +32,10 @@ func TestNextPeerURLFollowsMemberList(t *testing.T) {
 				m.Entry = &etcd.Member{ID: 1, PeerURLs: []string{tc.listed}}
 				s.MemberList = &etcd.MemberList{Members: []etcd.Member{*m.Entry}}
 			}
-			if got := s.NextPeerURL(m); got != tc.want {
+			if got := NextPeerURL(s.Cluster, m); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
-			p := s.buildMember(s.newRolloutTarget(s.Target()), m, noon)
+			p := observeMember(s, m)
 			if p.NextPeerURL != plain || p.WantedPeerURL != secured || p.Role == plan.Voter && p.ListedPeerURL != tc.listed {
 				t.Errorf("the planner gets %q, %q, %q", p.NextPeerURL, p.ListedPeerURL, p.WantedPeerURL)
 			}

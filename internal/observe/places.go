@@ -125,11 +125,11 @@ func (s *State) setPlace(m *Member, p *plan.Member) {
 }
 
 // AvoidedPlaces returns where a new member should not run, nil if it may run anywhere.
-func (s *State) AvoidedPlaces() *v1alpha2.AvoidedPlaces {
-	if len(s.avoid.Nodes)+len(s.avoid.Zones) == 0 {
+func AvoidedPlaces(c plan.Cluster) *v1alpha2.AvoidedPlaces {
+	if len(c.Avoid.Nodes)+len(c.Avoid.Zones) == 0 {
 		return nil
 	}
-	return new(v1alpha2.AvoidedPlaces(s.avoid))
+	return new(v1alpha2.AvoidedPlaces(c.Avoid))
 }
 
 // recentReplacements returns the replacements in the status that are recent enough to matter to the planner.

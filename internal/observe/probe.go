@@ -36,7 +36,7 @@ var errNotRunning = errors.New("etcd is not running")
 func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	s.QueriedAt = o.Now()
 	o.queryEach(ctx, s, slices.DeleteFunc(slices.Clone(s.Members), isLeaving))
-	o.queryOutside(ctx, s)
+	o.queryOutside(ctx, s.Join())
 	o.queryEach(ctx, s, s.listedLeavers(ctx))
 	ctx, cancel := context.WithTimeout(ctx, s.readTimeout())
 	defer cancel()
@@ -235,7 +235,7 @@ func (s *State) expectsNoLeader() bool {
 }
 
 func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.Duration {
-	switch last := s.summaryOf(m); {
+	switch last := summaryOf(s.Cluster, m); {
 	case o.Timeout > 0:
 		return o.Timeout
 	case s.isQuorumPaused():

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -20,50 +22,97 @@ import (
 // time in the far future would make all later tokens invalid.
 const clockSkew = 24 * time.Hour
 
+// recoveryState is what an observation reads only for recoveries.
+type recoveryState struct {
+	// Sources are the data sources from which the cluster can be rebuilt. They are read only if a recovery may need them.
+	Sources []*RecoverySource
+	// OtherSnapshots have data of another cluster ID. A recovery uses one only if the user names it.
+	OtherSnapshots []v1alpha2.RecoveryData
+
+	recoveryPods  []*corev1.Pod // inspection, cleanup and successor Pods
+	successorPVCs []*corev1.PersistentVolumeClaim
+	successor     successorState
+	// volumePlaces has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
+	volumePlaces map[string]plan.Place
+}
+
+// RecoveryObserver finds the data sources of a recovery, and follows its successor: the member that bootstraps the new cluster.
+// It writes only to recoveryState. The other fields are its inputs, as in State.
+type RecoveryObserver struct {
+	*recoveryState
+
+	cluster                   *v1alpha2.EtcdCluster
+	members, membersAndSpares []*Member
+	memberList                *etcd.MemberList
+	voters                    int
+
+	memberPods              []string
+	previousPods            []*corev1.Pod
+	pvcs, orphans, setAside []*corev1.PersistentVolumeClaim
+
+	snapshots []*v1alpha2.EtcdSnapshot
+	schedules []*v1alpha2.EtcdSnapshotSchedule
+
+	rootVersion string
+	loginError  error
+}
+
+// Recovery returns the recovery observer for what has been read so far.
+func (s *State) Recovery() *RecoveryObserver {
+	return &RecoveryObserver{
+		recoveryState: &s.recovery, cluster: s.Cluster,
+		members: s.Members, membersAndSpares: s.membersAndSpares(), memberList: s.MemberList, voters: s.countVoters(),
+		memberPods: s.Pods, previousPods: s.PreviousPods, pvcs: s.pvcs(), orphans: s.Orphans, setAside: s.SetAside,
+		snapshots: s.snapshots, schedules: s.schedules,
+		rootVersion: s.rootVersion, loginError: s.loginError,
+	}
+}
+
 // readRecovery reads what only a recovery needs.
 func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *State) error {
 	o.readBequests(ctx, s)
-	if err := o.readSuccessor(ctx, from, s); err != nil {
+	if err := o.readSuccessor(ctx, from, s.Recovery()); err != nil {
 		return err
 	}
 	return s.readRecoverySources(ctx, from)
 }
 
 // buildRecovery returns the input for the decisions about a recovery.
-func (s *State) buildRecovery(now time.Time) plan.Recovery {
-	r := plan.Recovery{Voters: s.possibleVoters(), Leftovers: s.leftovers(now), Reuse: s.buildReuse(), Unused: s.unusedData(now)}
-	r.Requested, r.Inactive = s.judgeRequest(now)
-	for _, source := range s.RecoverySources {
+func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
+	r := plan.Recovery{Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), Unused: ro.unusedData(now)}
+	r.Requested, r.Inactive = ro.judgeRequest(now)
+	for _, source := range ro.Sources {
+		data := source.DataSource
 		if source.reader != nil {
-			source.ReadingFor = timeSince(source.reader.CreationTimestamp.Time, now)
+			data.ReadingFor = timeSince(source.reader.CreationTimestamp.Time, now)
 		}
-		r.Sources = append(r.Sources, source.DataSource)
+		r.Sources = append(r.Sources, data)
 	}
-	if last := s.Cluster.Status.Recovery; last != nil {
+	if last := ro.cluster.Status.Recovery; last != nil {
 		r.Phase = plan.RecoveryPhase(last.Phase)
 	}
-	for _, m := range s.membersAndSpares() {
+	for _, m := range ro.membersAndSpares {
 		if cannotPause(m) {
 			r.Unpausable = append(r.Unpausable, m.Object.Name)
 		}
 	}
-	active := resource.ActiveRecovery(s.Cluster)
+	active := resource.ActiveRecovery(ro.cluster)
 	if active == nil {
 		return r
 	}
-	r.Consent = s.buildConsent(active, now)
+	r.Consent = ro.buildConsent(active, now)
 	r.Served = active.LostSince == nil
-	r.Successor = s.buildSuccessor(now)
-	r.Saving = s.buildSaving()
-	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(s.Pods)), func(name string) bool { return s.Find(name) != nil })
+	r.Successor = ro.buildSuccessor(now)
+	r.Saving = ro.buildSaving()
+	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), func(name string) bool { return findMember(ro.membersAndSpares, name) != nil })
 	return r
 }
 
 // judgeRequest reports whether the spec has a valid token that was not used yet. If it has another one, inactive may say why that does
 // nothing.
-func (s *State) judgeRequest(now time.Time) (requested bool, inactive plan.Condition) {
-	asked := s.Cluster.Spec.Recovery
-	last := s.Cluster.Status.Recovery
+func (ro *RecoveryObserver) judgeRequest(now time.Time) (requested bool, inactive plan.Condition) {
+	asked := ro.cluster.Spec.Recovery
+	last := ro.cluster.Status.Recovery
 	switch {
 	case asked == nil:
 		return false, plan.Condition{}
@@ -73,18 +122,18 @@ func (s *State) judgeRequest(now time.Time) (requested bool, inactive plan.Condi
 		}
 		return false, inactive
 	}
-	if why := s.tokenProblem(asked, now); why != "" {
+	if why := ro.tokenProblem(asked, now); why != "" {
 		return false, plan.Condition{Reason: v1alpha2.ReasonRecoveryRefused, Message: "spec.recovery has no effect: " + why}
 	}
 	return true, plan.Condition{}
 }
 
-func (s *State) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string {
-	kind, number, ok := resource.ParseRecoveryToken(asked.Token, s.Cluster.UID)
-	switch loss := s.Cluster.Status.QuorumLoss; {
+func (ro *RecoveryObserver) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string {
+	kind, number, ok := resource.ParseRecoveryToken(asked.Token, ro.cluster.UID)
+	switch loss := ro.cluster.Status.QuorumLoss; {
 	case asked.Cancel:
 		return "it is cancelled"
-	case resource.IsStandby(s.Cluster):
+	case resource.IsStandby(ro.cluster):
 		return "the cluster is a standby: remove the request, or it takes effect after the promotion"
 	case !ok:
 		return "its token is for an EtcdCluster with another UID"
@@ -92,11 +141,11 @@ func (s *State) tokenProblem(asked *v1alpha2.RecoverySpec, now time.Time) string
 		return "its token is for an earlier loss of quorum, or for data that can no longer be used"
 	case kind == resource.QuorumToken:
 		return ""
-	case s.Cluster.Status.ObservedGeneration == 0:
+	case ro.cluster.Status.ObservedGeneration == 0:
 		return "the status may be lost, so its token may have been used"
-	case number <= resource.LastRecoveryNumber(s.Cluster):
+	case number <= resource.LastRecoveryNumber(ro.cluster):
 		return fmt.Sprintf("its token is older than the last request, so remove it; a number above %d would replace the data again",
-			resource.LastRecoveryNumber(s.Cluster))
+			resource.LastRecoveryNumber(ro.cluster))
 	case number > now.Add(clockSkew).Unix():
 		return "the number in its token is a time more than a day ahead"
 	}
@@ -117,14 +166,14 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 	return plan.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
 }
 
-func (s *State) buildConsent(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
-	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, s.Cluster.UID)
+func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
+	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Consent{
 		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.NamesData(r.Request), Detached: !r.FollowsSpec,
 		Expired: now.After(resource.RecoveryDeadline(r, plan.ConsentTimeout, now).Time), Withdrawn: r.FollowsSpec,
 	}
-	c.NodesOff, c.Force = resource.RecoveryConsent(s.Cluster)
-	if asked := s.Cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
+	c.NodesOff, c.Force = resource.RecoveryConsent(ro.cluster)
+	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
 		c.Withdrawn = asked.Cancel || !resource.NamesSameData(*asked, r.Request)
 	}
 	switch {
@@ -167,20 +216,20 @@ func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData 
 
 // possibleVoters returns how many voters the cluster has, or more. Without etcd's member list, a learner may have been promoted just now,
 // and a voter may be gone with its EtcdMember.
-func (s *State) possibleVoters() int {
-	if s.MemberList != nil {
-		return s.countVoters()
+func (ro *RecoveryObserver) possibleVoters() int {
+	if ro.memberList != nil {
+		return ro.voters
 	}
-	n := len(s.Orphans) + len(resource.ListedOutside(s.Cluster))
-	for _, m := range s.Members {
+	n := len(ro.orphans) + len(resource.ListedOutside(ro.cluster))
+	for _, m := range ro.members {
 		if !isRemoved(m.Object) && (wasVoter(m) || m.Object.Status.Incarnation != nil) {
 			n++
 		}
 	}
-	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
+	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
 		return n // etcd has answered until the stop, and the operator has adopted every voter since
 	}
-	return max(n, int(s.Cluster.Status.LastReplicas))
+	return max(n, int(ro.cluster.Status.LastReplicas))
 }
 
 func wasVoter(m *Member) bool { return m.Object.Status.IsVoter || m.Object.Spec.Bootstrap }
@@ -190,16 +239,16 @@ func cannotPause(m *Member) bool {
 	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil)
 }
 
-func (s *State) buildSaving() plan.Saving {
-	wanted := s.RestoreSnapshot()
+func (ro *RecoveryObserver) buildSaving() plan.Saving {
+	wanted := ro.RestoreSnapshot()
 	if wanted == nil {
 		return plan.Saving{Problem: "the cluster has neither a schedule nor an earlier snapshot, which would show where to store one"}
 	}
-	i := slices.IndexFunc(s.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Name == wanted.Name })
+	i := slices.IndexFunc(ro.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Name == wanted.Name })
 	if i < 0 {
 		return plan.Saving{}
 	}
-	found := snapshotSource(s.snapshots[i])
+	found := snapshotSource(ro.snapshots[i])
 	saving := plan.Saving{Begun: true, Complete: found.Complete}
 	if found.Failed {
 		saving.Problem = "EtcdSnapshot " + found.Name + " has failed: " + found.Message
@@ -209,14 +258,14 @@ func (s *State) buildSaving() plan.Saving {
 
 // RestoreSnapshot returns the EtcdSnapshot that saves the present data before the active recovery. It is stored with the cluster's other
 // snapshots, or else beside the one that is restored. The result is nil if no place is known.
-func (s *State) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
-	if spec, ok := s.usualSnapshotSpec(); ok {
-		return resource.RestoreSnapshot(s.Cluster, spec)
+func (ro *RecoveryObserver) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
+	if spec, ok := usualSnapshotSpec(ro.snapshots, ro.schedules); ok {
+		return resource.RestoreSnapshot(ro.cluster, spec)
 	}
-	if len(s.RecoverySources) != 1 || !s.RecoverySources[0].IsBackup() || s.RecoverySources[0].Restore == nil {
+	if len(ro.Sources) != 1 || !ro.Sources[0].IsBackup() || ro.Sources[0].Restore == nil {
 		return nil
 	}
-	at := s.RecoverySources[0].Restore.Source
+	at := ro.Sources[0].Restore.Source
 	folder, _ := path.Split(task.KeyOf(at))
-	return resource.RestoreSnapshot(s.Cluster, v1alpha2.EtcdSnapshotSpec{Destination: task.WithKey(at, folder)})
+	return resource.RestoreSnapshot(ro.cluster, v1alpha2.EtcdSnapshotSpec{Destination: task.WithKey(at, folder)})
 }

@@ -33,8 +33,8 @@ type RecoverySource struct {
 }
 
 // FindRecoverySource returns the copy of the data with this name. It panics if there is none.
-func (s *State) FindRecoverySource(name string) *RecoverySource {
-	return s.RecoverySources[slices.IndexFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Name == name })]
+func (ro *RecoveryObserver) FindRecoverySource(name string) *RecoverySource {
+	return ro.Sources[slices.IndexFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name })]
 }
 
 // readRecoverySources finds the copies of the data, if a recovery may need them.
@@ -44,10 +44,10 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 		return nil
 	}
 	if err = s.ReadSnapshots(ctx, from); err == nil {
-		err = s.addSources(ctx, from, cmp.Or(r, &v1alpha2.RecoveryStatus{}))
+		err = s.Recovery().addSources(ctx, from, cmp.Or(r, &v1alpha2.RecoveryStatus{}))
 	}
-	for _, source := range s.RecoverySources {
-		s.findReader(source)
+	for _, source := range s.recovery.Sources {
+		s.Recovery().findReader(source)
 	}
 	if apierrors.IsForbidden(err) { // a user of the plugin may not read snapshots
 		return nil
@@ -55,30 +55,30 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 	return err
 }
 
-func (s *State) addSources(ctx context.Context, from client.Reader, r *v1alpha2.RecoveryStatus) error {
+func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, r *v1alpha2.RecoveryStatus) error {
 	switch request := r.Request; {
 	case r.Restore != nil && r.Data != nil:
-		s.addChosenData(r)
+		ro.addChosenData(r)
 	case request.SnapshotRef != nil:
-		return s.addNamedSnapshot(ctx, from, request.SnapshotRef.Name)
+		return ro.addNamedSnapshot(ctx, from, request.SnapshotRef.Name)
 	case request.Source != nil && request.Until != nil:
-		s.addArchive(*request.Source, *request.Until)
+		ro.addArchive(*request.Source, *request.Until)
 	case request.Source != nil:
-		s.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
+		ro.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
 	case request.Volumes != nil:
 		for _, name := range request.Volumes {
 			pvc, directory, _ := strings.Cut(name, "/")
-			s.addVolume(name, pvc, directory)
+			ro.addVolume(name, pvc, directory)
 		}
 	default:
-		s.addPresentData()
-		s.addArchives()
-		s.addSnapshots()
+		ro.addPresentData()
+		ro.addArchives()
+		ro.addSnapshots()
 	}
 	return nil
 }
 
-func (s *State) addSource(name string, kind plan.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
+func (ro *RecoveryObserver) addSource(name string, kind plan.SourceKind, at *v1alpha2.MemberRestore) *RecoverySource {
 	source := &RecoverySource{DataSource: plan.DataSource{Name: name, Kind: kind}, Restore: at}
 	if kind != plan.OnVolume {
 		source.State = plan.Read
@@ -86,7 +86,7 @@ func (s *State) addSource(name string, kind plan.SourceKind, at *v1alpha2.Member
 	if at != nil && at.Artifact != nil {
 		source.Bytes = at.Artifact.SizeBytes
 	}
-	s.RecoverySources = append(s.RecoverySources, source)
+	ro.Sources = append(ro.Sources, source)
 	return source
 }
 
@@ -97,58 +97,58 @@ func (s *RecoverySource) reject(why string) {
 }
 
 // addChosenData adds the copy that the status records after the point of no return. The data of a running member is gone by then.
-func (s *State) addChosenData(r *v1alpha2.RecoveryStatus) {
+func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	switch at := r.Restore; {
 	case at.MemberData && at.Source.PVC != nil:
-		s.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
+		ro.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
 	case at.Until != nil:
-		s.addSource(r.Data.Name, plan.InArchive, at)
+		ro.addSource(r.Data.Name, plan.InArchive, at)
 	case r.Data.Kind != v1alpha2.DataInMember:
-		s.addSource(r.Data.Name, plan.InSnapshot, at)
+		ro.addSource(r.Data.Name, plan.InSnapshot, at)
 	}
 }
 
 // addPresentData adds the data of voters, learners and spares, and the volumes without an EtcdMember. If no voter has any, it also adds the
 // volume that the last recovery used, if that still exists.
-func (s *State) addPresentData() {
-	for _, m := range s.membersAndSpares() {
+func (ro *RecoveryObserver) addPresentData() {
+	for _, m := range ro.membersAndSpares {
 		switch {
-		case !s.hasPresentData(m):
+		case !ro.hasPresentData(m):
 		case cannotPause(m):
-			s.addSurvivor(m)
+			ro.addSurvivor(m)
 		case m.PVC != nil:
-			s.addVolume(m.PVC.Name, m.PVC.Name, "")
+			ro.addVolume(m.PVC.Name, m.PVC.Name, "")
 		}
 	}
-	hasVoter := slices.ContainsFunc(s.RecoverySources, func(r *RecoverySource) bool { return r.Voter })
-	for _, pvc := range s.Orphans {
-		s.addVolume(pvc.Name, pvc.Name, "")
+	hasVoter := slices.ContainsFunc(ro.Sources, func(r *RecoverySource) bool { return r.Voter })
+	for _, pvc := range ro.orphans {
+		ro.addVolume(pvc.Name, pvc.Name, "")
 	}
-	if origin := resource.DataOrigin(s.Cluster); origin != nil && !hasVoter && slices.Contains(s.SetAside, s.FindPVC(origin.Name)) {
-		s.addVolume(origin.Name, origin.Name, "")
+	if origin := resource.DataOrigin(ro.cluster); origin != nil && !hasVoter && slices.Contains(ro.setAside, findNamed(ro.pvcs, origin.Name)) {
+		ro.addVolume(origin.Name, origin.Name, "")
 	}
 }
 
 // hasPresentData also counts a volume whose member shows no sign of a start, because the signs go with a deleted Pod.
-func (s *State) hasPresentData(m *Member) bool {
+func (ro *RecoveryObserver) hasPresentData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
 	isAdmitted := m.Object.Spec.InitialCluster != ""
 	hasVolume := m.PVC != nil && m.PVC.Spec.VolumeName != ""
-	mayHaveData := s.hasStarted(m) || (isAdmitted && hasVolume)
+	mayHaveData := ro.hasStarted(m) || (isAdmitted && hasVolume)
 	return mayHaveData && !isNodeOff && !isRemoved(m.Object)
 }
 
 // hasStarted does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
-func (s *State) hasStarted(m *Member) bool {
+func (ro *RecoveryObserver) hasStarted(m *Member) bool {
 	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
-	isAgreed := m.PVC != nil && s.agreedData().Name == m.PVC.Name // the recovery deletes the Pod
+	isAgreed := m.PVC != nil && ro.agreedData().Name == m.PVC.Name // the recovery deletes the Pod
 	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 }
 
 // agreedData returns the copy that the active recovery has recorded, or the zero value.
-func (s *State) agreedData() v1alpha2.RecoveryData {
-	if r := resource.ActiveRecovery(s.Cluster); r != nil && r.Data != nil {
+func (ro *RecoveryObserver) agreedData() v1alpha2.RecoveryData {
+	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Data != nil {
 		return *r.Data
 	}
 	return v1alpha2.RecoveryData{}
@@ -169,17 +169,17 @@ func isRecorded(m *Member) bool {
 }
 
 // addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd's Snapshot call, which learners serve too.
-func (s *State) addSurvivor(m *Member) {
+func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	if !isRunning(m.Pod) {
 		return
 	}
-	source := s.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
-	s.describeMember(source, m)
-	if agreed := s.agreedData(); agreed.Name == source.Name {
+	source := ro.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
+	ro.describeMember(source, m)
+	if agreed := ro.agreedData(); agreed.Name == source.Name {
 		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed answer does not make its data older
 	}
 	switch tls := m.Object.Spec.TLS; {
-	case s.Cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
+	case ro.cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
 		source.reject("etcd checks no password without a quorum, and the cluster takes no client certificates")
 	case m.Answer.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
 		source.reject(m.Object.Status.Failure.Message)
@@ -188,16 +188,16 @@ func (s *State) addSurvivor(m *Member) {
 	}
 }
 
-func (s *State) describeMember(source *RecoverySource, m *Member) {
+func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	source.Member = m.Object.Name
-	source.MayBeEmpty = !s.hasStarted(m)
-	source.ClusterID = s.Cluster.Status.ClusterID
+	source.MayBeEmpty = !ro.hasStarted(m)
+	source.ClusterID = ro.cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
 	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {
 		source.Revision = st.Revision
 		source.Bytes = st.DBSize
 	}
-	if at := s.summaryOf(m).CurrentAt; at != nil {
+	if at := summaryOf(ro.cluster, m).CurrentAt; at != nil {
 		source.CurrentAt = at.Time
 	}
 	if f := m.Object.Status.Failure; f != nil && resource.IsSpare(m.Object) && plan.IsOutOfReach(f.Reason) {
@@ -206,51 +206,51 @@ func (s *State) describeMember(source *RecoverySource, m *Member) {
 }
 
 // addVolume adds a data directory on a volume of a present or earlier member. Without a directory, it is that of the volume's last member.
-func (s *State) addVolume(name, pvcName, directory string) {
-	pvc := s.FindPVC(pvcName)
+func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
+	pvc := findNamed(ro.pvcs, pvcName)
 	if pvc == nil {
-		s.addSource(name, plan.OnVolume, nil).reject("this cluster has no PersistentVolumeClaim of this name")
+		ro.addSource(name, plan.OnVolume, nil).reject("this cluster has no PersistentVolumeClaim of this name")
 		return
 	}
 	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
-	source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
+	source := ro.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
 	isKept := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
 	switch {
 	case directory == resource.DirectoryOf(pvc):
-		s.describeOwner(source, pvc)
+		ro.describeOwner(source, pvc)
 	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isKept):
 		source.reject("the volume has no data that was set aside in this directory")
-	case s.findPod(resource.SweeperName(s.Cluster.Name, pvc.Name, directory)) != nil:
+	case ro.findPod(resource.SweeperName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
 	}
 	// The last reader keeps a deleted volume until the successor has its data.
-	if pvc.DeletionTimestamp != nil && s.findPod(resource.ReaderName(s.Cluster, name, false)) == nil {
+	if pvc.DeletionTimestamp != nil && ro.findPod(resource.ReaderName(ro.cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}
 }
 
 // describeOwner adds what is known about the member of a volume. That member may write to it until a recovery has stopped it.
-func (s *State) describeOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
+func (ro *RecoveryObserver) describeOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
 	if resource.IsAside(pvc) {
 		return
 	}
-	r := resource.ActiveRecovery(s.Cluster)
+	r := resource.ActiveRecovery(ro.cluster)
 	name := pvc.Labels[v1alpha2.LabelMember]
-	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(s.Pods, name)
-	if m := s.Find(name); m != nil {
-		s.describeMember(source, m)
+	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(ro.memberPods, name)
+	if m := findMember(ro.membersAndSpares, name); m != nil {
+		ro.describeMember(source, m)
 	}
 }
 
-func (s *State) addNamedSnapshot(ctx context.Context, from client.Reader, name string) error {
+func (ro *RecoveryObserver) addNamedSnapshot(ctx context.Context, from client.Reader, name string) error {
 	snapshot := &v1alpha2.EtcdSnapshot{}
-	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, snapshot); {
+	switch err := from.Get(ctx, types.NamespacedName{Namespace: ro.cluster.Namespace, Name: name}, snapshot); {
 	case apierrors.IsNotFound(err):
-		s.addSource(name, plan.InSnapshot, nil).reject(plan.Source{Name: name}.RecoveryObstacle("", 0))
+		ro.addSource(name, plan.InSnapshot, nil).reject(plan.Source{Name: name}.RecoveryObstacle("", 0))
 	case err != nil:
 		return fmt.Errorf("get EtcdSnapshot %s: %w", name, err)
 	default:
-		s.addSnapshot(snapshot)
+		ro.addSnapshot(snapshot)
 	}
 	return nil
 }
@@ -259,12 +259,12 @@ func (s *State) addNamedSnapshot(ctx context.Context, from client.Reader, name s
 const offeredSnapshots = 5
 
 // addSnapshots adds the newest snapshots. Those with other data than the cluster had are only offered: a person has to name them.
-func (s *State) addSnapshots() {
+func (ro *RecoveryObserver) addSnapshots() {
 	count := 0
 	hasUsable := false
-	for _, o := range s.snapshots {
-		problem := SnapshotObstacle(s.Cluster, o)
-		isAncestor := resource.IsAncestor(s.Cluster, o)
+	for _, o := range ro.snapshots {
+		problem := SnapshotObstacle(ro.cluster, o)
+		isAncestor := resource.IsAncestor(ro.cluster, o)
 		isUsable := problem == "" && isAncestor
 		if o.Status.Phase != v1alpha2.SnapshotComplete || (count >= offeredSnapshots && (hasUsable || !isUsable)) {
 			continue
@@ -272,34 +272,34 @@ func (s *State) addSnapshots() {
 		count++
 		hasUsable = hasUsable || isUsable
 		if isAncestor {
-			s.addSnapshot(o)
+			ro.addSnapshot(o)
 			continue
 		}
-		other := resource.SnapshotData(s.Cluster, o)
+		other := resource.SnapshotData(ro.cluster, o)
 		other.Problem = problem
-		s.OtherSnapshots = append(s.OtherSnapshots, other)
+		ro.OtherSnapshots = append(ro.OtherSnapshots, other)
 	}
 }
 
-func (s *State) addSnapshot(o *v1alpha2.EtcdSnapshot) {
+func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.Exact(o), Artifact: o.Status.Artifact.DeepCopy()}
-	source := s.addSource(o.Name, plan.InSnapshot, at)
-	data := resource.SnapshotData(s.Cluster, o)
+	source := ro.addSource(o.Name, plan.InSnapshot, at)
+	data := resource.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID
 	source.Revision = data.Revision
 	source.CurrentAt = PromiseOf(&data).CurrentAt
-	if why := SnapshotObstacle(s.Cluster, o); why != "" {
+	if why := SnapshotObstacle(ro.cluster, o); why != "" {
 		source.reject(why)
 	}
 }
 
 // findReader adds what the Pod that reads and sends a copy on a volume has done so far.
-func (s *State) findReader(source *RecoverySource) {
+func (ro *RecoveryObserver) findReader(source *RecoverySource) {
 	if source.Restore == nil || source.Restore.Source.PVC == nil {
 		return
 	}
 	source.Sender = plan.NoSender
-	pod := s.findPod(resource.ReaderName(s.Cluster, source.Name, source.InUse))
+	pod := ro.findPod(resource.ReaderName(ro.cluster, source.Name, source.InUse))
 	if pod == nil {
 		return
 	}
@@ -318,7 +318,7 @@ func (s *State) findReader(source *RecoverySource) {
 	source.Address = task.Sender{
 		Name: pod.Name, Address: net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resource.PeerPort)), Source: source.Name, InUse: source.InUse,
 	}
-	if to := s.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
+	if to := ro.SuccessorPod(); to != nil && resource.SenderOf(to) == source.Address {
 		source.Sender = plan.SenderKnown
 	}
 }

@@ -29,50 +29,52 @@ type successorState struct {
 }
 
 // SuccessorPod returns the Pod of the first new member of a recovery, while that is not a member's Pod yet. Otherwise it returns nil.
-func (s *State) SuccessorPod() *corev1.Pod { return s.findPod(resource.SuccessorName(s.Cluster)) }
+func (ro *RecoveryObserver) SuccessorPod() *corev1.Pod {
+	return ro.findPod(resource.SuccessorName(ro.cluster))
+}
 
 // SuccessorPVC returns the volume of the recorded successor, or nil.
-func (s *State) SuccessorPVC() *corev1.PersistentVolumeClaim {
-	if beside := s.Cluster.Status.Recovery.Successor.Beside; beside != "" {
-		return s.FindPVC(beside)
+func (ro *RecoveryObserver) SuccessorPVC() *corev1.PersistentVolumeClaim {
+	if beside := ro.cluster.Status.Recovery.Successor.Beside; beside != "" {
+		return findNamed(ro.pvcs, beside)
 	}
-	return findNamed(s.successorPVCs, resource.PVCName(resource.SuccessorName(s.Cluster)))
+	return findNamed(ro.successorPVCs, resource.PVCName(resource.SuccessorName(ro.cluster)))
 }
 
 // SuccessorMember returns the EtcdMember that the recorded successor would get now.
-func (s *State) SuccessorMember() *v1alpha2.EtcdMember {
-	return resource.SuccessorMember(s.Cluster, s.FindPVC(s.Cluster.Status.Recovery.Successor.Beside))
+func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
+	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, ro.cluster.Status.Recovery.Successor.Beside))
 }
 
 // RestoredAccess returns how a recovery has to change authentication in its data, so that the operator has access afterwards. root
 // identifies the password for that.
-func (s *State) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
-	auth := s.Cluster.Spec.Auth
+func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
+	auth := ro.cluster.Spec.Auth
 	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
 		return "", ""
 	}
-	access = v1alpha2.RestoredAccess(plan.RestoredAccess(auth != nil && auth.Enabled, s.Cluster.Status.AuthEnabled, s.rootVersion != ""))
+	access = v1alpha2.RestoredAccess(plan.RestoredAccess(auth != nil && auth.Enabled, ro.cluster.Status.AuthEnabled, ro.rootVersion != ""))
 	if access == v1alpha2.AccessRoot {
-		root = s.rootVersion
+		root = ro.rootVersion
 	}
 	return access, root
 }
 
-func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, s *State) error {
-	if resource.SuccessorName(s.Cluster) == "" {
+func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, ro *RecoveryObserver) error {
+	if resource.SuccessorName(ro.cluster) == "" {
 		return nil
 	}
-	if s.loginError != nil && !apierrors.IsForbidden(s.loginError) { // otherwise the successor would seem to need no password
-		return fmt.Errorf("get the operator's credentials for etcd: %w", s.loginError)
+	if ro.loginError != nil && !apierrors.IsForbidden(ro.loginError) { // otherwise the successor would seem to need no password
+		return fmt.Errorf("get the operator's credentials for etcd: %w", ro.loginError)
 	}
-	if pod := s.SuccessorPod(); pod != nil {
-		s.successor.isNodeDown = o.isNodeDown(ctx, pod.Spec.NodeName)
-		s.successor.progress = FetchProgress(o.askFetch(ctx, pod).SnapshotProgress)
+	if pod := ro.SuccessorPod(); pod != nil {
+		ro.successor.isNodeDown = o.isNodeDown(ctx, pod.Spec.NodeName)
+		ro.successor.progress = FetchProgress(o.askFetch(ctx, pod).SnapshotProgress)
 		return nil
 	}
-	for _, mount := range resource.Mounts(s.SuccessorMember()) {
+	for _, mount := range resource.Mounts(ro.SuccessorMember()) {
 		if apierrors.IsNotFound(from.Get(ctx, client.ObjectKeyFromObject(mount), mount)) {
-			s.successor.missingMount = "waiting for " + mount.GetName() + ", which the new member needs: see the condition TLSReady and Events"
+			ro.successor.missingMount = "waiting for " + mount.GetName() + ", which the new member needs: see the condition TLSReady and Events"
 		}
 	}
 	return nil
@@ -86,62 +88,62 @@ func (o *Observer) isNodeDown(ctx context.Context, name string) bool {
 		})
 }
 
-func (s *State) buildSuccessor(now time.Time) plan.Successor {
-	record := s.Cluster.Status.Recovery.Successor
+func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
+	record := ro.cluster.Status.Recovery.Successor
 	if record == nil {
 		return plan.Successor{}
 	}
-	m := s.SuccessorMember()
-	pod := s.SuccessorPod()
+	m := ro.SuccessorMember()
+	pod := ro.SuccessorPod()
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), Beside: record.Beside}
-	n.GetsProven = s.Cluster.Status.Recovery.ProvenSettings
-	n.HasAlternative = s.hasUnprovenSettings()
+	n.GetsProven = ro.cluster.Status.Recovery.ProvenSettings
+	n.HasAlternative = ro.hasUnprovenSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
-		n.Hosts = s.hosts(record)
+		n.Hosts = ro.hosts(record)
 	}
-	switch lost := s.lostPart(record); {
+	switch lost := ro.lostPart(record); {
 	case lost != "":
 		n.State = plan.SuccessorLost
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
-		n.Source, n.Outdated = s.judgePlan(pod, m)
+		n.Source, n.Outdated = ro.judgePlan(pod, m)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
 			setProgress(&n, pod)
-			n.Problem = cmp.Or(n.Problem, s.successor.progress)
+			n.Problem = cmp.Or(n.Problem, ro.successor.progress)
 		}
-	case inMemory, s.hasSuccessorVolume(record):
+	case inMemory, ro.hasSuccessorVolume(record):
 		n.State = plan.SuccessorHasVolume
-		n.Problem = s.successor.missingMount
+		n.Problem = ro.successor.missingMount
 		n.Outdated = inMemory && n.Beside != ""
 	}
 	return n
 }
 
-func (s *State) hasUnprovenSettings() bool {
-	recorded := s.Cluster.Status.Template
-	requested := resource.Template(resource.WithoutFailedSettings(s.Cluster))
+func (ro *RecoveryObserver) hasUnprovenSettings() bool {
+	recorded := ro.cluster.Status.Template
+	requested := resource.Template(resource.WithoutFailedSettings(ro.cluster))
 	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(requested)
 }
 
-func (s *State) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
+func (ro *RecoveryObserver) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
 	isOwn := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
-	pvc := s.SuccessorPVC()
+	pvc := ro.SuccessorPVC()
 	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isOwn))
 }
 
 // lostPart names what the successor had and has no longer, or returns an empty string.
-func (s *State) lostPart(record *v1alpha2.RecoverySuccessor) string {
-	pod := s.SuccessorPod()
-	pvc := s.SuccessorPVC()
+func (ro *RecoveryObserver) lostPart(record *v1alpha2.RecoverySuccessor) string {
+	pod := ro.SuccessorPod()
+	pvc := ro.SuccessorPVC()
 	hadVolume := record.Beside != "" || (pod != nil && len(resource.PVCsOf(pod)) > 0)
 	switch {
 	case pvc == nil && hadVolume, pvc != nil && pvc.DeletionTimestamp != nil:
 		return "volume"
 	case record.Grant != nil && !isLivePod(pod, record.Grant.PodUID):
 		return "Pod"
-	case s.successor.isNodeDown, s.isDisplaced(pod):
+	case ro.successor.isNodeDown, ro.isDisplaced(pod):
 		return "node"
 	}
 	return ""
@@ -156,7 +158,7 @@ func isLivePod(pod *corev1.Pod, uid string) bool {
 }
 
 // judgePlan returns the source for which the Pod of a successor was created, and whether it lacks what the member wanted has.
-func (s *State) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
+func (ro *RecoveryObserver) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
 	p, ok := resource.SuccessorPlanOf(pod)
 	if !ok {
 		return "", true
@@ -165,9 +167,9 @@ func (s *State) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source 
 		p.Source = sender.Source
 	}
 	given := &v1alpha2.EtcdMember{Spec: p.Member}
-	access, root := s.RestoredAccess(given.Spec.Restore)
+	access, root := ro.RestoredAccess(given.Spec.Restore)
 	// Once members have stopped, settings that are proven beat newer ones. The usual rollout brings those later.
-	isSettled := isRunning(pod) && s.Cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
+	isSettled := isRunning(pod) && ro.cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
 	return p.Source, access != given.Spec.Restore.Access || root != p.Root || !p.Describes(wanted) ||
 		!equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS) ||
 		(!isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted)))
@@ -221,11 +223,11 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 }
 
 // hosts returns the volumes that the successor has not tried to share. Those of members that answer come first: their disks work.
-func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
+func (ro *RecoveryObserver) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 	var working, others []*corev1.PersistentVolumeClaim
-	for _, m := range s.membersAndSpares() {
+	for _, m := range ro.membersAndSpares {
 		switch f := m.Object.Status.Failure; {
-		case s.isUnreadSpare(m):
+		case ro.isUnreadSpare(m):
 		case m.PVC == nil, m.Object.Spec.Removal != nil, f != nil && f.Reason == v1alpha2.FailureNodeLost:
 		case isRunning(m.Pod):
 			working = append(working, m.PVC)
@@ -233,7 +235,7 @@ func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 			others = append(others, m.PVC)
 		}
 	}
-	for _, pvc := range slices.Concat(working, others, s.recoveredPVCs()) {
+	for _, pvc := range slices.Concat(working, others, ro.recoveredPVCs()) {
 		if isSound(pvc) && pvc.Name != record.Beside && !slices.Contains(record.Tried, pvc.Name) {
 			names = append(names, pvc.Name)
 		}
@@ -242,7 +244,7 @@ func (s *State) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 }
 
 // isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never hand over its volume.
-func (s *State) isUnreadSpare(m *Member) bool {
+func (ro *RecoveryObserver) isUnreadSpare(m *Member) bool {
 	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
-	return resource.IsSpare(m.Object) && !slices.ContainsFunc(s.RecoverySources, isRead)
+	return resource.IsSpare(m.Object) && !slices.ContainsFunc(ro.Sources, isRead)
 }

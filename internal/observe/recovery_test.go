@@ -43,7 +43,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 			if c.last != "" {
 				s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Request: v1alpha2.RecoverySpec{Token: c.last}}
 			}
-			if got, _ := s.judgeRequest(noon); got != c.want {
+			if got, _ := s.Recovery().judgeRequest(noon); got != c.want {
 				t.Errorf("got %v", got)
 			}
 		})
@@ -90,8 +90,8 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 // use them.
 func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}}
-	if s.addPresentData(); len(s.RecoverySources) != 1 {
-		t.Errorf("got %d copies of the data", len(s.RecoverySources))
+	if s.Recovery().addPresentData(); len(s.recovery.Sources) != 1 {
+		t.Errorf("got %d copies of the data", len(s.recovery.Sources))
 	}
 }
 
@@ -117,8 +117,8 @@ func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 			m := &Member{Object: &v1alpha2.EtcdMember{}, PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
 			c.change(m)
 			s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{m}}
-			s.addPresentData()
-			if got := len(s.RecoverySources) == 1 && s.RecoverySources[0].Restore != nil; got != c.want {
+			s.Recovery().addPresentData()
+			if got := len(s.recovery.Sources) == 1 && s.recovery.Sources[0].Restore != nil; got != c.want {
 				t.Errorf("is a source: %v", got)
 			}
 		})
@@ -129,11 +129,11 @@ func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 func TestSnapshotIsOpenedForAClusterWithoutAuthentication(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}}
 	from := &v1alpha2.MemberRestore{Source: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}}
-	if access, _ := s.RestoredAccess(from); access != v1alpha2.AccessEveryone {
+	if access, _ := s.Recovery().RestoredAccess(from); access != v1alpha2.AccessEveryone {
 		t.Errorf("a snapshot: got the access %q, want Everyone", access)
 	}
 	from.MemberData = true
-	if access, _ := s.RestoredAccess(from); access != "" {
+	if access, _ := s.Recovery().RestoredAccess(from); access != "" {
 		t.Errorf("the cluster's own volume: got the access %q, want no change", access)
 	}
 }

@@ -26,31 +26,15 @@ func findNamed[T metav1.Object](all []T, name string) (found T) {
 	return found
 }
 
-func (s *State) findPod(name string) *corev1.Pod { return findNamed(s.recoveryPods, name) }
-
-// pvcs returns the volumes of present and earlier members.
-func (s *State) pvcs() []*corev1.PersistentVolumeClaim {
-	all := slices.Concat(s.SetAside, s.Orphans)
-	for _, m := range s.membersAndSpares() {
-		if m.PVC != nil {
-			all = append(all, m.PVC)
-		}
-	}
-	return all
-}
-
-// FindPVC returns the volume of a present or earlier member, or nil.
-func (s *State) FindPVC(name string) *corev1.PersistentVolumeClaim {
-	return findNamed(s.pvcs(), name)
-}
+func (ro *RecoveryObserver) findPod(name string) *corev1.Pod { return findNamed(ro.recoveryPods, name) }
 
 // VolumeUsers returns the Pods that may hold a volume of the cluster on their nodes.
-func (s *State) VolumeUsers() []*corev1.Pod {
-	return slices.Concat(s.podsOfMembers(), s.PreviousPods, s.recoveryPods)
+func (ro *RecoveryObserver) VolumeUsers() []*corev1.Pod {
+	return slices.Concat(ro.podsOfMembers(), ro.previousPods, ro.recoveryPods)
 }
 
-func (s *State) podsOfMembers() (pods []*corev1.Pod) {
-	for _, m := range s.membersAndSpares() {
+func (ro *RecoveryObserver) podsOfMembers() (pods []*corev1.Pod) {
+	for _, m := range ro.membersAndSpares {
 		if m.Pod != nil {
 			pods = append(pods, m.Pod)
 		}
@@ -59,11 +43,11 @@ func (s *State) podsOfMembers() (pods []*corev1.Pod) {
 }
 
 // isDisplaced reports whether a member needs the volume of a recovery's Pod on another node. One of the two could never start.
-func (s *State) isDisplaced(pod *corev1.Pod) bool {
+func (ro *RecoveryObserver) isDisplaced(pod *corev1.Pod) bool {
 	if pod == nil || pod.Spec.NodeName == "" || resource.HasEnded(pod) {
 		return false
 	}
-	node := resource.VolumeNode(pod, s.podsOfMembers())
+	node := resource.VolumeNode(pod, ro.podsOfMembers())
 	return node != "" && node != pod.Spec.NodeName
 }
 
@@ -73,21 +57,21 @@ const (
 )
 
 // FindLeftover returns the object that a step of the planner names.
-func (s *State) FindLeftover(o plan.Leftover) client.Object {
+func (ro *RecoveryObserver) FindLeftover(o plan.Leftover) client.Object {
 	if o.Kind == kindPod {
-		return s.findPod(o.Name)
+		return ro.findPod(o.Name)
 	}
-	return findNamed(s.successorPVCs, o.Name)
+	return findNamed(ro.successorPVCs, o.Name)
 }
 
-func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
-	for _, pod := range s.recoveryPods {
-		if s.describePod(pod, now).IsLeftover() {
+func (ro *RecoveryObserver) leftovers(now time.Time) (all []plan.Leftover) {
+	for _, pod := range ro.recoveryPods {
+		if ro.describePod(pod, now).IsLeftover() {
 			all = append(all, plan.Leftover{Kind: kindPod, Name: pod.Name})
 		}
 	}
-	for _, pvc := range s.successorPVCs {
-		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(s.Cluster)) && !s.isClaimed(pvc) {
+	for _, pvc := range ro.successorPVCs {
+		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster)) && !ro.isClaimed(pvc) {
 			all = append(all, plan.Leftover{Kind: kindPVC, Name: pvc.Name})
 		}
 	}
@@ -96,35 +80,35 @@ func (s *State) leftovers(now time.Time) (all []plan.Leftover) {
 }
 
 // isClaimed reports whether an EtcdMember names a volume, whatever its labels say.
-func (s *State) isClaimed(pvc *corev1.PersistentVolumeClaim) bool {
-	return slices.ContainsFunc(s.Members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
+func (ro *RecoveryObserver) isClaimed(pvc *corev1.PersistentVolumeClaim) bool {
+	return slices.ContainsFunc(ro.members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
 }
 
-func (s *State) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
+func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.RecoveryPod {
 	p := plan.RecoveryPod{Age: timeSince(pod.CreationTimestamp.Time, now), Deleting: pod.DeletionTimestamp != nil}
 	if p.Deleting && ptr.Deref(pod.DeletionGracePeriodSeconds, 0) > 0 {
 		p.EndOverdueFor = timeSince(pod.DeletionTimestamp.Time, now)
 	}
 	switch {
 	case resource.IsSuccessor(pod):
-		p.HasWork = pod.Name == resource.SuccessorName(s.Cluster) || s.Find(pod.Name) != nil
+		p.HasWork = pod.Name == resource.SuccessorName(ro.cluster) || findMember(ro.membersAndSpares, pod.Name) != nil
 	case resource.IsReader(pod):
-		p.HasWork = s.needsReader(pod)
-		p.Displaced = s.isDisplaced(pod)
+		p.HasWork = ro.needsReader(pod)
+		p.Displaced = ro.isDisplaced(pod)
 		p.Broken = isBrokenReader(pod)
 	default:
-		p.HasWork = s.needsSweeper(pod)
-		p.Displaced = s.isDisplaced(pod)
+		p.HasWork = ro.needsSweeper(pod)
+		p.Displaced = ro.isDisplaced(pod)
 		p.Sweeping = !hasSwept(pod)
 	}
 	return p
 }
 
 // needsSweeper is false for a deleted volume: even a Pod that has ended would keep it.
-func (s *State) needsSweeper(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(s.pvcs(), func(pvc *corev1.PersistentVolumeClaim) bool {
+func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(ro.pvcs, func(pvc *corev1.PersistentVolumeClaim) bool {
 		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
-			return pod.Name == resource.SweeperName(s.Cluster.Name, pvc.Name, d.Directory)
+			return pod.Name == resource.SweeperName(ro.cluster.Name, pvc.Name, d.Directory)
 		})
 	})
 }
@@ -140,29 +124,29 @@ func isBrokenReader(pod *corev1.Pod) bool {
 
 // needsReader reports whether a Pod reads a source, or keeps its volume attached until the next reader has it. The volume of a snapshot is
 // given back as soon as possible, because other snapshots need it.
-func (s *State) needsReader(pod *corev1.Pod) bool {
-	to := s.SuccessorPod()
-	return slices.ContainsFunc(s.RecoverySources, func(source *RecoverySource) bool {
+func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
+	to := ro.SuccessorPod()
+	return slices.ContainsFunc(ro.Sources, func(source *RecoverySource) bool {
 		if source.reader == pod {
 			return source.Kind == plan.OnVolume || to == nil || !isRunning(to)
 		}
 		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
-		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.ReaderName(s.Cluster, source.Name, true)
+		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.ReaderName(ro.cluster, source.Name, true)
 	})
 }
 
 // unusedData returns the data directories that no member uses, as far as a Pod can get at them now.
-func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
-	for _, pvc := range s.pvcs() {
+func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
+	for _, pvc := range ro.pvcs {
 		for _, d := range resource.UnusedDataOf(pvc) {
-			if !s.maySweep(pvc, d) {
+			if !ro.maySweep(pvc, d) {
 				continue
 			}
 			u := plan.UnusedData{
 				Volume: pvc.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
-				Redundant: s.hasLeaderCopy(pvc, d),
+				Redundant: ro.hasLeaderCopy(pvc, d),
 			}
-			switch pod := s.findPod(resource.SweeperName(s.Cluster.Name, pvc.Name, d.Directory)); {
+			switch pod := ro.findPod(resource.SweeperName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
 			case hasSwept(pod):
 				u.Sweep = plan.Swept
@@ -176,8 +160,8 @@ func (s *State) unusedData(now time.Time) (all []plan.UnusedData) {
 }
 
 // maySweep reports whether no successor has a directory, and whether the node is known on which the volume's member needs the volume.
-func (s *State) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
-	r := resource.ActiveRecovery(s.Cluster)
+func (ro *RecoveryObserver) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+	r := resource.ActiveRecovery(ro.cluster)
 	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
 		return false
 	}
@@ -187,16 +171,16 @@ func (s *State) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedDat
 	isUnsettled := func(m *Member) bool {
 		return resource.PVCNameOf(m.Object) == pvc.Name && (m.PVC == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
 	}
-	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(s.recoveryPods, isWriter) && !slices.ContainsFunc(s.Members, isUnsettled)
+	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(ro.recoveryPods, isWriter) && !slices.ContainsFunc(ro.members, isUnsettled)
 }
 
 // hasLeaderCopy reports whether d is from before the last recovery, and another volume has the data of the leader of that time.
-func (s *State) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
-	r := s.Cluster.Status.Recovery
+func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+	r := ro.cluster.Status.Recovery
 	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
 		return false
 	}
-	leader := s.FindPVC(r.LeaderVolume)
+	leader := findNamed(ro.pvcs, r.LeaderVolume)
 	isSame := func(o resource.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
 	return leader != nil && isSound(leader) && d.ClusterToken != "" &&
 		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(resource.UnusedDataOf(leader), isSame))
@@ -208,26 +192,26 @@ func isSound(pvc *corev1.PersistentVolumeClaim) bool {
 }
 
 // recoveredPVCs returns the volumes that recoveries have set aside, and that a new member can take over.
-func (s *State) recoveredPVCs() []*corev1.PersistentVolumeClaim {
-	return slices.DeleteFunc(slices.Clone(s.SetAside), func(pvc *corev1.PersistentVolumeClaim) bool {
-		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(pvc) || s.isClaimed(pvc)
+func (ro *RecoveryObserver) recoveredPVCs() []*corev1.PersistentVolumeClaim {
+	return slices.DeleteFunc(slices.Clone(ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
+		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(pvc) || ro.isClaimed(pvc)
 	})
 }
 
 // readBequests reads on which nodes or in which zones the volumes are, if the next member takes one over.
 func (o *Observer) readBequests(ctx context.Context, s *State) {
-	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.recoveredPVCs()) == 0 {
+	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.Recovery().recoveredPVCs()) == 0 {
 		return
 	}
 	var nodes corev1.NodeList
-	needsMember := s.countVoters() < s.wantedMembers() || s.isReplacingMember()
+	needsMember := s.countVoters() < wantedMembers(s.Cluster) || s.isReplacingMember()
 	if !needsMember || o.Global == nil || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	s.volumePlaces = map[string]plan.Place{}
+	s.recovery.volumePlaces = map[string]plan.Place{}
 	for _, pvc := range s.pvcs() {
 		usable, _ := nodesAtVolume(ctx, o.APIReader, pvc, nodes.Items)
-		s.volumePlaces[pvc.Name] = commonPlace(usable)
+		s.recovery.volumePlaces[pvc.Name] = commonPlace(usable)
 	}
 }
 
@@ -242,16 +226,16 @@ func commonPlace(nodes []*corev1.Node) (place plan.Place) {
 	return place
 }
 
-func (s *State) buildReuse() (r plan.Reuse) {
-	last := s.Cluster.Status.Recovery
-	storage := s.Cluster.Spec.Storage
+func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
+	last := ro.cluster.Status.Recovery
+	storage := ro.cluster.Spec.Storage
 	if last == nil || storage.Medium == v1alpha2.StorageMediumMemory {
 		return r
 	}
 	r.Recorded = last.ReusesVolumes
-	r.Volumes = plan.RankBequests(s.bequests())
-	r.Places = s.volumePlaces
-	for _, m := range s.Members {
+	r.Volumes = plan.RankBequests(ro.bequests())
+	r.Places = ro.volumePlaces
+	for _, m := range ro.members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
 			r.Heirs = append(r.Heirs, m.Object.Name)
@@ -262,21 +246,21 @@ func (s *State) buildReuse() (r plan.Reuse) {
 	return r
 }
 
-func (s *State) bequests() (all []plan.Bequest) {
+func (ro *RecoveryObserver) bequests() (all []plan.Bequest) {
 	nodes := map[string]bool{}
 	zones := map[string]bool{}
-	for _, m := range s.Members {
+	for _, m := range ro.members {
 		if m.PVC != nil && m.Object.Spec.Removal == nil {
-			place := s.volumePlaces[m.PVC.Name]
+			place := ro.volumePlaces[m.PVC.Name]
 			nodes[place.Node] = place.Node != ""
 			zones[place.Zone] = place.Zone != ""
 		}
 	}
-	for _, pvc := range s.recoveredPVCs() {
-		place := s.volumePlaces[pvc.Name]
+	for _, pvc := range ro.recoveredPVCs() {
+		place := ro.volumePlaces[pvc.Name]
 		all = append(all, plan.Bequest{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), Unproven: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
-			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == s.Cluster.Status.Recovery.LeaderVolume,
+			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
 		})
 	}
 	return all

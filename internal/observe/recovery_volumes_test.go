@@ -23,10 +23,11 @@ func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}
 	resource.SetUnusedData(pvc, []resource.UnusedData{{Directory: "member-4/data"}})
 	pod := resource.Sweeper(c, pvc.Name, "member-4/data", resource.AgentIntent{})
-	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}, recoveryPods: []*corev1.Pod{pod}}
+	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}}
+	s.recovery.recoveryPods = []*corev1.Pod{pod}
 	for _, code := range []int32{0, 1} {
 		endBesideProxy(pod, code)
-		if got := s.unusedData(noon); len(got) != 1 || (got[0].Sweep == plan.Swept) != (code == 0) {
+		if got := s.Recovery().unusedData(noon); len(got) != 1 || (got[0].Sweep == plan.Swept) != (code == 0) {
 			t.Errorf("after the exit code %d: %+v", code, got)
 		}
 	}
@@ -35,13 +36,13 @@ func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 func TestAKilledReaderIsReplacedAlthoughAProxyStillRuns(t *testing.T) {
 	for _, recovery := range []*v1alpha2.RecoveryStatus{nil, {Phase: v1alpha2.RecoveryChecking, Request: v1alpha2.RecoverySpec{Token: "t"}}} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Recovery: recovery}}}
-		source := s.addSource("data-a", plan.OnVolume, resource.RestoreMemberData("data-a", "data"))
+		source := s.Recovery().addSource("data-a", plan.OnVolume, resource.RestoreMemberData("data-a", "data"))
 		source.reader = resource.Reader(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
-		if s.describePod(source.reader, noon).IsLeftover() {
+		if s.Recovery().describePod(source.reader, noon).IsLeftover() {
 			t.Error("a reader is replaced before it has started")
 		}
 		endBesideProxy(source.reader, 137)
-		if !s.describePod(source.reader, noon).IsLeftover() {
+		if !s.Recovery().describePod(source.reader, noon).IsLeftover() {
 			t.Errorf("the Pod stays without its container %s", source.reader.Spec.Containers[0].Name)
 		}
 	}

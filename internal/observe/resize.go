@@ -17,7 +17,7 @@ import (
 const fieldResources = "resources"
 
 // setResize takes resources out of the differences d if a running voter gets them in place, and puts them in if that has failed.
-func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
+func (ro *RolloutObserver) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
 	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
 	begun := p.ResizeOpen && len(lacking) == 0
@@ -28,7 +28,7 @@ func (s *State) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resourc
 	if (p.Down && !begun) || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
 		return
 	}
-	p.Resize = plan.ChooseResize(s.resizeFacts(m, wanted, begun, now))
+	p.Resize = plan.ChooseResize(ro.resizeFacts(m, wanted, begun, now))
 	d.Restart, d.Replace = rolloutFor(m.Object, p.Resize, begun)
 }
 
@@ -58,10 +58,10 @@ func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, rep
 	return []string{field}, nil
 }
 
-func (s *State) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) plan.ResizeFacts {
+func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) plan.ResizeFacts {
 	f := plan.ResizeFacts{Method: plan.InPlaceOrRestart, Begun: begun, Refusal: resource.ResizeObstacle(m.Object, m.Pod, wanted)}
-	if onDelete := s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete; resource.IsAutoscaled(s.Cluster) {
-		f.Method = plan.AutomaticMethod(plan.ResizeMethod(s.Cluster.Status.Autoscaling.Method), s.wantedMembers(), onDelete)
+	if onDelete := ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete; resource.IsAutoscaled(ro.cluster) {
+		f.Method = plan.AutomaticMethod(plan.ResizeMethod(ro.cluster.Status.Autoscaling.Method), wantedMembers(ro.cluster), onDelete)
 	} else if onDelete {
 		f.Refusal = "updateStrategy is OnDelete"
 	}

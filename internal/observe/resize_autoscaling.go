@@ -63,19 +63,19 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 }
 
 // extraMemory compares the memory of m with what the cluster asks for. A withdrawn recommendation is no wish for less.
-func (s *State) extraMemory(m *Member) plan.ExtraMemory {
+func (ro *RolloutObserver) extraMemory(m *Member) plan.ExtraMemory {
 	has := m.Object.Spec.Resources
 	e := plan.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}
 	if !e.Marked && kube.IsReady(m.Pod) {
 		return e
 	}
-	st := &s.Cluster.Status
-	asked := resource.ResourcesOf(s.Cluster)
+	st := &ro.cluster.Status
+	asked := resource.ResourcesOf(ro.cluster)
 	isWithdrawn := st.Autoscaling != nil && st.Autoscaling.Failure != ""
 	isRecorded := st.Template != nil && !resource.HasMoreMemory(has, st.Template.Resources)
 	resize, isOpen := resource.ResizeOf(m.Object, m.Pod)
 	e.Offered = resource.HasMoreMemory(asked, has)
-	e.TooMuch = s.hasTemplateFailed() && kube.NoMemory.IsIn(resource.FailedRollout(s.Cluster).Message)
+	e.TooMuch = hasTemplateFailed(ro.cluster) && kube.NoMemory.IsIn(resource.FailedRollout(ro.cluster).Message)
 	asksForLess := resource.HasMoreMemory(has, asked) && !isWithdrawn
 	e.Lowered = e.Marked && asksForLess && st.Template != nil && resource.HasMoreMemory(asked, st.Template.Resources)
 	e.Outdated = isRecorded || asksForLess

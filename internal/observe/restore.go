@@ -132,8 +132,8 @@ func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
 
 // holdsSnapshotVolume reports whether the Pod of m still mounts the volume with the snapshot, and a new Pod would not.
 // Members in memory do not count, because a restart would delete their data.
-func (s *State) holdsSnapshotVolume(m *Member) bool {
-	return s.Cluster.Status.ClusterID != "" && m.Pod != nil && resource.HoldsSource(m.Pod) &&
+func holdsSnapshotVolume(cluster *v1alpha2.EtcdCluster, m *Member) bool {
+	return cluster.Status.ClusterID != "" && m.Pod != nil && resource.HoldsSource(m.Pod) &&
 		m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory
 }
 

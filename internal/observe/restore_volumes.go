@@ -37,7 +37,7 @@ func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, nam
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get PersistentVolumeClaim %s: %w", name, err)
 		}
-		source := s.addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(pvc)))
+		source := s.Recovery().addSource(name, plan.OnVolume, resource.RestoreMemberData(name, resource.DirectoryOf(pvc)))
 		if err != nil || pvc.DeletionTimestamp != nil {
 			source.reject("it does not exist, or is being deleted")
 			continue
@@ -49,7 +49,7 @@ func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, nam
 	}
 	if len(final.Sources) == len(names) {
 		newest, _ := final.NewestData()
-		found.Source = s.FindRecoverySource(newest.Name).Restore.Source
+		found.Source = s.Recovery().FindRecoverySource(newest.Name).Restore.Source
 		found.MemberData = true
 		s.Restore = found
 	}
@@ -70,7 +70,7 @@ func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.Persi
 	member := s.FindPreviousMember(pvc.Labels[v1alpha2.LabelMember])
 	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.PVCsOf(pod), pvc.Name) }
 	source.InUse = member != nil || slices.ContainsFunc(s.PreviousPods, mounts)
-	s.findReader(source)
+	s.Recovery().findReader(source)
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	switch {
 	case member != nil && resource.HasOwner(pvc, member.UID):

@@ -28,7 +28,7 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := restoringState()
-			s.recoveryPods = []*corev1.Pod{
+			s.recovery.recoveryPods = []*corev1.Pod{
 				finishedReader(t, resource.ReaderName(s.Cluster, "a", false), task.MemberData{Term: 2, Index: 9, Revision: 5}),
 				finishedReader(t, resource.ReaderName(s.Cluster, "b", tc.readInUse), tc.data),
 			}

@@ -13,16 +13,39 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// RolloutObserver compares the members with the template that they should have. A template is the configuration that a rollout gives to
+// members: version, options, resources, scheduling and so on.
+type RolloutObserver struct {
+	choice   plan.RolloutChoice
+	cluster  *v1alpha2.EtcdCluster
+	members  []*Member
+	classes  storageClasses
+	checkPod *corev1.Pod // the startup check Pod, or nil
+
+	hasOrphanedMembers  bool // the cluster starts from the volumes of a previous cluster whose members still exist
+	allowsCustomization bool
+	ignored             plan.Condition
+}
+
+// Rollout returns the observer for a choice that BuildCluster has returned.
+func (s *State) Rollout(choice plan.RolloutChoice) *RolloutObserver {
+	return &RolloutObserver{
+		choice: choice, cluster: s.Cluster, members: s.Members, classes: s.classes, checkPod: s.StartupCheck,
+		hasOrphanedMembers:  len(s.restoreSource.PreviousMembers) > 0,
+		allowsCustomization: s.allowsCustomization, ignored: s.ignored,
+	}
+}
+
 // isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template is the settings that
 // a rollout gives to members, such as version and options. A template that has failed is allowed only if members cannot be rolled back.
-func (s *State) isTemplateAllowed() bool {
-	return (!s.hasTemplateFailed() || s.route.NoWayBack) && !s.templateObstacle().Holds
+func (ro *RolloutObserver) isTemplateAllowed() bool {
+	return (!hasTemplateFailed(ro.cluster) || ro.choice.Version.NoWayBack) && !ro.templateObstacle().Holds
 }
 
 // hasTemplateFailed reports whether a member failed to start with the template of the spec.
-func (s *State) hasTemplateFailed() bool {
-	f := resource.FailedRollout(s.Cluster)
-	return f != nil && f.Template == resource.TemplateHash(resource.Template(s.Cluster))
+func hasTemplateFailed(cluster *v1alpha2.EtcdCluster) bool {
+	f := resource.FailedRollout(cluster)
+	return f != nil && f.Template == resource.TemplateHash(resource.Template(cluster))
 }
 
 // rolloutTarget holds the template that members should have now, and the templates that it is compared with.
@@ -35,9 +58,9 @@ type rolloutTarget struct {
 	onlyKeepsMemory bool // wanted is the recorded template with the memory that one member keeps
 }
 
-func (s *State) newRolloutTarget(target *v1alpha2.EtcdCluster) rolloutTarget {
-	a := rolloutTarget{target: target, wanted: resource.Template(target), recorded: s.Cluster.Status.Template}
-	a.heldBack = target != s.Cluster && resource.TemplateHash(a.wanted) != resource.TemplateHash(resource.Template(s.Cluster))
+func (ro *RolloutObserver) newRolloutTarget(target *v1alpha2.EtcdCluster) rolloutTarget {
+	a := rolloutTarget{target: target, wanted: resource.Template(target), recorded: ro.cluster.Status.Template}
+	a.heldBack = target != ro.cluster && resource.TemplateHash(a.wanted) != resource.TemplateHash(resource.Template(ro.cluster))
 	return a
 }
 
@@ -56,34 +79,34 @@ func (a rolloutTarget) isNew() bool {
 	return a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded)
 }
 
-func (s *State) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
+func (ro *RolloutObserver) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
 	r := plan.Rollout{
 		HasRecord: a.recorded != nil,
 		IsNew:     a.isNew(),
-		OnDelete:  s.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
+		OnDelete:  ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
 	if a.recorded != nil {
 		r.ChangesPlacement = resource.ChangesPlacement(a.wanted, *a.recorded)
 		r.MayExhaustMemory = resource.MayExhaustMemory(*a.recorded, a.wanted)
 	}
-	if f := resource.FailedRollout(s.Cluster); f != nil && s.hasTemplateFailed() {
+	if f := resource.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
 		r.Failed = describeFailure(f)
 		r.WillRetry = f.RetryTime != nil
 		if r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
 			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
-			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(s.Members, s.lacksRequestedForGood)
+			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(ro.members, ro.lacksRequestedForGood)
 		}
 	}
-	shared, isShared := s.SharedTemplate()
+	shared, isShared := SharedTemplate(ro.members)
 	isRecorded := a.recorded != nil && resource.TemplateHash(shared) == resource.TemplateHash(*a.recorded)
-	r.Unrecorded = isShared && !isRecorded && !s.hasForbiddenCustomization()
+	r.Unrecorded = isShared && !isRecorded && !ro.hasForbiddenCustomization()
 	return r
 }
 
 // SharedTemplate returns the template that all members have, or false. Some may permanently keep more memory.
-func (s *State) SharedTemplate() (shared v1alpha2.MemberTemplate, ok bool) {
-	members := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return isRemoved(m.Object) })
+func SharedTemplate(members []*Member) (shared v1alpha2.MemberTemplate, ok bool) {
+	members = slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return isRemoved(m.Object) })
 	for i, m := range members {
 		if i == 0 || resource.HasMoreMemory(shared.Resources, m.Object.Spec.Resources) {
 			shared = resource.TemplateOf(m.Object)
@@ -100,50 +123,50 @@ func (s *State) SharedTemplate() (shared v1alpha2.MemberTemplate, ok bool) {
 }
 
 // lacksRequestedForGood reports whether the spec has settings that m can never get.
-func (s *State) lacksRequestedForGood(m *Member) bool {
-	return len(resource.Differences(s.Cluster, m.Object, s.canExpand(s.Cluster, m)).Replace) > 0
+func (ro *RolloutObserver) lacksRequestedForGood(m *Member) bool {
+	return len(resource.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Urgent
 // ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
-func (s *State) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
+func (ro *RolloutObserver) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
 	a = a.forMember(o)
-	p.Memory = s.extraMemory(m)
+	p.Memory = ro.extraMemory(m)
 	p.NextPeerURL = o.Spec.PeerURL
-	p.WantedPeerURL = resource.WantedPeerURLOf(s.Cluster, o)
+	p.WantedPeerURL = resource.WantedPeerURLOf(ro.cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
-	d := resource.Differences(a.target, o, s.canExpand(a.target, m))
+	d := resource.Differences(a.target, o, ro.classes.canExpand(a.target, m))
 	p.OnDelete = resource.IsOnDelete(o)
-	urgent := s.urgentChanges(m, p)
+	urgent := ro.urgentChanges(m, p)
 	p.Urgent = len(urgent) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
 	if o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
 		d.Replace = append(d.Replace, urgent...)
 	} else {
 		d.Restart = append(d.Restart, urgent...)
 	}
-	p.Disk = s.diskState(a.target, m, now)
+	p.Disk = ro.classes.diskState(a.target, m, now)
 	if !p.PodOutdated { // else it restarts anyway
 		d.Restart = append(d.Restart, restartOnlyChanges(m, p.Disk)...)
 	}
-	s.setResize(a, m, p, &d, now)
+	ro.setResize(a, m, p, &d, now)
 	a.setChanges(o, d, p)
 	excuseUntriedSize(m, p)
 }
 
 // urgentChanges returns why m needs a new Pod, apart from its settings.
-func (s *State) urgentChanges(m *Member, p *plan.Member) (fields []string) {
+func (ro *RolloutObserver) urgentChanges(m *Member, p *plan.Member) (fields []string) {
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	if s.NextPeerURL(m) != p.NextPeerURL || (memory && p.NextPeerURL != p.WantedPeerURL) {
+	if NextPeerURL(ro.cluster, m) != p.NextPeerURL || (memory && p.NextPeerURL != p.WantedPeerURL) {
 		fields = append(fields, "peerURL")
 	}
-	if s.needsNewTokenKey(m) {
+	if needsNewTokenKey(ro.members, m) {
 		fields = append(fields, "key for tokens (the former one is lost)")
 	}
-	if s.holdsSnapshotVolume(m) && !p.PodOutdated {
+	if holdsSnapshotVolume(ro.cluster, m) && !p.PodOutdated {
 		fields = append(fields, "snapshot volume (still mounted)")
 	}
-	if p.OnDelete && p.PodOutdated && s.Cluster.Spec.UpdateStrategy.Type != v1alpha2.UpdateOnDelete {
+	if p.OnDelete && p.PodOutdated && ro.cluster.Spec.UpdateStrategy.Type != v1alpha2.UpdateOnDelete {
 		fields = append(fields, "updateStrategy")
 	}
 	return fields

@@ -92,15 +92,15 @@ func TestTimerConflictConsidersRunningPods(t *testing.T) {
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
 	s.Cluster.Spec.Options = elections(4000)
 	resource.UpdateForRestart(s.Cluster, m.Object, m.Object.Spec.PeerURL, true)
-	if why := s.timerConflict(); why != "" {
+	if why := specRollout(s).timerConflict(); why != "" {
 		t.Fatalf("4 s is refused beside a Pod with 1 s: %s", why)
 	}
 	s.Cluster.Spec.Options = elections(16000)
-	if s.timerConflict() == "" {
+	if specRollout(s).timerConflict() == "" {
 		t.Error("16 s is accepted although the Pod still runs with 1 s")
 	}
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
-	if why := s.timerConflict(); why != "" {
+	if why := specRollout(s).timerConflict(); why != "" {
 		t.Errorf("16 s is refused although the Pod has restarted with 4 s: %s", why)
 	}
 }

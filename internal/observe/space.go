@@ -77,13 +77,13 @@ func quotaOf(m *Member) int64 {
 
 // databaseSize returns the size of the largest database that members report. If no member answers, the recorded size
 // counts.
-func (s *State) databaseSize() (size int64) {
-	for _, m := range s.Members {
+func databaseSize(cluster *v1alpha2.EtcdCluster, members []*Member) (size int64) {
+	for _, m := range members {
 		if st := m.Answer.Status; st != nil {
 			size = max(size, st.DBSize)
 		}
 	}
-	if recorded := s.Cluster.Status.DBSize; size == 0 && recorded != nil {
+	if recorded := cluster.Status.DBSize; size == 0 && recorded != nil {
 		return recorded.Value()
 	}
 	return size
@@ -91,24 +91,24 @@ func (s *State) databaseSize() (size int64) {
 
 // quotaTooSmall returns an obstacle if the spec lowers the quota of a member so far that the database does not fit,
 // which would stop all writes. A quota that members already have is not an obstacle.
-func (s *State) quotaTooSmall() plan.Condition {
-	recorded := s.Cluster.Status.Template
-	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(s.Cluster)) {
+func (ro *RolloutObserver) quotaTooSmall() plan.Condition {
+	recorded := ro.cluster.Status.Template
+	if recorded == nil || resource.TemplateHash(*recorded) == resource.TemplateHash(resource.Template(ro.cluster)) {
 		return plan.Condition{}
 	}
-	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
-	if !s.lowersQuota(quota) {
+	quota := resource.Quota(resource.OptionsOf(ro.cluster), resource.NewVolumeSize(ro.cluster))
+	if !ro.lowersQuota(quota) {
 		return plan.Condition{}
 	}
-	return plan.QuotaBelowDatabase(quota, s.databaseSize())
+	return plan.QuotaBelowDatabase(quota, databaseSize(ro.cluster, ro.members))
 }
 
 // lowersQuota reports whether a member has more than quota. The margin of a former spare is of no use while another member lacks it.
-func (s *State) lowersQuota(quota int64) bool {
-	if slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
+func (ro *RolloutObserver) lowersQuota(quota int64) bool {
+	if slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
 		quota = resource.SpareQuota(quota)
 	}
-	return slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota })
+	return slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) > quota })
 }
 
 // outgrewQuota reports whether the database of m is near its quota, and a restart would give it a larger one. This happens

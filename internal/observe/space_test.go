@@ -151,8 +151,8 @@ func TestMemoryLimitWithAWrongUnitReachesNoMember(t *testing.T) {
 	for limit, allowed := range map[string]bool{"512m": false, "512": false, "512M": true, "0": true} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Template: &v1alpha2.MemberTemplate{}}}}
 		s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse(limit)}
-		if s.isTemplateAllowed() != allowed {
-			t.Errorf("%s: got the obstacle %+v", limit, s.templateObstacle())
+		if specRollout(s).isTemplateAllowed() != allowed {
+			t.Errorf("%s: got the obstacle %+v", limit, specRollout(s).templateObstacle())
 		}
 	}
 }

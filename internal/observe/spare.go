@@ -32,14 +32,14 @@ func (s *State) membersAndSpares() []*Member {
 	return append(slices.Clip(s.Members), s.Spares...)
 }
 
-func (s *State) buildSpare(a rolloutTarget, now time.Time) plan.Spare {
+func (s *State) buildSpare(rollout *RolloutObserver, a rolloutTarget, now time.Time) plan.Spare {
 	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
 	if spare.Wanted {
 		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
 		spare.Quota = resource.Quota(resource.OptionsOf(a.target), resource.NewVolumeSize(a.target))
 	}
 	for _, m := range s.Spares {
-		p := s.buildMember(a, m, now)
+		p := s.buildMember(rollout, a, m, now)
 		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(a.target, m.Object)
 		spare.Members = append(spare.Members, p)
 	}
@@ -48,7 +48,7 @@ func (s *State) buildSpare(a rolloutTarget, now time.Time) plan.Spare {
 		if avoid := m.Object.Spec.Avoid; avoid != nil {
 			spare.Avoids = avoid.Nodes
 		}
-		if since := s.summaryOf(m).UnhealthySince; since != nil && !spare.IsReady() {
+		if since := summaryOf(s.Cluster, m).UnhealthySince; since != nil && !spare.IsReady() {
 			spare.UnreadyFor = timeSince(since.Time, now)
 		}
 	}
@@ -56,11 +56,11 @@ func (s *State) buildSpare(a rolloutTarget, now time.Time) plan.Spare {
 }
 
 // summaryOf returns what the status of the cluster says about m. It is empty for a new member.
-func (s *State) summaryOf(m *Member) v1alpha2.MemberSummary {
-	if spare := s.Cluster.Status.Spare; spare != nil && spare.Name == m.Object.Name {
+func summaryOf(cluster *v1alpha2.EtcdCluster, m *Member) v1alpha2.MemberSummary {
+	if spare := cluster.Status.Spare; spare != nil && spare.Name == m.Object.Name {
 		return *spare
 	}
-	for _, summary := range s.Cluster.Status.Members {
+	for _, summary := range cluster.Status.Members {
 		if summary.Name == m.Object.Name {
 			return summary
 		}
@@ -70,7 +70,7 @@ func (s *State) summaryOf(m *Member) v1alpha2.MemberSummary {
 
 // silenceOf returns for how long a voter has been away, according to the status.
 func (s *State) silenceOf(m *Member, now time.Time) (silence plan.Silence) {
-	summary := s.summaryOf(m)
+	summary := summaryOf(s.Cluster, m)
 	if since := summary.UnhealthySince; since != nil {
 		silence.UnhealthyFor = timeSince(since.Time, now)
 	}

@@ -42,7 +42,7 @@ func (s *State) mayNeedSpare() bool {
 	if len(s.Spares) == 0 || len(s.withoutSpares()) == 0 {
 		return false
 	}
-	return len(s.Members) < s.wantedMembers() || s.isReplacingMember() ||
+	return len(s.Members) < wantedMembers(s.Cluster) || s.isReplacingMember() ||
 		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Answer.Healthy })
 }
 

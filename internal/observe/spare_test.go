@@ -81,10 +81,10 @@ func TestQuotaOfAFormerSpareBlocksNoChange(t *testing.T) {
 	former := stateWithLargeDatabase().Members[0]
 	former.Answer.Status.DBSize, former.Answer.Status.DBSizeQuota = 7800*mib, 8704*mib
 	s.Members, s.Cluster.Spec.PriorityClassName = append(s.Members, former), "high"
-	if got := s.quotaTooSmall(); got.Holds {
+	if got := specRollout(s).quotaTooSmall(); got.Holds {
 		t.Errorf("beside a voter with the usual quota: %s", got.Message)
 	}
-	if s.Members = s.Members[1:]; !s.quotaTooSmall().Holds {
+	if s.Members = s.Members[1:]; !specRollout(s).quotaTooSmall().Holds {
 		t.Error("nothing protects a database that relies on the larger quota")
 	}
 }

@@ -21,44 +21,44 @@ import (
 // yet. The startup check starts etcd once with them, in a separate Pod and without data; the API calls it a rehearsal. If a
 // member already has them, that member shows whether they work. Orphaned members cannot be started again, so their successors
 // always need the check.
-func (s *State) needsStartupCheck() bool {
-	if len(s.restoreSource.PreviousMembers) > 0 {
+func (ro *RolloutObserver) needsStartupCheck() bool {
+	if ro.hasOrphanedMembers {
 		return true
 	}
-	asked := s.Requested()
+	asked := ro.Requested()
 	isGiven := func(m *Member) bool {
 		return m.Object.Spec.Version == asked.Spec.Version &&
 			resource.CheckedExtras(resource.TemplateOf(m.Object)) == resource.CheckedExtras(resource.Template(asked)) &&
 			equality.Semantic.DeepEqual(m.Object.Spec.Options, asked.Spec.Options)
 	}
-	return s.Cluster.Status.Template != nil && !slices.ContainsFunc(s.Members, isGiven) &&
-		resource.NeedsStartupCheck(resource.Target(s.Cluster, false), asked)
+	return ro.cluster.Status.Template != nil && !slices.ContainsFunc(ro.members, isGiven) &&
+		resource.NeedsStartupCheck(resource.Target(ro.cluster, false), asked)
 }
 
 // passedStartupCheck reports whether the settings of the spec (its "template") have passed the startup check, or need none.
-func (s *State) passedStartupCheck() bool {
-	record := s.startupCheckRecord()
-	return !s.needsStartupCheck() || (record != nil && record.Result == v1alpha2.RehearsalPassed)
+func (ro *RolloutObserver) passedStartupCheck() bool {
+	record := ro.startupCheckRecord()
+	return !ro.needsStartupCheck() || (record != nil && record.Result == v1alpha2.RehearsalPassed)
 }
 
 // startupCheckRecord returns the recorded result for the template of the spec, or nil.
-func (s *State) startupCheckRecord() *v1alpha2.RehearsalStatus {
-	r := s.Cluster.Status.Rollout
-	if r == nil || r.Rehearsal == nil || r.Rehearsal.Template != resource.StartupCheckHash(s.Requested()) {
+func (ro *RolloutObserver) startupCheckRecord() *v1alpha2.RehearsalStatus {
+	r := ro.cluster.Status.Rollout
+	if r == nil || r.Rehearsal == nil || r.Rehearsal.Template != resource.StartupCheckHash(ro.Requested()) {
 		return nil
 	}
 	return r.Rehearsal
 }
 
-func (s *State) buildStartupCheck(now time.Time) plan.StartupCheck {
+func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
 	r := plan.StartupCheck{
-		Required: s.wantedMembers() > 0 && s.needsStartupCheck() && s.isTemplateAllowed(),
-		Version:  s.Requested().Spec.Version,
-		Pod:      s.startupCheckPod(now),
-		Obstacle: s.templateObstacle(),
-		Ignored:  s.ignored,
+		Required: wantedMembers(ro.cluster) > 0 && ro.needsStartupCheck() && ro.isTemplateAllowed(),
+		Version:  ro.Requested().Spec.Version,
+		Pod:      ro.startupCheckPod(now),
+		Obstacle: ro.templateObstacle(),
+		Ignored:  ro.ignored,
 	}
-	if record := s.startupCheckRecord(); record != nil {
+	if record := ro.startupCheckRecord(); record != nil {
 		r.Result = startupResults[record.Result]
 		r.Message = record.Message
 		r.Ago = timeSince(record.Time.Time, now)
@@ -84,46 +84,46 @@ func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
 
 // templateObstacle returns why no member may get the template of the spec, whatever the startup check finds.
 // Verdict.Holds is true if there is an obstacle.
-func (s *State) templateObstacle() plan.Condition {
-	if conflict := s.timerConflict(); conflict != "" {
+func (ro *RolloutObserver) templateObstacle() plan.Condition {
+	if conflict := ro.timerConflict(); conflict != "" {
 		return plan.Condition{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
 	}
-	limit := s.Cluster.Spec.Resources.Limits.Memory()
-	if tiny := plan.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && s.Cluster.Status.Template != nil {
+	limit := ro.cluster.Spec.Resources.Limits.Memory()
+	if tiny := plan.MemoryLimitTooSmall(limit.String(), limit.Value()); tiny.Holds && ro.cluster.Status.Template != nil {
 		return tiny
 	}
-	return s.quotaTooSmall()
+	return ro.quotaTooSmall()
 }
 
 // timerConflict returns why members with the timers of the spec cannot work beside the existing ones, or an empty
 // string.
-func (s *State) timerConflict() string {
+func (ro *RolloutObserver) timerConflict() string {
 	of := func(name string, o *v1alpha2.EtcdOptions) plan.Timers {
 		heartbeat, election := resource.Timers(o)
 		return plan.Timers{Of: name, Heartbeat: heartbeat, Election: election}
 	}
 	var existing []plan.Timers
-	for _, m := range s.Members {
-		if s.Cluster.Status.Template == nil || m.Object.Spec.Removal != nil {
+	for _, m := range ro.members {
+		if ro.cluster.Status.Template == nil || m.Object.Spec.Removal != nil {
 			continue
 		}
 		existing = append(existing, of(m.Object.Name, m.Object.Spec.Options))
 		if m.Pod != nil && resource.IsStale(m.Object, m.Pod) { // until its restart it uses the recorded options
-			existing = append(existing, of(m.Object.Name, s.Cluster.Status.Template.Options))
+			existing = append(existing, of(m.Object.Name, ro.cluster.Status.Template.Options))
 		}
 	}
-	return plan.TimerConflict(of("", s.Cluster.Spec.Options), existing)
+	return plan.TimerConflict(of("", ro.cluster.Spec.Options), existing)
 }
 
-func (s *State) startupCheckPod(now time.Time) plan.StartupCheckPod {
-	pod := s.StartupCheck
+func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
+	pod := ro.checkPod
 	if pod == nil {
 		return plan.StartupCheckPod{}
 	}
 	p := plan.StartupCheckPod{
 		Exists:   true,
 		Deleting: pod.DeletionTimestamp != nil,
-		Current:  pod.Annotations[v1alpha2.AnnotationTemplate] == resource.StartupCheckHash(s.Requested()),
+		Current:  pod.Annotations[v1alpha2.AnnotationTemplate] == resource.StartupCheckHash(ro.Requested()),
 		Age:      now.Sub(pod.CreationTimestamp.Time),
 	}
 	if p.Deleting && ptr.Deref(pod.DeletionGracePeriodSeconds, 1) > 0 { // after a forced deletion only a finalizer can keep it
@@ -135,7 +135,7 @@ func (s *State) startupCheckPod(now time.Time) plan.StartupCheckPod {
 	if p.Result == plan.StartupUnknown {
 		p.Obstacle = waitingReason(check)
 		p.Unscheduled = OneLine(kube.Unscheduled(pod))
-		p.Repelled = repelsOtherPods(s.Cluster)
+		p.Repelled = repelsOtherPods(ro.cluster)
 	}
 	return p
 }

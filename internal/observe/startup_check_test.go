@@ -73,11 +73,11 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 		t.Run(tc.pvc, func(t *testing.T) {
 			s := stateWithNewVersion()
 			tc.change(s)
-			got := s.buildStartupCheck(noon)
+			got := specRollout(s).buildStartupCheck(noon)
 			if held := got.Obstacle; got.Required != tc.required || !strings.Contains(held.Message, tc.refused) || held.Holds != (tc.refused != "") {
 				t.Errorf("required: %t, obstacle: %+v", got.Required, held)
 			}
-			if target := s.Target().Spec.Version; target != tc.target {
+			if target := specRollout(s).Target().Spec.Version; target != tc.target {
 				t.Errorf("the target version is %s", target)
 			}
 		})
@@ -174,7 +174,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			tc.change(s.StartupCheck)
 			want := tc.want
 			want.Exists, want.Current, want.Age = true, true, time.Second
-			got := s.startupCheckPod(noon)
+			got := specRollout(s).startupCheckPod(noon)
 			if got.Message = strings.TrimSpace(got.Message); got.Message != strings.TrimSpace(want.Message) {
 				t.Errorf("the message is %q, want %q", got.Message, want.Message)
 			}
@@ -182,7 +182,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 				t.Errorf("got %+v, want %+v", got, want)
 			}
 			s.Cluster.Spec.Version = "3.6.17"
-			if s.startupCheckPod(noon).Current {
+			if specRollout(s).startupCheckPod(noon).Current {
 				t.Error("the Pod still counts as current after the version in the spec has changed")
 			}
 		})

@@ -50,7 +50,7 @@ type State struct {
 	// Autoscaler is read only with spec.verticalAutoscaling.
 	Autoscaler autoscaler.Found
 	// classes are the StorageClasses of volumes that have to grow, by name. Volumes without a class are left out.
-	classes map[string]class
+	classes storageClasses
 	// Pods are the names of all member Pods of this cluster, including those without an EtcdMember.
 	Pods []string
 	// LastOrdinal is at least as high as every member number that was ever used.
@@ -66,11 +66,8 @@ type State struct {
 	loginError  error
 	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
 
-	// freePlaces are nodes that accept a new member, and movesElsewhere counts the other clusters that are moving one. Both
-	// are read only if a member may have to move. BuildCluster sets avoid, which lists where a new member should not run.
-	freePlaces     []plan.Place
-	avoid          plan.CrowdedPlaces
-	expectsSilence bool
+	// freePlaces are the nodes that accept a new member. They are read only if a member may have to move.
+	freePlaces []plan.Place
 
 	// Restore is the snapshot that the first member starts from. It is nil if there is none, or if it cannot be used yet.
 	Restore       *v1alpha2.MemberRestore
@@ -81,17 +78,6 @@ type State struct {
 	standbyAnswer    task.FetchState
 	standbyDistrusts bool // see plan.Standby
 
-	// RecoverySources are the copies of the data from which the cluster can form again, if it may have to. OtherSnapshots are used only if
-	// a person names them.
-	RecoverySources []*RecoverySource
-	OtherSnapshots  []v1alpha2.RecoveryData
-	// recoveryPods are readers, sweepers and successors. successorPVCs are the volumes of the latter.
-	recoveryPods  []*corev1.Pod
-	successorPVCs []*corev1.PersistentVolumeClaim
-	successor     successorState
-	// volumePlaces say to which node or zone volumes are tied, by the names of their PVCs. They are read if a new member takes one over.
-	volumePlaces map[string]plan.Place
-
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
 	// downgrade enabled.
 	clusterVersion string
@@ -101,10 +87,7 @@ type State struct {
 	snapshots     []*v1alpha2.EtcdSnapshot
 	snapshotsRead bool
 	schedules     []*v1alpha2.EtcdSnapshotSchedule
-	// route says which template (version, options and other settings) members get now. BuildCluster sets it.
-	route plan.Route
-	// skipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
-	skipsStartupCheck bool
+
 	// allowsCustomization is the administrator's permission. ignored says why Cluster lacks the customization of the stored spec.
 	allowsCustomization bool
 	ignored             plan.Condition
@@ -112,6 +95,7 @@ type State struct {
 	QueriedAt  time.Time        // just before the members were queried
 	MemberList *etcd.MemberList // nil if no voter could be queried
 	join       joinState
+	recovery   recoveryState
 	fitness    fitness.History
 }
 
@@ -186,8 +170,10 @@ func (s *State) Alarms(memberID uint64) (types []string) {
 }
 
 // Find returns the member or spare with this name, or nil.
-func (s *State) Find(name string) *Member {
-	for _, m := range s.membersAndSpares() {
+func (s *State) Find(name string) *Member { return findMember(s.membersAndSpares(), name) }
+
+func findMember(members []*Member, name string) *Member {
+	for _, m := range members {
 		if m.Object.Name == name {
 			return m
 		}
@@ -249,7 +235,7 @@ func (s *State) NewestClient() etcd.Client {
 }
 
 // Desired returns the object of this kind as it should be now.
-func (s *State) Desired(kind plan.ObjectKind) client.Object {
+func (s *State) Desired(kind plan.ObjectKind, observed plan.Cluster) client.Object {
 	switch kind {
 	case plan.HeadlessService:
 		return resource.HeadlessService(s.Cluster)
@@ -257,22 +243,22 @@ func (s *State) Desired(kind plan.ObjectKind) client.Object {
 		return s.clientService()
 	default:
 		if resource.IsJoining(s.Cluster) {
-			return resource.JoinBudget(s.Cluster, int32(max(s.wantedMembers(), len(s.Members))))
+			return resource.JoinBudget(s.Cluster, int32(max(wantedMembers(s.Cluster), len(s.Members))))
 		}
 		voters := s.countVoters() + s.countPromotable()
 		idle := s.countReadyLearners()
-		if s.expectsSilence {
+		if observed.ReservesDisruption {
 			idle++
 		}
-		return resource.DisruptionBudget(s.Cluster, int32(voters), int32(s.wantedMembers()), int32(idle))
+		return resource.DisruptionBudget(s.Cluster, int32(voters), int32(wantedMembers(s.Cluster)), int32(idle))
 	}
 }
 
-func (s *State) wantedMembers() int {
-	if s.Cluster.Spec.Replicas == nil {
+func wantedMembers(cluster *v1alpha2.EtcdCluster) int {
+	if cluster.Spec.Replicas == nil {
 		return 3
 	}
-	return int(*s.Cluster.Spec.Replicas)
+	return int(*cluster.Spec.Replicas)
 }
 
 // countVoters counts the voters in etcd's member list, or the recorded voters while the list cannot be read.
@@ -314,4 +300,53 @@ func (s *State) countPromotable() (n int) {
 		}
 	}
 	return n
+}
+
+// pvcs returns the volumes of present and earlier members.
+func (s *State) pvcs() []*corev1.PersistentVolumeClaim {
+	all := slices.Concat(s.SetAside, s.Orphans)
+	for _, m := range s.membersAndSpares() {
+		if m.PVC != nil {
+			all = append(all, m.PVC)
+		}
+	}
+	return all
+}
+
+// FindPVC returns the volume of a present or earlier member, or nil.
+func (s *State) FindPVC(name string) *corev1.PersistentVolumeClaim {
+	return findNamed(s.pvcs(), name)
+}
+
+// answers yields the answers of the members, and then those from outside.
+func (s *State) answers(yield func(ProbeResult) bool) {
+	for _, m := range s.Members {
+		if !yield(m.Answer) {
+			return
+		}
+	}
+	for _, c := range s.join.contacts {
+		if !yield(c.ProbeResult) {
+			return
+		}
+	}
+}
+
+// LeaderIndex returns the end of the leader's log, and whether the leader has answered.
+func (s *State) LeaderIndex() (uint64, bool) {
+	if leader := s.leaderAnswer().Status; leader != nil {
+		return leader.RaftIndex, true
+	}
+	return 0, false
+}
+
+// leaderAnswer returns the answer of the leader, even if that is an outside member. Its Status is nil if the leader is unknown.
+func (s *State) leaderAnswer() ProbeResult {
+	id := s.leaderID()
+	for a := range s.answers {
+		if id != 0 && a.Status != nil && a.Status.MemberID == id {
+			return a
+		}
+	}
+	return ProbeResult{}
 }

@@ -3,7 +3,6 @@ package observe
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"k8s.io/utils/ptr"
 
@@ -13,54 +12,61 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Target returns the cluster with the template (version, options and other settings) that its members should have now. Some settings of the
-// spec may be blocked, such as a version that awaits its startup check. If the wait is short, the other changes wait too, so that members
-// restart only once. If it is long, the other changes go ahead.
-func (s *State) Target() *v1alpha2.EtcdCluster {
-	waits := s.templateObstacle().Holds || !s.passedStartupCheck()
-	switch {
-	case resource.IsFormingAgain(s.Cluster):
-		return resource.WithoutFailedSettings(s.Cluster)
-	case s.route.Target == plan.TargetLastCommon, s.lacksMutualTrust(), s.isTrialHeldUp():
-		// Several members may restart now, so none gets untested settings.
-		return s.withRequestedSize(s.withFormerTemplate())
-	case s.route.Target == plan.TargetCurrent && s.isGivenToMember(s.withFormerVersion()): // a change that has begun goes on
-		return s.withFormerVersion()
-	case s.route.Target != plan.TargetCurrent && !waits:
-		return s.Requested()
-	case waits && (s.skipsStartupCheck || s.isGivenToMember(s.withoutCheckedSettings())):
-		return s.withoutCheckedSettings()
+// Target returns the cluster with the template that its members should have now, as plan chooses it.
+func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
+	switch ro.choice.ChooseTemplate(ro.templateFacts()) {
+	case plan.RequestedTemplate:
+		return ro.Requested()
+	case plan.SpecWithPreviousVersion:
+		return ro.withFormerVersion()
+	case plan.SpecWithoutCheckedSettings:
+		return ro.withoutCheckedSettings()
+	case plan.SpecWithoutFailedSettings:
+		return resource.WithoutFailedSettings(ro.cluster)
+	default:
+		return ro.withRequestedSize(ro.withFormerTemplate())
 	}
-	return s.withRequestedSize(s.withFormerTemplate())
+}
+
+// templateFacts builds a candidate template only if it can be chosen, because each one is a deep copy.
+func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
+	isBlocked := ro.templateObstacle().Holds || !ro.passedStartupCheck()
+	return plan.TemplateFacts{
+		FormingAgain:     resource.IsFormingAgain(ro.cluster),
+		LacksMutualTrust: lacksMutualTrust(ro.cluster),
+		TrialBlocked:     ro.isTrialHeldUp(),
+		SpecBlocked:      isBlocked,
+
+		BegunWithPreviousVersion:    ro.choice.Version.Target == plan.TargetCurrent && isGivenToMember(ro.members, ro.withFormerVersion()),
+		BegunWithoutCheckedSettings: isBlocked && isGivenToMember(ro.members, ro.withoutCheckedSettings()),
+	}
 }
 
 // isTrialHeldUp reports whether only members that cannot restart, for lack of a certificate, were given the requested template. Other
 // members do not wait for them.
-func (s *State) isTrialHeldUp() bool {
-	others := *s
-	others.Members = slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool {
+func (ro *RolloutObserver) isTrialHeldUp() bool {
+	others := slices.DeleteFunc(slices.Clone(ro.members), func(m *Member) bool {
 		return m.lacksCertificate && m.Pod != nil && resource.IsStale(m.Object, m.Pod)
 	})
-	return len(others.Members) < len(s.Members) && s.isGivenToMember(s.Requested()) && !others.isGivenToMember(s.Requested())
+	return len(others) < len(ro.members) && isGivenToMember(ro.members, ro.Requested()) && !isGivenToMember(others, ro.Requested())
 }
 
 // NewMember returns the EtcdMember for a new member or spare, with the settings that the planner chooses. It gets the memory that a voter
 // has needed.
-func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2.EtcdMember {
+func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluster) *v1alpha2.EtcdMember {
 	if from := intent.Restore; from != nil && from.OrEmpty {
 		intent.Restore = from.DeepCopy()
-		intent.Restore.OrEmpty = !BuildCluster(s, now).ExpectsEarlierData()
+		intent.Restore.OrEmpty = !c.ExpectsEarlierData()
 	}
 	if intent.InitialMember || intent.Volume != nil {
-		return resource.Member(s.Target(), intent)
+		return resource.Member(ro.Target(), intent)
 	}
-	c := BuildCluster(s, now)
-	target := s.Target()
+	target := ro.Target()
 	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetProven(c)) {
-		target = s.withRequestedSize(s.withFormerTemplate())
+		target = ro.withRequestedSize(ro.withFormerTemplate())
 	}
 	m := resource.Member(target, intent)
-	for _, other := range s.Members {
+	for _, other := range ro.members {
 		if resource.KeepsMemory(other.Object) && other.Answer.Healthy {
 			resource.GiveMemory(m, other.Object.Spec.Resources)
 		}
@@ -69,33 +75,33 @@ func (s *State) NewMember(intent resource.MemberIntent, now time.Time) *v1alpha2
 }
 
 // spareTarget returns the settings that a new spare would get.
-func (s *State) spareTarget(a rolloutTarget, c plan.Facts) rolloutTarget {
-	if !s.Cluster.Spec.MemberReplacement.Spare || c.IsTargetProven() {
+func (ro *RolloutObserver) spareTarget(a rolloutTarget, c plan.Facts) rolloutTarget {
+	if !ro.cluster.Spec.MemberReplacement.Spare || c.IsTargetProven() {
 		return a
 	}
-	return s.newRolloutTarget(s.withRequestedSize(s.withFormerTemplate()))
+	return ro.newRolloutTarget(ro.withRequestedSize(ro.withFormerTemplate()))
 }
 
 // withoutCheckedSettings returns the requested cluster, but with the former values of all settings that the startup check covers.
-func (s *State) withoutCheckedSettings() *v1alpha2.EtcdCluster {
-	former := s.withFormerTemplate()
-	c := resource.KeepCheckedSettings(s.Requested(), former)
-	if s.templateObstacle().Holds || !s.skipsStartupCheck { // storage waits too: it affects the quota, and may need new members
-		c.Spec.Storage = s.withRequestedSize(former).Spec.Storage
+func (ro *RolloutObserver) withoutCheckedSettings() *v1alpha2.EtcdCluster {
+	former := ro.withFormerTemplate()
+	c := resource.KeepCheckedSettings(ro.Requested(), former)
+	if ro.templateObstacle().Holds || !ro.choice.SkipsStartupCheck { // storage waits too: it affects the quota, and may need new members
+		c.Spec.Storage = ro.withRequestedSize(former).Spec.Storage
 	}
 	return c
 }
 
 // withRequestedSize gives c the volume size of the spec if volumes can grow before the other changes.
-func (s *State) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 	has := &c.Spec.Storage
-	asked := s.Cluster.Spec.Storage.DeepCopy()
+	asked := ro.cluster.Spec.Storage.DeepCopy()
 	if plan.CanGrowAhead(plan.Growth{
 		Larger: has.Size.Cmp(asked.Size) < 0,
 		Moves:  has.Medium != asked.Medium || !ptr.Equal(has.StorageClassName, asked.StorageClassName),
 		Fixed: has.Medium == v1alpha2.StorageMediumMemory ||
-			slices.ContainsFunc(s.Members, func(m *Member) bool { return !s.canExpand(s.Cluster, m) }),
-		Failed: s.hasTemplateFailed(),
+			slices.ContainsFunc(ro.members, func(m *Member) bool { return !ro.classes.canExpand(ro.cluster, m) }),
+		Failed: hasTemplateFailed(ro.cluster),
 	}) {
 		has.Size = asked.Size
 	}
@@ -104,44 +110,44 @@ func (s *State) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster
 
 // Requested returns the cluster as its spec asks for it. If members cannot have the requested version yet, they keep
 // their own, so that the other changes do not wait.
-func (s *State) Requested() *v1alpha2.EtcdCluster {
-	if s.route.Target == plan.TargetSpecWithoutVersion {
-		return s.withFormerVersion()
+func (ro *RolloutObserver) Requested() *v1alpha2.EtcdCluster {
+	if ro.choice.Version.Target == plan.TargetSpecWithoutVersion {
+		return ro.withFormerVersion()
 	}
-	return s.Cluster
+	return ro.cluster
 }
 
 // withFormerVersion returns the cluster as its spec asks for it, with the version that its members had before, or with
 // the patch that they need first.
-func (s *State) withFormerVersion() *v1alpha2.EtcdCluster {
-	c := s.Cluster.DeepCopy()
-	c.Spec.Version = cmp.Or(s.route.First, s.withFormerTemplate().Spec.Version)
+func (ro *RolloutObserver) withFormerVersion() *v1alpha2.EtcdCluster {
+	c := ro.cluster.DeepCopy()
+	c.Spec.Version = cmp.Or(ro.choice.Version.First, ro.withFormerTemplate().Spec.Version)
 	return c
 }
 
 // withFormerTemplate returns the cluster with the template that its members had before. If they cannot be rolled back,
 // that is the template of the member with the newest version.
-func (s *State) withFormerTemplate() *v1alpha2.EtcdCluster {
-	if !s.route.NoWayBack {
-		return resource.Target(s.Cluster, false)
+func (ro *RolloutObserver) withFormerTemplate() *v1alpha2.EtcdCluster {
+	if !ro.choice.Version.NoWayBack {
+		return resource.Target(ro.cluster, false)
 	}
-	c := s.Cluster.DeepCopy()
-	c.Status.Template = s.newestTemplate()
+	c := ro.cluster.DeepCopy()
+	c.Status.Template = newestTemplate(ro.members)
 	return resource.Target(c, false)
 }
 
 // isGivenToMember reports whether a member was given the template of c.
-func (s *State) isGivenToMember(c *v1alpha2.EtcdCluster) bool {
+func isGivenToMember(members []*Member, c *v1alpha2.EtcdCluster) bool {
 	template := resource.StartHash(resource.Template(c))
-	return slices.ContainsFunc(s.Members, func(m *Member) bool {
+	return slices.ContainsFunc(members, func(m *Member) bool {
 		return m.Object.Spec.Removal == nil && resource.StartHash(resource.TemplateOf(m.Object)) == template
 	})
 }
 
 // newestTemplate returns the template of the member with the newest version, or nil if there is no member.
-func (s *State) newestTemplate() *v1alpha2.MemberTemplate {
+func newestTemplate(members []*Member) *v1alpha2.MemberTemplate {
 	var newest *Member
-	for _, m := range s.Members {
+	for _, m := range members {
 		if m.Object.Spec.Removal != nil {
 			continue
 		}

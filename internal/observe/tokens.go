@@ -36,6 +36,6 @@ func (s *State) hasOtherTokens(m *Member) bool {
 
 // needsNewTokenKey reports whether m has to restart because its key is lost: the next member that starts would reject its tokens. The
 // only member of a cluster keeps running.
-func (s *State) needsNewTokenKey(m *Member) bool {
-	return resource.HasLostTokenKey(m.Pod) && len(s.Members) > 1 && (!resource.IsStale(m.Object, m.Pod) || resource.IsOnDelete(m.Object))
+func needsNewTokenKey(members []*Member, m *Member) bool {
+	return resource.HasLostTokenKey(m.Pod) && len(members) > 1 && (!resource.IsStale(m.Object, m.Pod) || resource.IsOnDelete(m.Object))
 }

@@ -34,7 +34,7 @@ func (o *Observer) queryVersions(ctx context.Context, s *State, voter etcd.Clien
 	if version, err := voter.ClusterVersion(ctx); err == nil {
 		s.clusterVersion = version
 	}
-	if s.recordedDowngrade() == nil || s.readDowngrade() {
+	if recordedDowngrade(s.Cluster) == nil || s.reportedDowngrade() != plan.Unknown {
 		return
 	}
 	// etcd 3.5 shows that a downgrade is enabled only by refusing to validate another one.
@@ -51,7 +51,7 @@ func (o *Observer) queryVersions(ctx context.Context, s *State, voter etcd.Clien
 // settledMinor returns the minor version that the spec, all members and their data share. It returns an empty
 // string if they differ, or during a downgrade.
 func (s *State) settledMinor() string {
-	if s.recordedDowngrade() != nil || len(s.Members) == 0 {
+	if recordedDowngrade(s.Cluster) != nil || len(s.Members) == 0 {
 		return ""
 	}
 	settled := minorOf(s.Cluster.Spec.Version)
@@ -78,45 +78,41 @@ func minorOf(version string) string {
 	return v.MinorString()
 }
 
-func (s *State) recordedDowngrade() *v1alpha2.DowngradeStatus {
-	if r := s.Cluster.Status.Rollout; r != nil {
+func recordedDowngrade(cluster *v1alpha2.EtcdCluster) *v1alpha2.DowngradeStatus {
+	if r := cluster.Status.Rollout; r != nil {
 		return r.Downgrade
 	}
 	return nil
 }
 
-// readDowngrade reads from the answers whether a downgrade is enabled. It returns false if no answer shows that, which is always so with
-// etcd 3.5.
-func (s *State) readDowngrade() bool {
-	canTell := false
+// reportedDowngrade returns whether the members' status shows an enabled downgrade. With etcd 3.5, it is always Unknown.
+func (s *State) reportedDowngrade() plan.Tristate {
+	enabled := plan.Unknown
 	for _, m := range s.Members {
 		st := m.Answer.Status
 		if st == nil || minorOf(st.Version) == etcdversion.Minors[0].Of.MinorString() {
 			continue
 		}
-		canTell = true
 		if st.Downgrade != "" {
-			s.downgrading = plan.Yes
+			return plan.Yes
 		}
+		enabled = plan.No
 	}
-	if canTell && s.downgrading == plan.Unknown {
-		s.downgrading = plan.No
-	}
-	return canTell
+	return enabled
 }
 
 // buildVersions returns what is known about versions. It checks the conditions for a change of the minor version only
 // while one is requested.
 func (s *State) buildVersions(now time.Time) plan.Versions {
-	s.readDowngrade()
 	v := plan.Versions{
-		Wanted: s.Cluster.Spec.Version, Failed: s.hasTemplateFailed(), NeedsNewerEtcd: s.needsNewerEtcd(), Enabled: s.downgrading,
+		Wanted: s.Cluster.Spec.Version, Failed: hasTemplateFailed(s.Cluster), NeedsNewerEtcd: s.needsNewerEtcd(),
+		Enabled: cmp.Or(s.reportedDowngrade(), s.downgrading),
 		Cluster: cmp.Or(s.clusterVersion, s.Cluster.Status.ClusterVersion), OldestCluster: s.Cluster.Status.OldestClusterVersion,
 	}
 	if t := s.Cluster.Status.Template; t != nil {
 		v.LastCommon = t.Version
 	}
-	if d := s.recordedDowngrade(); d != nil {
+	if d := recordedDowngrade(s.Cluster); d != nil {
 		v.Downgrade = plan.Downgrade{Target: d.Target, Phase: plan.DowngradePhase(d.Phase)}
 	}
 	for _, m := range s.Members {
@@ -144,7 +140,7 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 func (s *State) setDefaultVersion() {
 	c := s.Cluster
 	c.Spec.Version = resource.WantedVersion(c)
-	if newest := s.newestTemplate(); c.Spec.Version == "" && newest != nil {
+	if newest := newestTemplate(s.Members); c.Spec.Version == "" && newest != nil {
 		c.Spec.Version = newest.Version
 	}
 	c.Spec.Version = cmp.Or(c.Spec.Version, etcdversion.Newest())
@@ -174,26 +170,14 @@ func (s *State) isMinorChanging() bool {
 // members' data, the fullest database, and a recent snapshot.
 func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 	v.ShortLived = s.expiringCertificates(now)
-	v.Compared = plan.Condition{
-		Reason: plan.NotCompared, Message: "the members' data has not been compared in the last 10 minutes, so it is compared first",
-	}
+	var last plan.RecentComparison
 	if check := s.Cluster.Status.Consistency; check != nil && now.Sub(check.CheckedAt.Time) < maxCheckAge {
-		switch {
-		case s.dataAgrees():
-			v.Compared = plan.Condition{Holds: true, Message: check.Message}
-		case check.Verdict == v1alpha2.ConsistencyDiverged:
-			v.Compared = plan.Condition{Reason: string(v1alpha2.ConsistencyDiverged), Message: check.Message}
-		case check.Verdict == v1alpha2.ConsistencyUnclear:
-			v.Compared = plan.Condition{
-				Reason: plan.ComparedUnclear, Message: "the members' data is compared again, because the last result was unclear: " + check.Message,
-			}
-		default:
-			v.Compared.Message = "the data is compared again first, because the last comparison does not cover all current members: " + check.Message
+		last = plan.RecentComparison{
+			Exists: true, AllAgree: s.dataAgrees(), Message: check.Message,
+			Diverged: check.Verdict == v1alpha2.ConsistencyDiverged, Unclear: check.Verdict == v1alpha2.ConsistencyUnclear,
 		}
 	}
-	if !v.Compared.Holds && v.Compared.Reason != string(v1alpha2.ConsistencyDiverged) && !plan.IsReadQuickly(s.databaseSize()) {
-		v.Compared = plan.Condition{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
-	}
+	v.Compared = plan.CheckComparison(last, databaseSize(s.Cluster, s.Members))
 	for _, m := range s.Members {
 		if st := m.Answer.Status; st != nil {
 			v.FullestDB = max(v.FullestDB, int(100*st.DBSize/quotaOf(m)))
@@ -285,21 +269,21 @@ func isFinished(o *v1alpha2.EtcdSnapshot) bool {
 }
 
 // isRestorable reports whether the cluster could be restored from a complete snapshot, as far as is known.
-func (s *State) isRestorable(o *v1alpha2.EtcdSnapshot) bool {
-	return o.Status.Artifact != nil && o.Status.Artifact.ClusterID == s.Cluster.Status.ClusterID &&
+func isRestorable(cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) bool {
+	return o.Status.Artifact != nil && o.Status.Artifact.ClusterID == cluster.Status.ClusterID &&
 		!meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified)
 }
 
 // buildUpgradeSnapshot returns the state of the snapshot that precedes a change of the minor version: taken recently, being taken, or
 // failed. It is wanted only if the cluster has snapshots or schedules.
 func (s *State) buildUpgradeSnapshot(now time.Time) (g plan.UpgradeSnapshot) {
-	_, g.Wanted = s.usualSnapshotSpec()
+	_, g.Wanted = usualSnapshotSpec(s.snapshots, s.schedules)
 	var taking *v1alpha2.EtcdSnapshot
 	for _, o := range s.snapshots {
 		recent := completedRecently(o, now)
 		isForThisVersion := o.Labels[v1alpha2.LabelBeforeVersion] == s.Cluster.Spec.Version
 		switch {
-		case o.Status.Phase == v1alpha2.SnapshotComplete && recent && s.isRestorable(o):
+		case o.Status.Phase == v1alpha2.SnapshotComplete && recent && isRestorable(s.Cluster, o):
 			g.Taken = cmp.Or(g.Taken, o.Name)
 		case o.Status.Phase == v1alpha2.SnapshotFailed && recent && isForThisVersion && g.Failed == "":
 			g.Failed = fmt.Sprintf("EtcdSnapshot %s failed: %s; the operator tries again after %s", o.Name, readyMessage(o), maxCheckAge)
@@ -327,19 +311,19 @@ func readyMessage(o *v1alpha2.EtcdSnapshot) string {
 // It uses the destination and the settings of the oldest schedule, otherwise those of the last snapshot. It prefers active schedules and
 // complete snapshots, because the destination of a suspended schedule or a failed snapshot may not exist.
 func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
-	if spec, ok := s.usualSnapshotSpec(); ok {
+	if spec, ok := usualSnapshotSpec(s.snapshots, s.schedules); ok {
 		return resource.UpgradeSnapshot(s.Cluster, spec, metav1.NewTime(now))
 	}
 	return nil
 }
 
-// usualSnapshotSpec returns where and how the cluster's snapshots are stored, and false if it has none.
-func (s *State) usualSnapshotSpec() (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
-	own := slices.DeleteFunc(slices.Clone(s.snapshots), resource.LiesWithOriginal)
+// usualSnapshotSpec returns where and how the cluster'snapshots are stored, and false if it has none.
+func usualSnapshotSpec(snapshots []*v1alpha2.EtcdSnapshot, schedules []*v1alpha2.EtcdSnapshotSchedule) (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
+	own := slices.DeleteFunc(slices.Clone(snapshots), resource.LiesWithOriginal)
 	switch {
-	case len(s.schedules) > 0:
-		active := max(0, slices.IndexFunc(s.schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))
-		from := s.schedules[active].DeepCopy()
+	case len(schedules) > 0:
+		active := max(0, slices.IndexFunc(schedules, func(o *v1alpha2.EtcdSnapshotSchedule) bool { return !o.Spec.Suspend }))
+		from := schedules[active].DeepCopy()
 		spec.Destination, _ = task.DestinationOf(from)
 		spec.Compression = from.Spec.Compression
 		spec.Resources = from.Spec.Resources

@@ -48,16 +48,17 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := stateWithNewVersion()
-			s.route, s.Cluster.Spec.Options = tc.route, options
+			choice := plan.RolloutChoice{Version: tc.route}
+			s.Cluster.Spec.Options = options
 			if tc.change != nil {
 				tc.change(s.Members[0].Object)
 			}
 			if !tc.unchecked {
 				s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
-					Template: resource.StartupCheckHash(s.Requested()), Result: v1alpha2.RehearsalPassed,
+					Template: resource.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
 				}}
 			}
-			if got := s.Target().Spec; got.Version != tc.version || (got.Options != nil) != tc.options {
+			if got := s.Rollout(choice).Target().Spec; got.Version != tc.version || (got.Options != nil) != tc.options {
 				t.Errorf("the target has version %s and options %+v", got.Version, got.Options)
 			}
 		})
@@ -67,6 +68,7 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 // If the startup check fails or takes long, members get the settings that it does not cover. Until then these settings wait for the check,
 // so that members restart only once. Here the spec changes version, options and resources, which the check covers, and the placement.
 func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.T) {
+	var choice plan.RolloutChoice
 	spread := []corev1.TopologySpreadConstraint{{TopologyKey: "zone"}}
 	for _, tc := range []struct {
 		name   string
@@ -74,15 +76,15 @@ func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.
 		want   bool // whether the target has the placement of the spec
 	}{
 		{"the check has not begun", func(*State) {}, false},
-		{"the check takes long", func(s *State) { s.skipsStartupCheck = true }, true},
+		{"the check takes long", func(*State) { choice.SkipsStartupCheck = true }, true},
 		{"a member already has the new placement", func(s *State) {
 			s.Members[0].Object.Spec.TopologySpreadConstraints = spread
 		}, true},
 		{"the timers conflict with those of a member", func(s *State) {
-			s.skipsStartupCheck = true // BuildCluster sets this whenever an obstacle blocks the check
+			choice.SkipsStartupCheck = true // BuildCluster sets this whenever an obstacle blocks the check
 			s.Cluster.Spec.Options.ElectionTimeoutMilliseconds = new(int32(6000))
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Rehearsal: &v1alpha2.RehearsalStatus{
-				Template: resource.StartupCheckHash(s.Requested()), Result: v1alpha2.RehearsalPassed,
+				Template: resource.StartupCheckHash(s.Rollout(choice).Requested()), Result: v1alpha2.RehearsalPassed,
 			}}
 		}, true},
 	} {
@@ -91,8 +93,9 @@ func TestSettingsThatTheStartupCheckDoesNotCoverGoAheadIfItIsDelayed(t *testing.
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 			s.Cluster.Spec.TopologySpreadConstraints = spread
 			s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
+			choice = plan.RolloutChoice{}
 			tc.change(s)
-			got := s.Target().Spec
+			got := s.Rollout(choice).Target().Spec
 			if got.Version != "3.6.14" || got.Options != nil || got.Resources.Limits != nil {
 				t.Errorf("the target has version %s, options %+v and resources %+v", got.Version, got.Options, got.Resources)
 			}
@@ -122,12 +125,13 @@ func TestUpgradeSnapshotReportsTheMessageOfItsReadyCondition(t *testing.T) {
 // The spec asks for a new version, which has to wait, and for larger volumes. The size goes ahead only if the existing volumes can be
 // expanded, and if it cannot be the cause of a failed rollout. Otherwise the target keeps the former size, which is unset here.
 func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
+	var choice plan.RolloutChoice
 	for _, tc := range []struct {
 		name   string
 		change func(*State)
 		grows  bool
 	}{
-		{"the version changes soon", func(s *State) { s.route.Target = plan.TargetCurrent }, true},
+		{"the version changes soon", func(*State) { choice.Version.Target = plan.TargetCurrent }, true},
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
 		{"a member failed to start with the new settings", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{
@@ -150,8 +154,9 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 			}
 			s.classes = map[string]class{"fast": classExpands}
 			s.Cluster.Spec.Storage.Size = apiresource.MustParse("8Gi")
+			choice = plan.RolloutChoice{}
 			tc.change(s)
-			if got := s.Target().Spec; got.Version != "3.6.14" || got.Storage.Size.IsZero() == tc.grows {
+			if got := s.Rollout(choice).Target().Spec; got.Version != "3.6.14" || got.Storage.Size.IsZero() == tc.grows {
 				t.Errorf("the target has version %s and a volume of %s", got.Version, &got.Storage.Size)
 			}
 		})

@@ -25,6 +25,9 @@ import (
 // attempted.
 type class int
 
+// storageClasses are indexed by name.
+type storageClasses map[string]class
+
 const (
 	classUnknown class = iota
 	classExpands
@@ -77,7 +80,7 @@ func className(pvc *corev1.PersistentVolumeClaim) string {
 }
 
 // canExpand reports whether the volume of m can reach the wanted size without being replaced, or already has it.
-func (s *State) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
+func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
 	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).Short() {
 		return true
 	}
@@ -86,8 +89,8 @@ func (s *State) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
 	if c := expansionCondition(m); c != nil && c.Reason == v1alpha2.ReasonExpansionRefused {
 		refusal = c.Message
 	}
-	seemsFixed := s.classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
-	isFixed := name == "" || s.classes[name] == classFixed || seemsFixed
+	seemsFixed := classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
+	isFixed := name == "" || classes[name] == classFixed || seemsFixed
 	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !resource.Infeasible(m.PVC)
 }
 
@@ -114,7 +117,7 @@ func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Qu
 }
 
 // diskState compares the volume of m with the size that it should have.
-func (s *State) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time) plan.Disk {
+func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time) plan.Disk {
 	if m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return plan.Disk{}
 	}
@@ -122,12 +125,12 @@ func (s *State) diskState(target *v1alpha2.EtcdCluster, m *Member, now time.Time
 	d := plan.Disk{
 		TooSmall:     size.Short(),
 		NotRequested: needsOtherSize(m, size, target.Spec.Storage.Size),
-		Fixed:        !s.canExpand(target, m),
+		Fixed:        !classes.canExpand(target, m),
 	}
 	if !d.TooSmall {
 		return d
 	}
-	if name := className(m.PVC); s.classes[name] == classGone {
+	if name := className(m.PVC); classes[name] == classGone {
 		d.Obstacle = fmt.Sprintf("the StorageClass %s does not exist any more, so volumes can be neither expanded nor created: "+
 			"create it again, or set another one in spec.storage.storageClassName", name)
 	}

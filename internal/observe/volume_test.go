@@ -61,7 +61,7 @@ func TestDiskState(t *testing.T) {
 			}
 			s := &State{classes: map[string]class{"ssd": tc.class}}
 			target := &v1alpha2.EtcdCluster{Spec: v1alpha2.EtcdClusterSpec{Storage: v1alpha2.StorageSpec{Size: resource.MustParse(tc.wanted)}}}
-			if got := s.diskState(target, &Member{Object: m, PVC: pvc}, now); got != tc.want {
+			if got := s.classes.diskState(target, &Member{Object: m, PVC: pvc}, now); got != tc.want {
 				t.Errorf("got  %+v,\nwant %+v", got, tc.want)
 			}
 		})

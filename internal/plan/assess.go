@@ -7,14 +7,23 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// Assessment has the conclusions that steps need to build Kubernetes objects.
+type Assessment struct {
+	Avoid              CrowdedPlaces // where a new member should not run
+	ReservesDisruption bool          // a ready voter is about to stop responding, so the PDB allows one eviction less
+}
+
 // Facts is a Cluster as package observe has read it: its members have Findings, but none is lost yet. It is a type of its own, so that
 // no rule, invariant or condition can be called with members that were not judged.
 type Facts Cluster
 
 // Assess draws the conclusions that Next, the conditions, the other controllers and the plugin share: which members are lost, which
-// remediations have helped, and which members need a restart to get more space.
+// remediations have helped, which members need a restart to get more space, and the Assessment.
 func Assess(f Facts) Cluster {
-	return f.withMembersJudged().WithRemediesJudged().WithRestartsForRoom()
+	c := f.withMembersJudged().WithRemediesJudged().WithRestartsForRoom()
+	c.Avoid = PlacesToAvoid(c)
+	c.ReservesDisruption = ExpectsSilence(c)
+	return c
 }
 
 // RolloutTarget chooses the version that members get now. Package observe needs it early, to compare each member with it.

@@ -63,6 +63,9 @@ type Cluster struct {
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
 	LacksMutualTrust bool // members do not accept each other's certificates until they restart
 
+	Assessment
+	RolloutChoice RolloutChoice
+
 	Rollout      Rollout
 	Versions     Versions
 	StartupCheck StartupCheck

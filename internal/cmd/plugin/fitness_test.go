@@ -34,7 +34,7 @@ func withSlowFollower() *observe.State {
 	for _, m := range s.Members {
 		m.Pod.Labels = resource.Pod(m.Object, resource.PodIntent{}).Labels
 	}
-	s.Objects[plan.ClientService] = s.Desired(plan.ClientService)
+	s.Objects[plan.ClientService] = s.Desired(plan.ClientService, plan.Cluster{})
 	report(s, v1alpha2.ConditionMembersSlow, metav1.ConditionTrue, "SlowDisk",
 		"demo-m4dzf has a slow disk; the client Service leaves out demo-m4dzf")
 	return s

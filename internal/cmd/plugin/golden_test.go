@@ -128,7 +128,7 @@ var observations = map[string]func() *remote.Observation{
 		m.Object.Spec.Bootstrap, m.Object.Status.IsVoter = false, false
 		m.Entry.Learner, m.Answer.Status.Learner = true, true // Entry points into the member list
 		m.Answer.Status.RaftAppliedIndex -= 800000
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget)
+		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
 		publishStatus(s, time.Second)
 		return observationOf(s)
 	},
@@ -138,7 +138,7 @@ var observations = map[string]func() *remote.Observation{
 		publishStatus(s, 3*time.Hour)
 		s.Cluster.Spec.Replicas = new(int32(5))
 		s.Cluster.Generation++
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget)
+		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
 		return observationOf(s)
 	},
 	// The cluster shrinks while a member is down. Only that member may be removed: removing a healthy one would cost the quorum.
@@ -146,7 +146,7 @@ var observations = map[string]func() *remote.Observation{
 		s := demoState(3)
 		s.Cluster.Spec.Replicas = new(int32(1))
 		stopAnswering(s.Members[1], true)
-		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget)
+		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
 		publishStatus(s, 4*time.Second)
 		return observationOf(s)
 	},

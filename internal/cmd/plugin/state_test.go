@@ -64,7 +64,7 @@ func namedState(cluster string, members []string) *observe.State {
 	template := resource.TemplateOf(s.Members[0].Object)
 	c.Status.Template = &template
 	for _, kind := range []plan.ObjectKind{plan.HeadlessService, plan.ClientService, plan.DisruptionBudget} {
-		s.Objects[kind] = s.Desired(kind)
+		s.Objects[kind] = s.Desired(kind, plan.Cluster{})
 	}
 	return s
 }

@@ -51,7 +51,7 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 				t.Fatal(err)
 			}
 			s := &observe.State{Members: []*observe.Member{m}}
-			_ = b.applyStep(t.Context(), s, plan.DefragmentOnRequest{Member: plan.Ref{Name: "demo-a"}})
+			_ = b.applyStep(t.Context(), s, plan.Cluster{}, plan.DefragmentOnRequest{Member: plan.Ref{Name: "demo-a"}})
 			if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(member), member); err != nil {
 				t.Fatal(err)
 			}

@@ -80,15 +80,15 @@ func TestAnEditedPodDoesNotChooseTheSuccessor(t *testing.T) {
 			s, seen, err := r.Observer.ObserveLive(t.Context(), demo)
 			kubetest.Must(t, err)
 			source := plan.DataSource{Name: "data-a", Kind: plan.OnVolume}
-			s.RecoverySources = []*observe.RecoverySource{{DataSource: source, Restore: resource.RestoreMemberData("data-a", "data")}}
+			s.Recovery().Sources = []*observe.RecoverySource{{DataSource: source, Restore: resource.RestoreMemberData("data-a", "data")}}
 			return s, seen
 		}
 		for _, step := range []plan.Step{plan.CreateSuccessorVolume{}, plan.CreateSuccessorPod{Source: "data-a"}} {
 			s, _ := look()
-			kubetest.Must(t, r.applyStep(t.Context(), s, step))
+			kubetest.Must(t, r.applyStep(t.Context(), s, plan.Cluster{}, step))
 		}
 		s, _ := look()
-		pod := s.SuccessorPod().DeepCopy()
+		pod := s.Recovery().SuccessorPod().DeepCopy()
 		given, _ := resource.SuccessorPlanOf(pod)
 		edit(&given.Member)
 		text, _ := json.Marshal(given)

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -32,14 +33,14 @@ func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdC
 }
 
 // stopPreviousMember deletes an orphaned member only if Kubernetes would accept the first new one. Nothing can start an orphan again.
-func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, name string) error {
+func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
 		return err
 	}
 	if err := r.checkRootSecret(ctx, s.Cluster); err != nil {
 		return fmt.Errorf("it keeps running, because the first new member needs root's password: %w", err)
 	}
-	if err := r.dryRunMember(ctx, s); err != nil && !kube.IsDryRunUnsupported(err) {
+	if err := r.dryRunMember(ctx, s, observed); err != nil && !kube.IsDryRunUnsupported(err) {
 		return fmt.Errorf("it keeps running, because Kubernetes would refuse the first new member: %w", err)
 	}
 	return r.deleteMember(ctx, s.FindPreviousMember(name))

@@ -25,7 +25,7 @@ var (
 
 // createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that form the cluster. The name is derived
 // from the member's ordinal, so the ordinal is found by trying all that were given out.
-func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, name string) error {
+func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	if resource.IsFormingAgain(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
 	}
@@ -48,11 +48,11 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 			"(status.lastOrdinal is %d)",
 			name, s.Cluster.Status.LastOrdinal)
 	}
-	return r.createMember(ctx, s, intent)
+	return r.createMember(ctx, s, observed, intent)
 }
 
-func (r *Reconciler) createMember(ctx context.Context, s *observe.State, intent resource.MemberIntent) error {
-	m := s.NewMember(intent, r.Now())
+func (r *Reconciler) createMember(ctx context.Context, s *observe.State, observed plan.Cluster, intent resource.MemberIntent) error {
+	m := s.Rollout(observed.RolloutChoice).NewMember(intent, observed)
 	err := r.Client.Create(ctx, m)
 	if apierrors.IsAlreadyExists(err) {
 		return r.restoreLabels(ctx, m)

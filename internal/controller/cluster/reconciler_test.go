@@ -161,7 +161,7 @@ func TestACompactionIsScheduledForTheHighestRevision(t *testing.T) {
 	for _, revision := range []int64{7, 9, 8} {
 		s.Members = append(s.Members, &observe.Member{Answer: observe.ProbeResult{Status: &etcd.Status{Revision: revision}}})
 	}
-	if err := b.applyStep(t.Context(), s, plan.ScheduleCompaction{}); err != nil {
+	if err := b.applyStep(t.Context(), s, plan.Cluster{}, plan.ScheduleCompaction{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.Cluster.Status.Compaction; got == nil || got.Revision != 9 {

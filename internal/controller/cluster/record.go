@@ -133,7 +133,7 @@ func (r *Reconciler) planCompaction(ctx context.Context, s *observe.State) error
 
 // recordTemplate records the settings that all members have now, so that a failed rollout can be rolled back to them.
 func (r *Reconciler) recordTemplate(ctx context.Context, s *observe.State) error {
-	template, _ := s.SharedTemplate()
+	template, _ := observe.SharedTemplate(s.Members)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Template = &template
 		clearEmptyRollout(st)
@@ -165,9 +165,9 @@ func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step p
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = failed })
 }
 
-func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, step plan.RecordStartupCheck) error {
+func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.RecordStartupCheck) error {
 	result := &v1alpha2.RehearsalStatus{
-		Template: resource.StartupCheckHash(s.Requested()), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
+		Template: resource.StartupCheckHash(s.Rollout(observed.RolloutChoice).Requested()), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
 		Time: metav1.NewTime(r.Now()),
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Rehearsal = result })

@@ -77,9 +77,9 @@ func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step 
 
 // chooseData records the point of no return, and the data that the successor has.
 func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name string) error {
-	source := s.FindRecoverySource(name)
+	source := s.Recovery().FindRecoverySource(name)
 	observed := observe.BuildCluster(s, r.Now())
-	given, _ := resource.SuccessorPlanOf(s.SuccessorPod())
+	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
 	restore := given.Member.Restore
 	restore.Source = source.Restore.Source // the Pod may have been created before the newest volume was known
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
@@ -87,7 +87,7 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 		recovery.Restore = restore
 		recovery.ExpiresAt = nil
 		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.PromiseOf(source.DataSource).Complete)
-		if point := observe.FetchedPoint(s.SuccessorPod()); point != nil && restore.Until != nil {
+		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
 			pinPoint(recovery, point)
 		}
 		// The recovery may still need these, and no longer needs the spec.
@@ -119,7 +119,7 @@ func (r *Reconciler) retireMember(ctx context.Context, s *observe.State, name st
 // formAgain gives the cluster a new identity: the token of the successor, that one initial member, and no cluster ID yet. It takes one
 // write, so that a crash cannot leave a mix of the old and the new identity.
 func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
-	pod := s.SuccessorPod()
+	pod := s.Recovery().SuccessorPod()
 	given, _ := resource.SuccessorPlanOf(pod)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = ""

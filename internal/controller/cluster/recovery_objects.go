@@ -55,28 +55,28 @@ func (r *Reconciler) createSuccessorVolume(ctx context.Context, s *observe.State
 	if record.Beside == "" {
 		return r.createOnce(ctx, resource.SuccessorPVC(s.Cluster))
 	}
-	pvc := s.SuccessorPVC()
+	pvc := s.Recovery().SuccessorPVC()
 	own := resource.UnusedData{Directory: resource.SharedDirectory(record.Ordinal)}
 	return r.recordUnusedData(ctx, pvc, append(resource.UnusedDataOf(pvc), own))
 }
 
 func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, name string) error {
-	source := s.FindRecoverySource(name)
-	m := s.SuccessorMember()
+	source := s.Recovery().FindRecoverySource(name)
+	m := s.Recovery().SuccessorMember()
 	restore := source.Restore.DeepCopy()
 	m.Spec.Restore = restore
 	restore.Prepared = true
 	restore.RevisionBump = revisionGap
 	restore.MinRevision = max(s.Cluster.Status.HighestRevision+revisionGap, revision.Floor(r.Now()))
 	p := resource.SuccessorPlan{Member: m.Spec, Source: name}
-	restore.Access, p.Root = s.RestoredAccess(restore)
+	restore.Access, p.Root = s.Recovery().RestoredAccess(restore)
 	in := resource.SuccessorIntent{Bytes: source.Bytes, Revision: source.Revision, PodIntent: r.podIntent()}
-	for _, other := range s.RecoverySources { // another volume may turn out to be the newest
+	for _, other := range s.Recovery().Sources { // another volume may turn out to be the newest
 		if other == source || (other.Kind == plan.OnVolume && source.Kind == plan.OnVolume) {
 			in.CopyBytes = max(in.CopyBytes, other.Bytes+other.LogBytes)
 		}
 	}
-	if pvc := s.SuccessorPVC(); pvc != nil {
+	if pvc := s.Recovery().SuccessorPVC(); pvc != nil {
 		in.VolumeUID = pvc.UID
 	}
 	switch source.Kind {
@@ -107,18 +107,18 @@ func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMembe
 }
 
 func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) error {
-	pod := s.SuccessorPod()
+	pod := s.Recovery().SuccessorPod()
 	grant := &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(pod.UID)}
 	if len(resource.PVCsOf(pod)) > 0 {
-		grant.VolumeUID = string(s.SuccessorPVC().UID)
+		grant.VolumeUID = string(s.Recovery().SuccessorPVC().UID)
 	}
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.Successor.Grant = grant })
 }
 
 func (r *Reconciler) connectSuccessor(ctx context.Context, s *observe.State, source string) error {
-	pod := s.SuccessorPod().DeepCopy()
-	resource.SetSender(pod, s.FindRecoverySource(source).Address)
-	if err := kube.Patch(ctx, r.Client, s.SuccessorPod(), pod); err != nil {
+	pod := s.Recovery().SuccessorPod().DeepCopy()
+	resource.SetSender(pod, s.Recovery().FindRecoverySource(source).Address)
+	if err := kube.Patch(ctx, r.Client, s.Recovery().SuccessorPod(), pod); err != nil {
 		return fmt.Errorf("annotate Pod %s: %w", pod.Name, err)
 	}
 	return nil
@@ -126,8 +126,8 @@ func (r *Reconciler) connectSuccessor(ctx context.Context, s *observe.State, sou
 
 // createSuccessorMember creates the EtcdMember for the Pod of the successor. The member controller then adopts and releases that Pod.
 func (r *Reconciler) createSuccessorMember(ctx context.Context, s *observe.State) error {
-	given, _ := resource.SuccessorPlanOf(s.SuccessorPod())
-	m := s.SuccessorMember()
+	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
+	m := s.Recovery().SuccessorMember()
 	m.Spec = given.Member
 	return r.createOnce(ctx, m)
 }
@@ -143,7 +143,7 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 			return err
 		}
 	}
-	source := s.FindRecoverySource(name)
+	source := s.Recovery().FindRecoverySource(name)
 	reader := resource.ReaderName(s.Cluster, name, source.InUse)
 	return r.createVolumeHelper(ctx, s, resource.Reader(s.Cluster, reader, source.Restore, r.agentIntent()))
 }
@@ -184,7 +184,7 @@ func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, p
 
 // createAtVolume creates a Pod on the node where its volume is in use, if there is one.
 func (r *Reconciler) createAtVolume(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
-	resource.FollowVolume(pod, s.VolumeUsers())
+	resource.FollowVolume(pod, s.Recovery().VolumeUsers())
 	return helperpod.Create(ctx, r.Client, pod)
 }
 

@@ -136,6 +136,6 @@ func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.Quor
 			loss.Others = append(loss.Others, *observe.DescribeData(source, false))
 		}
 	}
-	loss.Others = append(loss.Others, s.OtherSnapshots...)
+	loss.Others = append(loss.Others, s.Recovery().OtherSnapshots...)
 	return observed.Recovery.Keeps(shown, planned)
 }

@@ -32,10 +32,10 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.RecoverySources = []*observe.RecoverySource{{
+			s.Recovery().Sources = []*observe.RecoverySource{{
 				DataSource: plan.DataSource{Name: "data-a", Kind: plan.OnVolume}, Restore: resource.RestoreMemberData("data-a", "data"),
 			}}
-			if err := r.applyStep(t.Context(), s, step); err != nil {
+			if err := r.applyStep(t.Context(), s, plan.Cluster{}, step); err != nil {
 				t.Fatal(err)
 			}
 			c = s.Cluster

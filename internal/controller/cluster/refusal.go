@@ -17,8 +17,8 @@ import (
 
 // checkRefusal lets the rollout of refused settings begin again, unless Kubernetes would still refuse a new member with them. A dry
 // run that fails for another reason also postpones the retry: as an error, it would hold back every repair while a webhook is down.
-func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State) error {
-	err := r.dryRunMember(ctx, s)
+func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+	err := r.dryRunMember(ctx, s, observed)
 	if err == nil || kube.IsDryRunUnsupported(err) {
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
 	}
@@ -28,8 +28,8 @@ func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State) error {
 	})
 }
 
-func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State) error {
-	m := resource.Member(s.Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
+func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+	m := resource.Member(s.Rollout(observed.RolloutChoice).Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
 	m.UID = s.Cluster.UID // Kubernetes refuses an owner without one
 	if m.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
 		if err := r.Client.Create(ctx, resource.PVC(m), client.DryRunAll); err != nil {

@@ -24,7 +24,7 @@ func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, obser
 		observed.Remedies = attempts
 		r.recordRemedyEvents(before, *observed) // this write may be the first with the outcome of another remedy
 	}
-	return r.applyStep(ctx, s, step)
+	return r.applyStep(ctx, s, *observed, step)
 }
 
 func remedyRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {

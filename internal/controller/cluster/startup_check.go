@@ -29,14 +29,14 @@ func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, f
 
 // createStartupCheck creates the Pod of the startup check. If Kubernetes rejects the Pod or its name is in use, the
 // startup check is recorded as prevented.
-func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State) error {
-	pod := resource.StartupCheck(s.Requested(), resource.StartupCheckIntent{
+func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster) error {
+	pod := resource.StartupCheck(s.Rollout(observed.RolloutChoice).Requested(), resource.StartupCheckIntent{
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs,
 	})
 	err := helperpod.Create(ctx, r.Client, pod)
 	if kube.IsRefusal(err) || apierrors.IsAlreadyExists(err) {
 		why := observe.OneLine(kube.Message(err)) + resource.RefusalHint(kube.Message(err))
-		return r.recordStartupCheck(ctx, s, plan.RecordStartupCheck{Result: plan.StartupPrevented, Message: why})
+		return r.recordStartupCheck(ctx, s, observed, plan.RecordStartupCheck{Result: plan.StartupPrevented, Message: why})
 	}
 	return err
 }

@@ -41,7 +41,7 @@ func TestAStartupCheckRecordsItsResultAndDeletesItsPod(t *testing.T) {
 		plan.StartStartupCheck{}, plan.RecordStartupCheck{Result: plan.StartupRefused, Message: "no"}, plan.EndStartupCheck{},
 	} {
 		s := readState()
-		if err := b.applyStep(t.Context(), s, step); err != nil {
+		if err := b.applyStep(t.Context(), s, plan.Cluster{}, step); err != nil {
 			t.Fatalf("%T: %v", step, err)
 		}
 		if _, made := step.(plan.StartStartupCheck); made {
@@ -76,7 +76,7 @@ func TestARejectedStartupCheckPodIsRecordedAsPrevented(t *testing.T) {
 			if err := b.live.Get(t.Context(), demo, s.Cluster); err != nil {
 				t.Fatal(err)
 			}
-			stepErr := b.applyStep(t.Context(), s, plan.StartStartupCheck{})
+			stepErr := b.applyStep(t.Context(), s, plan.Cluster{}, plan.StartStartupCheck{})
 			r := s.Cluster.Status.Rollout
 			if apierrors.IsInternalError(err) {
 				if stepErr == nil || r != nil {
@@ -107,7 +107,7 @@ func TestAStartupCheckPodIsForceDeletedOnlyIfTheStepIsForced(t *testing.T) {
 	for _, forced := range []bool{false, true} {
 		api := &deleteRecorder{}
 		s := &observe.State{StartupCheck: &corev1.Pod{}}
-		if err := (&Reconciler{Client: api}).applyStep(t.Context(), s, plan.EndStartupCheck{Forced: forced}); err != nil {
+		if err := (&Reconciler{Client: api}).applyStep(t.Context(), s, plan.Cluster{}, plan.EndStartupCheck{Forced: forced}); err != nil {
 			t.Fatal(err)
 		}
 		if grace := api.options.GracePeriodSeconds; forced != (grace != nil && *grace == 0) || api.options.Preconditions == nil {

@@ -18,29 +18,30 @@ import (
 // The switch has no default, so that lint reports a missing step.
 //
 //nolint:cyclop,funlen,gocyclo // one case for each step, without decisions
-func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.Step) error {
+func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.Step) error {
+	rollout := s.Rollout(observed.RolloutChoice)
 	switch step := step.(type) {
 	case plan.Nothing:
 		return nil
 
 	// Objects of the cluster.
 	case plan.Apply:
-		return r.applyObject(ctx, s, step.Object)
+		return r.applyObject(ctx, s, observed, step.Object)
 	case plan.CreateInitialMember:
-		return r.createInitialMember(ctx, s, step.Name)
+		return r.createInitialMember(ctx, s, observed, step.Name)
 	case plan.CreateMember:
-		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces()})
+		return r.createMember(ctx, s, observed, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed)})
 	case plan.CreateSpare:
 		avoid := observe.PlacesAvoidedBySpare(observe.BuildCluster(s, r.Now()))
-		return r.createMember(ctx, s, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, Spare: true})
+		return r.createMember(ctx, s, observed, resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, Spare: true})
 	case plan.DeleteMember:
 		return r.deleteMember(ctx, s.Find(step.Name).Object)
 	case plan.DeleteCopy:
 		return r.deleteCopy(ctx, s.FindCopy(plan.Copy(step)))
 	case plan.StopPreviousMember:
-		return r.stopPreviousMember(ctx, s, step.Name)
+		return r.stopPreviousMember(ctx, s, observed, step.Name)
 	case plan.StartStartupCheck:
-		return r.createStartupCheck(ctx, s)
+		return r.createStartupCheck(ctx, s, observed)
 	case plan.EndStartupCheck:
 		return r.deleteStartupCheck(ctx, s, step.Forced)
 	case plan.TakeSnapshotNow:
@@ -70,13 +71,13 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ForgetFailure:
 		return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Failed = nil })
 	case plan.CheckRefusal:
-		return r.checkRefusal(ctx, s)
+		return r.checkRefusal(ctx, s, observed)
 	case plan.TakeRecommendation:
 		return r.takeRecommendation(ctx, s, step)
 	case plan.WithdrawRecommendation:
 		return r.withdrawRecommendation(ctx, s, step.Why)
 	case plan.RecordStartupCheck:
-		return r.recordStartupCheck(ctx, s, step)
+		return r.recordStartupCheck(ctx, s, observed, step)
 	case plan.RecordDowngrade:
 		return r.recordDowngrade(ctx, s, step.Downgrade)
 
@@ -88,7 +89,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ReadData:
 		return r.readData(ctx, s, step.Source)
 	case plan.DeleteLeftover:
-		return r.deleteLeftover(ctx, s.FindLeftover(plan.Leftover(step)))
+		return r.deleteLeftover(ctx, s.Recovery().FindLeftover(plan.Leftover(step)))
 	case plan.NameSuccessor:
 		return r.nameSuccessor(ctx, s, step.Beside)
 	case plan.SwitchSettings:
@@ -105,7 +106,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ConnectSuccessor:
 		return r.connectSuccessor(ctx, s, step.Source)
 	case plan.SavePresentData:
-		return r.createOnce(ctx, s.RestoreSnapshot())
+		return r.createOnce(ctx, s.Recovery().RestoreSnapshot())
 	case plan.BeginStop:
 		return r.beginStop(ctx, s)
 	case plan.ChooseData:
@@ -117,8 +118,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir:
-		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: s.AvoidedPlaces(), Bequest: s.FindPVC(step.Volume)}
-		return r.createMember(ctx, s, heir)
+		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed), Bequest: s.FindPVC(step.Volume)}
+		return r.createMember(ctx, s, observed, heir)
 	case plan.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case plan.ForgetData:
@@ -159,7 +160,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.KeepPod:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.ClientsFreed.Withdrawn = true })
 	case plan.ExpandVolumeOf:
-		size := s.Target().Spec.Storage.Size
+		size := rollout.Target().Spec.Storage.Size
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.Storage.Size = size })
 	case plan.GrowVolumeOf:
 		growth := resource.Growth(step.Requested, step.Reached)
@@ -167,13 +168,13 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.UpdateMember:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
-			resource.UpdateForRestart(resource.TargetFor(s.Target(), o), o, s.NextPeerURL(m), step.ByHand)
+			resource.UpdateForRestart(resource.TargetFor(rollout.Target(), o), o, observe.NextPeerURL(s.Cluster, m), step.ByHand)
 		})
 	case plan.RenewStandby:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(s.Target(), o) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(rollout.Target(), o) })
 	case plan.BeginResize:
 		m := s.Find(step.Name)
-		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(resource.TargetFor(s.Target(), o), o, m.Pod) })
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(resource.TargetFor(rollout.Target(), o), o, m.Pod) })
 	case plan.AddMemory:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.AddMemory(s.Cluster, o, m.Pod) })
@@ -200,7 +201,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	case plan.ShareVolume:
 		return r.shareVolume(ctx, s, s.Find(step.Name).PVC)
 	case plan.AdoptVolume:
-		return r.adoptVolume(ctx, s, step.Name)
+		return r.adoptVolume(ctx, s, observed, step.Name)
 	case plan.RestoreRecord:
 		return r.restoreRecord(ctx, s.Find(step.Name))
 	case plan.SetAside:
@@ -253,8 +254,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, step plan.
 	return nil
 }
 
-func (r *Reconciler) applyObject(ctx context.Context, s *observe.State, kind plan.ObjectKind) error {
-	want := s.Desired(kind)
+func (r *Reconciler) applyObject(ctx context.Context, s *observe.State, observed plan.Cluster, kind plan.ObjectKind) error {
+	want := s.Desired(kind, observed)
 	have := s.Objects[kind]
 	if have == nil {
 		if err := r.Client.Create(ctx, want); err != nil {

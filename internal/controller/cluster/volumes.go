@@ -26,10 +26,10 @@ func findPVC(pvcs []*corev1.PersistentVolumeClaim, matches func(*corev1.Persiste
 
 // adoptVolume creates a deleted EtcdMember again for its existing volume, under its old name. etcd's --initial-cluster only needs an entry
 // for the member itself, because etcd ignores the others if the member has data.
-func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, name string) error {
+func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	pvc := findPVC(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return resource.IsPVCOf(name, c) })
 	peer := resource.Peer{Name: name, URL: resource.PeerURL(name, s.Cluster.Name, s.Cluster.Namespace, false)}
-	return r.createMember(ctx, s, resource.MemberIntent{
+	return r.createMember(ctx, s, observed, resource.MemberIntent{
 		Ordinal: observe.Ordinal(pvc), InitialCluster: resource.InitialCluster(peer), Volume: pvc,
 	})
 }

@@ -138,7 +138,7 @@ var bugs = []bug{
 		name:   "names-again",
 		breaks: "Ordinals are derived from the number of existing members. Names and peer URLs are used again.",
 		edits: []edit{{controller + "steps.go",
-			`s.LastOrdinal + 1, Avoid: s.AvoidedPlaces()}`, `int64(len(s.Members)) + 1, Avoid: s.AvoidedPlaces()}`}},
+			`s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed)}`, `int64(len(s.Members)) + 1, Avoid: observe.AvoidedPlaces(observed)}`}},
 		suite: simulation("lose_a_memory_member"), caughtBy: "simulation: a scenario does not end",
 		message: `the name .* was used twice|not after \d+ turns`,
 	},
