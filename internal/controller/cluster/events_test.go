@@ -4,15 +4,19 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
+	"github.com/go-logr/logr/funcr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -82,6 +86,34 @@ func TestARestoreFromPlainObjectsRecordsAnEvent(t *testing.T) {
 		_ = r.recordCluster(t.Context(), s, plan.RecordCluster{ClusterID: 1}) // the Event comes first, so that a crash does not lose it
 		if len(recorder.Events) != want || want > 0 && <-recorder.Events != "Warning PlainDataRestored old.db" {
 			t.Errorf("the Events after the report %s are wrong", report)
+		}
+	}
+}
+
+func TestEventsOfDecisionsNameTheRuleWithinTheLengthLimit(t *testing.T) {
+	for _, message := range []string{"short", "x" + strings.Repeat("ä", 2000)} {
+		recorder := events.NewFakeRecorder(2)
+		r, c := &Reconciler{Recorder: recorder}, etcdCluster(unchanged)
+		d := plan.Decision{Step: plan.RecordFailure{}, Rule: "some-rule", Reason: "QuorumLost", Message: message, Status: progress.Waiting}
+		r.recordStepEvent(c, d)
+		r.recordTransition(t.Context(), c, c, d)
+		close(recorder.Events)
+		for range 2 {
+			note, ok := strings.CutPrefix(<-recorder.Events, "Warning QuorumLost ")
+			if !ok || !strings.HasSuffix(note, " [rule: some-rule]") || len(note) > 1024 || !utf8.ValidString(note) {
+				t.Errorf("the note is %q", note)
+			}
+		}
+	}
+}
+
+func TestStepsAreLoggedWithAFixedMessageAndTheRule(t *testing.T) {
+	for message, err := range map[string]error{"step succeeded": nil, "step failed": errNoHealthyVoter} {
+		var line string
+		ctx := log.IntoContext(t.Context(), funcr.New(func(_, args string) { line = args }, funcr.Options{}))
+		logStep(ctx, plan.Decision{Step: plan.RecordFailure{}, Rule: "some-rule", Message: "varies"}, err)
+		if !strings.Contains(line, `"msg"="`+message+`" "rule"="some-rule"`) || strings.Contains(line, `"error"`) != (err != nil) {
+			t.Errorf("logged %s", line)
 		}
 	}
 }

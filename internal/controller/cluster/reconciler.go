@@ -109,7 +109,7 @@ func (r *Reconciler) confirmStep(
 	defer state.Close()
 	observed.RefusedSteps = refused
 	if confirmed := r.decide(ctx, state.Cluster, observed); confirmed.Step != next.Step || !state.Cluster.DeletionTimestamp.IsZero() {
-		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", next.Step, "live", confirmed.Step)
+		log.FromContext(ctx).V(1).Info("skipping step: the cache is stale", "rule", next.Rule, "cached", next.Step, "live", confirmed.Step)
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.takeStep(ctx, state, observed, next)
@@ -126,7 +126,7 @@ func (r *Reconciler) takeStep(
 	started := r.Now()
 	err := r.recordAndApply(ctx, state, &observed, next.Step)
 	r.Metrics.CountStep(next.Rule, plan.StepName(next.Step), r.Now().Sub(started), err)
-	log.FromContext(ctx).Info(next.Message, "rule", next.Rule, "step", plan.StepName(next.Step), "error", err)
+	logStep(ctx, next, err)
 	if err == nil || kube.IsConflict(err) {
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,15 +12,12 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
-	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
@@ -54,70 +50,6 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 		r.recordTransition(ctx, before, s.Cluster, d)
 	}
 	return nil
-}
-
-// recordStepEvent records an Event for a step.
-func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
-	eventType := corev1.EventTypeNormal
-	switch d.Step.(type) {
-	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
-		eventType = corev1.EventTypeWarning
-	case plan.WithholdClients, plan.FreeClients, plan.BeginRestart:
-		if d.Reason != v1alpha2.ReasonDefragmenting {
-			eventType = corev1.EventTypeWarning
-		}
-	default:
-	}
-	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", d.Message)
-}
-
-// recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
-func (r *Reconciler) recordUnansweredStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
-	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
-		d.Message += "; etcd did not answer in time, but may have done it"
-		r.recordStepEvent(c, d)
-	}
-}
-
-// recordSpaceEvents records an Event when a volume turns out too small for quota or log, and when etcd has run out
-// of space.
-func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
-	newMessage := func(kind, reason string) (string, bool) {
-		now := meta.FindStatusCondition(after.Status.Conditions, kind)
-		was := meta.FindStatusCondition(before.Status.Conditions, kind)
-		if now == nil || now.Reason != reason || (was != nil && was.Reason == reason) {
-			return "", false
-		}
-		return now.Message, true
-	}
-	if message, ok := newMessage(v1alpha2.ConditionQuotaNearVolumeSize, v1alpha2.ReasonQuotaLeavesNoRoom); ok {
-		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionQuotaNearVolumeSize, "Observe", "%s", message)
-	}
-	if message, ok := newMessage(v1alpha2.ConditionSmallVolume, v1alpha2.ReasonNoRoomForLog); ok {
-		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionSmallVolume, "Observe", "%s", message)
-	}
-	for _, reason := range []string{v1alpha2.ReasonVolumeLimitReached, v1alpha2.ReasonVolumeCannotGrow, v1alpha2.ReasonGrowthNeedsRestart} {
-		if message, ok := newMessage(v1alpha2.ConditionVolumeGrowthBlocked, reason); ok {
-			r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reason, "Observe", "%s", message)
-		}
-	}
-	if message, ok := newMessage(v1alpha2.ConditionAvailable, v1alpha2.ReasonNoSpaceAlarm); ok {
-		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ReasonNoSpaceAlarm, "Observe", "%s", message)
-	}
-}
-
-// recordTransition records an Event when the cluster becomes ready, stalls, or starts to wait for something that
-// needs attention.
-func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alpha2.EtcdCluster, d plan.Decision) {
-	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionReady)
-	switch {
-	case was != nil && was.Reason == d.Reason:
-	case d.Status == progress.Ready:
-		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, d.Reason, "Observe", "%s", d.Message)
-	case d.Status == progress.Stalled || d.NeedsAttention():
-		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, d.Reason, "Observe", "%s", d.Message)
-		log.FromContext(ctx).Info(d.Message, "rule", d.Rule, "reason", d.Reason)
-	}
 }
 
 // buildStatus returns the new status. It has no side effects: it keeps recorded facts, and derives everything else

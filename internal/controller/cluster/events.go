@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
+)
+
+// maxMessageBytes leaves space for the rule in the note of an Event, which is limited to 1024 bytes.
+const maxMessageBytes = 960
+
+// eventNote returns the message of a decision, followed by its rule. docs/reference/rules.md lists the rules.
+func eventNote(d plan.Decision) string {
+	message := d.Message
+	if len(message) > maxMessageBytes {
+		message = strings.ToValidUTF8(message[:maxMessageBytes], "") + "…"
+	}
+	return message + " [rule: " + d.Rule + "]"
+}
+
+func logStep(ctx context.Context, d plan.Decision, stepErr error) {
+	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "step", plan.StepName(d.Step), "reason", d.Reason, "detail", d.Message)
+	if stepErr != nil {
+		logger.Info("step failed", "error", stepErr) // not Error: conflicts and retries are routine, and Reconcile returns the others
+		return
+	}
+	logger.Info("step succeeded")
+}
+
+// recordStepEvent records an Event for a step.
+func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
+	eventType := corev1.EventTypeNormal
+	switch d.Step.(type) {
+	case plan.RecordFailure, plan.WithdrawRecommendation, plan.RelieveLeader:
+		eventType = corev1.EventTypeWarning
+	case plan.WithholdClients, plan.FreeClients, plan.BeginRestart:
+		if d.Reason != v1alpha2.ReasonDefragmenting {
+			eventType = corev1.EventTypeWarning
+		}
+	default:
+	}
+	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", eventNote(d))
+}
+
+// recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
+func (r *Reconciler) recordUnansweredStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
+	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
+		d.Message += "; etcd did not answer in time, but may have done it"
+		r.recordStepEvent(c, d)
+	}
+}
+
+// recordSpaceEvents records an Event when a volume turns out too small for quota or log, and when etcd has run out
+// of space.
+func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
+	newMessage := func(kind, reason string) (string, bool) {
+		now := meta.FindStatusCondition(after.Status.Conditions, kind)
+		was := meta.FindStatusCondition(before.Status.Conditions, kind)
+		if now == nil || now.Reason != reason || (was != nil && was.Reason == reason) {
+			return "", false
+		}
+		return now.Message, true
+	}
+	if message, ok := newMessage(v1alpha2.ConditionQuotaNearVolumeSize, v1alpha2.ReasonQuotaLeavesNoRoom); ok {
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionQuotaNearVolumeSize, "Observe", "%s", message)
+	}
+	if message, ok := newMessage(v1alpha2.ConditionSmallVolume, v1alpha2.ReasonNoRoomForLog); ok {
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionSmallVolume, "Observe", "%s", message)
+	}
+	for _, reason := range []string{v1alpha2.ReasonVolumeLimitReached, v1alpha2.ReasonVolumeCannotGrow, v1alpha2.ReasonGrowthNeedsRestart} {
+		if message, ok := newMessage(v1alpha2.ConditionVolumeGrowthBlocked, reason); ok {
+			r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reason, "Observe", "%s", message)
+		}
+	}
+	if message, ok := newMessage(v1alpha2.ConditionAvailable, v1alpha2.ReasonNoSpaceAlarm); ok {
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ReasonNoSpaceAlarm, "Observe", "%s", message)
+	}
+}
+
+// recordTransition records an Event when the cluster becomes ready, stalls, or starts to wait for something that
+// needs attention.
+func (r *Reconciler) recordTransition(ctx context.Context, before, after *v1alpha2.EtcdCluster, d plan.Decision) {
+	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionReady)
+	switch {
+	case was != nil && was.Reason == d.Reason:
+	case d.Status == progress.Ready:
+		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, d.Reason, "Observe", "%s", eventNote(d))
+	case d.Status == progress.Stalled || d.NeedsAttention():
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, d.Reason, "Observe", "%s", eventNote(d))
+		log.FromContext(ctx).Info("cluster needs attention", "rule", d.Rule, "reason", d.Reason, "detail", d.Message)
+	}
+}
