@@ -13,7 +13,7 @@ import (
 // IsRefusal reports whether Kubernetes refuses a write because of a quota, a policy, a missing permission or an invalid value. A refusal
 // lasts until a user changes the object or the rules. A namespace that is being deleted does not count: its objects go anyway.
 func IsRefusal(err error) bool {
-	if err == nil || IsNamespaceEnding(err) || IsDryRunUnsupported(err) {
+	if err == nil || IsNamespaceTerminating(err) || IsDryRunUnsupported(err) {
 		return false
 	}
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
@@ -31,8 +31,8 @@ func IsDryRunUnsupported(err error) bool {
 	return strings.Contains(Message(err), "does not support dry run")
 }
 
-// IsNamespaceEnding reports whether an object cannot be created because its namespace is being deleted.
-func IsNamespaceEnding(err error) bool {
+// IsNamespaceTerminating reports whether an object cannot be created because its namespace is being deleted.
+func IsNamespaceTerminating(err error) bool {
 	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 

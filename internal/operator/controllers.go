@@ -48,8 +48,8 @@ func (o *Operator) controllerSpecs() []controllerSpec {
 		{"lookout", clusters, o.SplitBrainDetector, o.SplitBrainDetector.Builder},
 	}
 	if o.settings.ProtectDefinitions {
-		oneWorker := func(mgr ctrl.Manager, _ int) *ctrl.Builder { return o.Definition.Builder(mgr) }
-		all = append(all, controllerSpec{"definition", clusters, o.Definition, oneWorker})
+		oneWorker := func(mgr ctrl.Manager, _ int) *ctrl.Builder { return o.CRDProtection.Builder(mgr) }
+		all = append(all, controllerSpec{"definition", clusters, o.CRDProtection, oneWorker})
 	}
 	if p.Shard != nil {
 		all = append(all, controllerSpec{"shard", clusters, p.Shard, p.Shard.Builder})

@@ -64,9 +64,9 @@ type Dependencies struct {
 // Process holds the parts of a running operator that the real Dependencies are built from.
 type Process struct {
 	Manager     ctrl.Manager
-	Shard       *shard.Keeper  // nil only in tests, which then own all clusters
-	SecretNames cache.Cache    // has the metadata of all Secrets
-	Policies    cache.Informer // reports changes of NetworkPolicies; may be nil
+	Shard       *shard.Reconciler // nil only in tests, which then own all clusters
+	SecretNames cache.Cache       // has the metadata of all Secrets
+	Policies    cache.Informer    // reports changes of NetworkPolicies; may be nil
 	Metrics     *metrics.Metrics
 	JoinRules   []egress.Rule
 }

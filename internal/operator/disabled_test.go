@@ -30,7 +30,7 @@ func operatorSeeing(cached, live string) *Operator {
 	}
 	return New(Settings{ProtectDefinitions: true}, Dependencies{
 		Client: store(cached), APIReader: store(live), Clock: clock.RealClock{},
-		process: Process{Shard: &shard.Keeper{Client: store(cached)}},
+		process: Process{Shard: &shard.Reconciler{Client: store(cached)}},
 	})
 }
 

@@ -33,12 +33,12 @@ import (
 type Operator struct {
 	Observer *observe.Observer
 
-	Cluster      *cluster.Reconciler
-	Member       *member.Reconciler
-	Consistency  *consistency.Reconciler
-	Defrag       *defrag.Reconciler
-	DefragPolicy *defrag.PolicyReconciler
-	Definition   *crdprotection.Reconciler
+	Cluster       *cluster.Reconciler
+	Member        *member.Reconciler
+	Consistency   *consistency.Reconciler
+	Defrag        *defrag.Reconciler
+	DefragPolicy  *defrag.PolicyReconciler
+	CRDProtection *crdprotection.Reconciler
 
 	Certificate    *certificate.Reconciler
 	Authentication *authentication.Reconciler
@@ -97,7 +97,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 	}
 	o.Defrag = &defrag.Reconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now}
 	o.DefragPolicy = &defrag.PolicyReconciler{Client: d.Client, ObserveCluster: o.Observer.ObserveCluster, Now: d.Clock.Now}
-	o.Definition = &crdprotection.Reconciler{Client: d.Client}
+	o.CRDProtection = &crdprotection.Reconciler{Client: d.Client}
 }
 
 func (o *Operator) wireAccess(s Settings, d Dependencies) {
@@ -137,7 +137,7 @@ func (o *Operator) wireBackups(s Settings, d Dependencies) {
 
 func (o *Operator) newLimiter(slots int, running func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
 	return &slot.Limiter{
-		MaxConcurrent: slots, MaxSlot: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
+		MaxConcurrent: slots, MaxDuration: o.settings.Limits.MaxTurn, Now: o.deps.Clock.Now,
 		Running: func(ctx context.Context) (slot.Work, error) {
 			return running(ctx, o.deps.Cache, o.settings.ShardName)
 		},

@@ -214,7 +214,7 @@ func (l *life) checkChoice(target archive.Target) {
 func (l *life) checkSnapshotsAfter(p archive.Plan, target archive.Target) {
 	for _, s := range l.snapshots() {
 		a := s.Status.Artifact
-		if a == nil || a.ClusterID != p.Timeline || a.Revision <= p.Revision || !prerequisite.LiesAt(&s, l.destination()) {
+		if a == nil || a.ClusterID != p.Timeline || a.Revision <= p.Revision || !prerequisite.IsStoredAt(&s, l.destination()) {
 			continue
 		}
 		_, isGone := l.reader().Folder.Get(l.ctx, store.Object{Name: storedName(&s)})
@@ -250,7 +250,7 @@ func (l *life) checkRecovered() {
 		l.fail("the archive has not recovered, and has %d archivers", len(l.archivers))
 	}
 	for _, s := range l.snapshots() {
-		isOwn := s.Labels[v1alpha2.LabelSchedule] != "" && prerequisite.LiesAt(&s, l.destination())
+		isOwn := s.Labels[v1alpha2.LabelSchedule] != "" && prerequisite.IsStoredAt(&s, l.destination())
 		if isOwn && (s.DeletionTimestamp != nil || s.Status.Phase == "") {
 			l.fail("%s is stuck with the destination %+v", s.Name, s.Spec.Destination)
 		}

@@ -24,7 +24,7 @@ func TestReplacementWaitsForItsTurnAndThenHoldsAPlace(t *testing.T) {
 	}
 	others := slot.Work{{Name: "other"}: w.clock.Now()}
 	w.operator.Cluster.Replacements = &slot.Limiter{
-		MaxConcurrent: 1, MaxSlot: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
+		MaxConcurrent: 1, MaxDuration: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 	w.destroyNodes(w.nodesInZoneOf(w.members()[0].Name)...)
 	w.runTurns(50)
@@ -57,7 +57,7 @@ func (w *world) limitRollouts(taken bool) {
 		others[client.ObjectKey{Name: "other"}] = w.clock.Now()
 	}
 	w.operator.Cluster.Rollouts = &slot.Limiter{
-		MaxConcurrent: 1, MaxSlot: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
+		MaxConcurrent: 1, MaxDuration: 24 * time.Hour, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) { return others, nil },
 	}
 }
 

@@ -131,7 +131,7 @@ func (r *Reconciler) takeStep(
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}
 	r.recordUnansweredStep(state.Cluster, next, err)
-	r.line(next.Slot).GiveBack(client.ObjectKeyFromObject(state.Cluster))
+	r.line(next.Slot).Release(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {
 		return r.finishReconcile(ctx, state, observed, next, err)

@@ -56,7 +56,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 	}
 	for t := range limitNames {
 		if observed.NoSlot[t] == "" {
-			r.line(t).Leave(client.ObjectKeyFromObject(c))
+			r.line(t).Dequeue(client.ObjectKeyFromObject(c))
 		}
 	}
 	return next
@@ -73,7 +73,7 @@ func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 		unreadySince = ready.LastTransitionTime.Time
 	}
 	pvc := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
-	return r.line(t).Ask(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: pvc})
+	return r.line(t).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: pvc})
 }
 
 // setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.

@@ -33,7 +33,7 @@ func newFleet(t *testing.T, size, places int) *fleet {
 	}
 	line := func(of func(context.Context, client.Reader, string) (slot.Work, error)) *slot.Limiter {
 		running := func(ctx context.Context) (slot.Work, error) { return of(ctx, f, v1alpha2.DefaultShard) }
-		return &slot.Limiter{MaxConcurrent: places, MaxSlot: 10 * time.Minute, Now: f.clock.Now, Running: running}
+		return &slot.Limiter{MaxConcurrent: places, MaxDuration: 10 * time.Minute, Now: f.clock.Now, Running: running}
 	}
 	f.Now, f.Replacements, f.Rollouts = f.clock.Now, line(RunningReplacements), line(RunningRollouts)
 	f.Moves = line(RunningMoves)

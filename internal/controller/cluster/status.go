@@ -59,7 +59,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st := *old.DeepCopy()
 	st.ObservedGeneration = s.Cluster.Generation
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
-	conditions.SetStanding(d.Status.Because(d.Reason, d.Message))
+	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	st.WantedVersion = s.Cluster.Spec.Version
 	st.Recovery = forgottenRecovery(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
 	if observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured {

@@ -101,7 +101,7 @@ func (r *PolicyReconciler) advance(
 	if standing.Status == progress.Ready && lastFailed {
 		standing = progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+ended[len(ended)-1].Name+" failed: see its status")
 	}
-	condition.NewWriter(&st.Conditions, policy.Generation, r.Now()).SetStanding(standing)
+	condition.NewWriter(&st.Conditions, policy.Generation, r.Now()).SetKStatus(standing)
 	return next, err
 }
 

@@ -41,7 +41,7 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 	if hasEnded(etcdDefrag) && st.CompletedAt == nil {
 		st.CompletedAt = &metav1.Time{Time: r.Now()}
 	}
-	condition.NewWriter(&st.Conditions, etcdDefrag.Generation, r.Now()).SetStanding(d.Condition)
+	condition.NewWriter(&st.Conditions, etcdDefrag.Generation, r.Now()).SetKStatus(d.Condition)
 }
 
 func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing progress.Condition) error {

@@ -74,7 +74,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 	switch err := r.write(ctx, s, d.Step); {
 	case helperpod.IsBlocked(err):
 		s.archive.RefusedSteps[d.Step] = generatedName.ReplaceAllString(kube.Message(err), "-archiver")
-		s.archive.NamespaceTerminating = s.archive.NamespaceTerminating || kube.IsNamespaceEnding(err)
+		s.archive.NamespaceTerminating = s.archive.NamespaceTerminating || kube.IsNamespaceTerminating(err)
 		return r.advance(ctx, s)
 	case err != nil:
 		return d, fmt.Errorf("%s: %w", d.Message, err)
@@ -130,7 +130,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 		o := &snapshots.Items[i]
 		isUnreadable := slices.ContainsFunc(s.plan.Snapshots, func(p backup.ScheduledSnapshot) bool { return p.Name == o.Name && p.Unreadable })
 		isByHand := !resource.IsBase(o) // people delete these at any time
-		if (isUnreadable || isByHand) && prerequisite.LiesAt(o, s.schedule.Spec.Destination) {
+		if (isUnreadable || isByHand) && prerequisite.IsStoredAt(o, s.schedule.Spec.Destination) {
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}
 	}

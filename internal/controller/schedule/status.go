@@ -40,7 +40,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	after.Status.LastScheduleTime = metaTime(s.lastRecordedRun(d.Step))
 	after.Status.Missed += d.Missed
 	after.Status.NeededKeys = s.neededKeys()
-	condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now()).SetStanding(standing)
+	condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now()).SetKStatus(standing)
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
 			return err

@@ -71,7 +71,7 @@ func (r *Reconciler) runAgent(
 		return d, err
 	case apierrors.IsAlreadyExists(err):
 		return r.awaitExistingJob(ctx, s, d, job)
-	case kube.IsNamespaceEnding(err):
+	case kube.IsNamespaceTerminating(err):
 		return s.waitInstead("", ""), nil
 	}
 	return s.waitInstead(v1alpha2.ReasonJobRefused, fmt.Sprintf("Job %s cannot be created: %s", job.Name, kube.Message(err))), nil

@@ -35,7 +35,7 @@ func isBesideArchive(ctx context.Context, from client.Reader, snapshot *v1alpha2
 	}
 	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {
 		isArchiving := s.Spec.Continuous != nil && !s.Spec.Suspend // otherwise its record would move the end beyond the segments
-		return isArchiving && s.Spec.ClusterRef == cluster && prerequisite.LiesAt(snapshot, s.Spec.Destination)
+		return isArchiving && s.Spec.ClusterRef == cluster && prerequisite.IsStoredAt(snapshot, s.Spec.Destination)
 	})
 }
 

@@ -26,7 +26,7 @@ func (s *snapshotState) avoidOriginal(ctx context.Context, from client.Reader, k
 	}
 	for i := range all.Items {
 		schedule := &all.Items[i]
-		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.LiesAt(s.snapshot, schedule.Spec.Destination) {
+		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
 			// Final, because a waiting snapshot would go to this prefix as soon as the schedule has another one.
 			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Final: true}
 		}

@@ -132,7 +132,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *snapshotState, d backup.S
 	case backup.RunAgent:
 		d, err = r.runAgent(ctx, s, d, step)
 		if _, runs := d.Step.(backup.RunAgent); !runs || err != nil {
-			r.Agents.GiveBack(client.ObjectKeyFromObject(s.snapshot))
+			r.Agents.Release(client.ObjectKeyFromObject(s.snapshot))
 		}
 	}
 	log.FromContext(ctx).Info(describeStep(d), "rule", d.Rule, "error", err)

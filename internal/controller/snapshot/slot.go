@@ -27,10 +27,10 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	d := backup.NextSnapshot(s.input)
 	step, runs := d.Step.(backup.RunAgent)
 	if !runs || step.Kind == backup.DeleteAgent || s.snapshot.Labels[v1alpha2.LabelSchedule] == "" {
-		r.Agents.Leave(client.ObjectKeyFromObject(s.snapshot))
+		r.Agents.Dequeue(client.ObjectKeyFromObject(s.snapshot))
 		return d
 	}
-	delay := r.Agents.Ask(ctx, s.ticket(step))
+	delay := r.Agents.TryAcquire(ctx, s.ticket(step))
 	if delay == 0 {
 		return d
 	}

@@ -25,7 +25,7 @@ func scheduled(s *v1alpha2.EtcdSnapshot) {
 
 // limit gives the operator a new line with one place, as after a restart.
 func (w *world) limit(taken bool) {
-	w.Agents = &slot.Limiter{MaxConcurrent: 1, MaxSlot: time.Minute, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) {
+	w.Agents = &slot.Limiter{MaxConcurrent: 1, MaxDuration: time.Minute, Now: w.clock.Now, Running: func(context.Context) (slot.Work, error) {
 		if taken {
 			return slot.Work{{Name: "other"}: w.clock.Now()}, nil
 		}
@@ -121,7 +121,7 @@ func TestOnlyAnOverdueSnapshotGoesBeforeADegradedCluster(t *testing.T) {
 		w.limit(true)
 		w.settle()
 		w.advance(waited)
-		w.Agents.Ask(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Priority: precedence.Priority{Rank: -1}})
+		w.Agents.TryAcquire(t.Context(), slot.Ticket{Key: types.NamespacedName{Namespace: "ns"}, Priority: precedence.Priority{Rank: -1}})
 		w.Agents.MaxConcurrent++
 		w.settle()
 		w.expectJobs(jobs...)
@@ -142,7 +142,7 @@ func TestSnapshotWithoutAJobKeepsNoPlace(t *testing.T) {
 	_, err := w.reconcileOnce(t.Context(), snapshotKey)
 	kubetest.Must(t, err)
 	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonNameTaken)
-	if w.Agents.Ask(t.Context(), slot.Ticket{}) > 0 {
+	if w.Agents.TryAcquire(t.Context(), slot.Ticket{}) > 0 {
 		t.Error("another snapshot has to wait")
 	}
 }

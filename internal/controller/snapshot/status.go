@@ -165,7 +165,7 @@ func setVerifying(conditions condition.Writer, state backup.Verifying) {
 // setConditions sets Ready, Reconciling and Stalled as kstatus defines them, and Complete and Failed as a Job has them. Ready always
 // exists; the others exist only while they are true.
 func setConditions(conditions condition.Writer, s *snapshotState, d backup.SnapshotDecision) {
-	conditions.SetStanding(d.Status.Because(d.Reason, d.Message))
+	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	if !s.input.Deleting {
 		conditions.SetWhile(v1alpha2.ConditionComplete, d.Record.Phase == backup.SnapshotComplete, d.Reason, d.Message)
 		conditions.SetWhile(v1alpha2.ConditionFailed, d.Record.Phase == backup.SnapshotFailed, d.Reason, d.Message)

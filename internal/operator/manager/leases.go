@@ -42,9 +42,9 @@ type bothLeases struct {
 	leads bool
 	// term fires renewDeadline after the last successful Update began.
 	term *time.Timer
-	// deposed is true once this process has lost the leadership, and lost receives the cause.
-	deposed atomic.Bool
-	lost    chan string
+	// steppedDown is true once this process has lost the leadership, and lost receives the cause.
+	steppedDown atomic.Bool
+	lost        chan string
 	// awaited describes the operator that this process last waited for, so that each wait is reported only once.
 	awaited string
 }
@@ -89,9 +89,9 @@ func (b *bothLeases) watch(ctx context.Context) error {
 	}
 }
 
-// depose ends the leadership of this process permanently.
-func (b *bothLeases) depose(cause string) {
-	if !b.deposed.Swap(true) {
+// stepDown ends the leadership of this process permanently.
+func (b *bothLeases) stepDown(cause string) {
+	if !b.steppedDown.Swap(true) {
 		b.lost <- cause
 	}
 }
@@ -114,9 +114,9 @@ func (b *bothLeases) Get(ctx context.Context) (*resourcelock.LeaderElectionRecor
 	record.LeaseDurationSeconds = max(own.LeaseDurationSeconds, former.LeaseDurationSeconds)
 	switch {
 	case b.leads && b.isOther(record):
-		b.depose(record.HolderIdentity + " has taken over its Lease")
+		b.stepDown(record.HolderIdentity + " has taken over its Lease")
 	case b.isOther(former) && former.HolderIdentity != own.HolderIdentity:
-		b.await(ctx, b.former, former.HolderIdentity+", which holds the leader election Lease of operator version 0.5")
+		b.reportWait(ctx, b.former, former.HolderIdentity+", which holds the leader election Lease of operator version 0.5")
 	}
 	return record, slices.Concat(ownText, formerText), nil
 }
@@ -128,7 +128,7 @@ func (b *bothLeases) isOther(record *resourcelock.LeaderElectionRecord) bool {
 // Update takes, renews or releases both Leases. The term counts from before the first write, because other processes count
 // leaseDuration from the change of each Lease, however late the response arrives here.
 func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
-	if b.deposed.Load() { // the elector would release the Leases even if they belong to the next leader
+	if b.steppedDown.Load() { // the elector would release the Leases even if they belong to the next leader
 		return errors.New("this process has lost the leader election")
 	}
 	end := clock.RealClock{}.Now().Add(renewDeadline)
@@ -141,7 +141,7 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 		if pod, err := b.findOldPod(ctx); err != nil {
 			return fmt.Errorf("look for an operator of version 0.5: %w", err)
 		} else if pod != "" {
-			b.await(ctx, b.own, "Pod "+pod+", in which version 0.5 of the operator runs without leader election")
+			b.reportWait(ctx, b.own, "Pod "+pod+", in which version 0.5 of the operator runs without leader election")
 			return errors.New("version 0.5 of the operator still runs, without leader election")
 		}
 	}
@@ -153,14 +153,14 @@ func (b *bothLeases) Update(ctx context.Context, record resourcelock.LeaderElect
 	}
 	b.leads = record.HolderIdentity != ""
 	if b.leads {
-		b.term = time.AfterFunc(time.Until(end), func() { b.depose("it could not renew its Leases for " + renewDeadline.String()) })
+		b.term = time.AfterFunc(time.Until(end), func() { b.stepDown("it could not renew its Leases for " + renewDeadline.String()) })
 	}
 	return nil
 }
 
-// await reports that this process cannot lead until another operator stops, which "who" describes. It writes to the log and records an
+// reportWait reports that this process cannot lead until another operator stops, which "who" describes. It writes to the log and records an
 // Event about a Lease, once for each operator that it waits for.
-func (b *bothLeases) await(ctx context.Context, about resourcelock.Interface, who string) {
+func (b *bothLeases) reportWait(ctx context.Context, about resourcelock.Interface, who string) {
 	if b.awaited != who {
 		b.awaited = who
 		log.FromContext(ctx).Info("waiting for another operator to stop", "operator", who)

@@ -58,17 +58,17 @@ func (s *Shard) validate(elects bool) error {
 }
 
 // newShardReconciler uses the unwrapped clients, because the shard controller must see every cluster.
-func newShardReconciler(mgr ctrl.Manager, o Options, leaseNamespace string) (*shard.Keeper, error) {
+func newShardReconciler(mgr ctrl.Manager, o Options, leaseNamespace string) (*shard.Reconciler, error) {
 	selector, err := o.Shard.selector()
 	if err != nil {
 		return nil, err
 	}
 	recorder := operator.NewRecorder(mgr)
-	r := &shard.Keeper{
+	r := &shard.Reconciler{
 		Name: o.Shard.name(), Selector: selector, LeaseNamespace: leaseNamespace, LeaseDuration: leaseDuration, StartRate: o.Limits.StartRate,
 		Client: mgr.GetClient(), APIReader: mgr.GetAPIReader(), Recorder: recorder, Now: clock.RealClock{}.Now,
 	}
-	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return r.Census(mgr.Elected()) })
+	metrics.AddShards(ctrlmetrics.Registry, func() map[string]bool { return r.KnownShards(mgr.Elected()) })
 	return r, nil
 }
 

@@ -61,8 +61,8 @@ func (w Writer) SetWhile(kind string, holds bool, reason, message string) {
 	w.Set(kind, true, reason, message)
 }
 
-// SetStanding sets Ready, Reconciling and Stalled, as kubectl, Helm and Flux read them (kstatus).
-func (w Writer) SetStanding(s progress.Condition) {
+// SetKStatus sets Ready, Reconciling and Stalled, as kubectl, Helm and Flux read them (kstatus).
+func (w Writer) SetKStatus(s progress.Condition) {
 	w.Set(v1alpha2.ConditionReady, s.Status == progress.Ready, s.Reason, s.Message)
 	w.SetWhile(v1alpha2.ConditionReconciling, s.Status == progress.Progressing || s.Status == progress.Waiting, s.Reason, s.Message)
 	w.SetWhile(v1alpha2.ConditionStalled, s.Status == progress.Stalled, s.Reason, s.Message)

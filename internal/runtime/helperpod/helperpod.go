@@ -41,7 +41,7 @@ func describe(o client.Object) string {
 // IsBlocked reports whether a write failed for a cause that an immediate retry cannot fix: a rejection, an unavailable webhook,
 // a terminating namespace, or a name that is taken. Controllers report it in the status instead of failing the reconcile.
 func IsBlocked(err error) bool {
-	return kube.IsBlocked(err) || kube.IsNamespaceEnding(err) || apierrors.IsAlreadyExists(err)
+	return kube.IsBlocked(err) || kube.IsNamespaceTerminating(err) || apierrors.IsAlreadyExists(err)
 }
 
 // Result returns the state of the agent container. pod may be nil.

@@ -8,11 +8,11 @@ import (
 
 // IsBaseAt reports whether a snapshot belongs to the archive under a prefix.
 func IsBaseAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
-	return resource.IsBase(s) && LiesAt(s, prefix)
+	return resource.IsBase(s) && IsStoredAt(s, prefix)
 }
 
-// LiesAt reports whether a snapshot is stored directly under the prefix of a bucket.
-func LiesAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
+// IsStoredAt reports whether a snapshot is stored directly under the prefix of a bucket.
+func IsStoredAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
 	return task.InBucket(prefix) && task.SamePlace(task.Source(s.Spec.Destination), task.Source(prefix))
 }
 

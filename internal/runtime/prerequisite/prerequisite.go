@@ -148,7 +148,7 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 		if r.Restore != nil && r.Restore.Snapshot != "" { // the operator has chosen the last snapshot, because no volume is usable
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Restore.Snapshot}
 		}
-		if r.Restore == nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInSnapshot && spec.Source == nil { // the recovery plans to use a snapshot
+		if r.Restore == nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInSnapshot && spec.Source == nil { // planned, not yet started
 			spec.SnapshotRef = &corev1.LocalObjectReference{Name: r.Data.Name}
 		}
 		return spec

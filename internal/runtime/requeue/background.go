@@ -21,13 +21,13 @@ import (
 
 const (
 	// hangThreshold is how long a worker waits for a member before the reconcile may move to the background.
-	firstPatience = 300 * time.Millisecond
-	// nextPatience applies instead if a member hung in the object's previous reconcile too.
-	nextPatience = 20 * time.Millisecond
+	hangThreshold = 300 * time.Millisecond
+	// repeatHangThreshold applies instead if a member hung in the object's previous reconcile too.
+	repeatHangThreshold = 20 * time.Millisecond
 	// maxBackground limits the background reconciles of one controller, and so their memory.
 	maxBackground = 512
-	// stuckShare is the requeue delay per stuck object: with 50 stuck objects, each is reconciled every 10 s.
-	stuckShare = 200 * time.Millisecond
+	// delayPerStuckObject is the requeue delay per stuck object: with 50 stuck objects, each is reconciled every 10 s.
+	delayPerStuckObject = 200 * time.Millisecond
 	// idleProbe is the interval between checks of the process's CPU load.
 	idleProbe = 5 * time.Millisecond
 )
@@ -47,7 +47,7 @@ type Background struct {
 	probing chan struct{} // held by one worker at a time, so that an idle moment frees only one
 
 	mu      sync.Mutex
-	passes  map[reconcile.Request]*runningReconcile // the reconciles in the background
+	running map[reconcile.Request]*runningReconcile // the reconciles in the background
 	stuck   sets.Set[reconcile.Request]             // see slowDown
 	stopped bool
 }
@@ -64,7 +64,7 @@ type runningReconcile struct {
 func NewBackground(r reconcile.Reconciler) *Background {
 	return &Background{
 		inner: r, isBusy: isShortOfCPU, probing: make(chan struct{}, 1),
-		passes: map[reconcile.Request]*runningReconcile{}, stuck: sets.New[reconcile.Request](),
+		running: map[reconcile.Request]*runningReconcile{}, stuck: sets.New[reconcile.Request](),
 	}
 }
 
@@ -79,8 +79,8 @@ func (b *Background) Start(ctx context.Context) error {
 	<-ctx.Done()
 	b.mu.Lock()
 	b.stopped = true
-	for _, p := range b.passes {
-		p.cancel()
+	for _, run := range b.running {
+		run.cancel()
 	}
 	b.mu.Unlock()
 	b.ended.Wait()
@@ -92,65 +92,65 @@ func (b *Background) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if b.postpone(req) {
 		return reconcile.Result{}, nil
 	}
-	p := b.begin(ctx, req)
-	defer context.AfterFunc(ctx, p.cancel)()
+	run := b.begin(ctx, req)
+	defer context.AfterFunc(ctx, run.cancel)()
 	select {
-	case <-p.done:
-	case <-p.hangs:
-		if b.awaitIdle(p.done) && b.adopt(ctx, req, p) {
+	case <-run.done:
+	case <-run.hangs:
+		if b.awaitIdle(run.done) && b.detach(ctx, req, run) {
 			return reconcile.Result{}, nil
 		}
-		<-p.done
+		<-run.done
 	}
-	if errors.Is(p.err, errPanic) {
-		panic(p.err) // the controller counts it and recovers
+	if errors.Is(run.err, errPanic) {
+		panic(run.err) // the controller counts it and recovers
 	}
-	return p.result, p.err
+	return run.result, run.err
 }
 
 // postpone reports whether the object has a reconcile in the background. If so, the object is requeued when that one finishes.
 func (b *Background) postpone(req reconcile.Request) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	p, runs := b.passes[req]
+	run, runs := b.running[req]
 	if runs {
-		p.outdated = true
+		run.outdated = true
 	}
 	return runs
 }
 
 func (b *Background) begin(ctx context.Context, req reconcile.Request) *runningReconcile {
-	p := &runningReconcile{hangs: make(chan struct{}), done: make(chan struct{})}
-	threshold := firstPatience
+	run := &runningReconcile{hangs: make(chan struct{}), done: make(chan struct{})}
+	threshold := hangThreshold
 	if _, hung := b.hanging.LoadAndDelete(req); hung {
-		threshold = nextPatience
+		threshold = repeatHangThreshold
 	}
-	ctx, p.cancel = outlive(hang.Notify(ctx, threshold, sync.OnceFunc(func() { close(p.hangs) })))
+	ctx, run.cancel = outlive(hang.Notify(ctx, threshold, sync.OnceFunc(func() { close(run.hangs) })))
 	go func() {
 		defer func() {
 			if cause := recover(); cause != nil {
-				p.err = fmt.Errorf("%w: %v\n%s", errPanic, cause, debug.Stack())
+				run.err = fmt.Errorf("%w: %v\n%s", errPanic, cause, debug.Stack())
 			}
-			p.cancel()
-			close(p.done)
+			run.cancel()
+			close(run.done)
 		}()
-		p.result, p.err = b.inner.Reconcile(ctx, req)
-		b.slowDown(req, p)
+		run.result, run.err = b.inner.Reconcile(ctx, req)
+		b.slowDown(req, run)
 	}()
-	return p
+	return run
 }
 
 // slowDown delays the next reconcile of a stuck object: a hanging member made its reconcile slow, and it expects no progress within a
 // second. Otherwise a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
-func (b *Background) slowDown(req reconcile.Request, p *runningReconcile) {
+func (b *Background) slowDown(req reconcile.Request, run *runningReconcile) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.stuck.Delete(req)
 	select {
-	case <-p.hangs:
-		if ptr.Deref(p.result.Priority, 0) < 0 && p.result.RequeueAfter >= progress.RetryDelay {
+	case <-run.hangs:
+		if ptr.Deref(run.result.Priority, 0) < 0 && run.result.RequeueAfter >= progress.RetryDelay {
 			b.stuck.Insert(req)
-			p.result.RequeueAfter = max(p.result.RequeueAfter, min(time.Duration(b.stuck.Len())*stuckShare, progress.IdleDelay))
+			run.result.RequeueAfter = max(run.result.RequeueAfter, min(time.Duration(b.stuck.Len())*delayPerStuckObject, progress.IdleDelay))
 		}
 	default:
 	}
@@ -194,31 +194,31 @@ func isShortOfCPU() bool {
 	return waiting[0].Value.Uint64() > 0
 }
 
-// adopt moves a reconcile from its worker to the background, and reports whether it could.
-func (b *Background) adopt(ctx context.Context, req reconcile.Request, p *runningReconcile) bool {
+// detach moves a reconcile from its worker to the background, and reports whether it could.
+func (b *Background) detach(ctx context.Context, req reconcile.Request, run *runningReconcile) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.stopped || len(b.passes) >= maxBackground {
+	if b.stopped || len(b.running) >= maxBackground {
 		return false
 	}
-	b.passes[req] = p
+	b.running[req] = run
 	b.hanging.Store(req, nil)
-	b.ended.Go(func() { b.finish(ctx, req, p) }) //nolint:forbidigo // it only waits for a reconcile, which recovers by itself
+	b.ended.Go(func() { b.finish(ctx, req, run) }) //nolint:forbidigo // it only waits for a reconcile, which recovers by itself
 	return true
 }
 
 // finish waits for a reconcile, and does with its result what the worker would have done.
-func (b *Background) finish(ctx context.Context, req reconcile.Request, p *runningReconcile) {
-	<-p.done
+func (b *Background) finish(ctx context.Context, req reconcile.Request, run *runningReconcile) {
+	<-run.done
 	b.mu.Lock()
-	delete(b.passes, req)
+	delete(b.running, req)
 	b.mu.Unlock()
-	after, priority := p.result.RequeueAfter, ptr.Deref(p.result.Priority, 0)
-	if p.err != nil {
-		log.FromContext(ctx).Error(p.err, "Reconciler error")
+	after, priority := run.result.RequeueAfter, ptr.Deref(run.result.Priority, 0)
+	if run.err != nil {
+		log.FromContext(ctx).Error(run.err, "Reconciler error")
 		after = progress.RetryDelay
 	}
-	if p.outdated {
+	if run.outdated {
 		after = progress.CacheDelay
 		priority = max(priority, 0)
 	}

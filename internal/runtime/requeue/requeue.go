@@ -48,7 +48,7 @@ func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 		switch {
 		case kube.IsConflict(err):
 			result.RequeueAfter = progress.CacheDelay
-		case kube.IsNamespaceEnding(err):
+		case kube.IsNamespaceTerminating(err):
 			log.FromContext(ctx).V(1).Info("the namespace is being deleted", "refused", err.Error())
 			result.RequeueAfter = MaxDelay
 		default:

@@ -12,8 +12,8 @@ import (
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
-// visitor identifies an object in the work queue of one controller.
-type visitor struct {
+// queuedRequest identifies an object in the work queue of one controller.
+type queuedRequest struct {
 	queue   queue
 	request reconcile.Request
 }
@@ -21,16 +21,16 @@ type visitor struct {
 // gate admits the reconciles of one cluster and its objects while this shard owns the cluster.
 type gate struct {
 	open     bool
-	uid      types.UID                      // of the cluster that it was opened for; empty if none existed
-	visitors map[visitor]bool               // enqueued again whenever the gate opens or closes
-	passes   map[visitor]context.CancelFunc // the reconciles in progress
+	uid      types.UID                            // of the cluster that it was opened for; empty if none existed
+	requests map[queuedRequest]bool               // enqueued again whenever the gate opens or closes
+	running  map[queuedRequest]context.CancelFunc // the reconciles in progress
 }
 
 // gates holds the gate of each cluster. It is safe for concurrent use.
 type gates struct {
-	mu        sync.Mutex
-	byCluster map[types.NamespacedName]*gate
-	keeper    queue // of the shard controller, which opens and closes the gates
+	mu         sync.Mutex
+	byCluster  map[types.NamespacedName]*gate
+	shardQueue queue // of the shard controller, which opens and closes the gates
 }
 
 // with calls do under the lock. It creates a closed gate if the cluster has none.
@@ -41,7 +41,7 @@ func (gs *gates) with(cluster types.NamespacedName, do func(*gate)) {
 		gs.byCluster = map[types.NamespacedName]*gate{}
 	}
 	if gs.byCluster[cluster] == nil {
-		gs.byCluster[cluster] = &gate{visitors: map[visitor]bool{}, passes: map[visitor]context.CancelFunc{}}
+		gs.byCluster[cluster] = &gate{requests: map[queuedRequest]bool{}, running: map[queuedRequest]context.CancelFunc{}}
 	}
 	do(gs.byCluster[cluster])
 }
@@ -50,51 +50,51 @@ func (gs *gates) with(cluster types.NamespacedName, do func(*gate)) {
 func (gs *gates) connect(_ context.Context, q queue) error {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
-	gs.keeper = q
+	gs.shardQueue = q
 	for cluster := range gs.byCluster {
-		gs.callKeeper(cluster)
+		gs.triggerShardController(cluster)
 	}
 	return nil
 }
 
-func (gs *gates) callKeeper(cluster types.NamespacedName) {
-	if gs.keeper != nil {
-		gs.keeper.Add(reconcile.Request{NamespacedName: cluster})
+func (gs *gates) triggerShardController(cluster types.NamespacedName) {
+	if gs.shardQueue != nil {
+		gs.shardQueue.Add(reconcile.Request{NamespacedName: cluster})
 	}
 }
 
 // enter registers a request at the gate. If the gate is open, the reconcile counts as running until leave. Otherwise the shard
 // controller is triggered, to decide whether the gate can open.
-func (gs *gates) enter(cluster types.NamespacedName, v visitor, cancel context.CancelFunc) (uid types.UID, open bool) {
+func (gs *gates) enter(cluster types.NamespacedName, r queuedRequest, cancel context.CancelFunc) (uid types.UID, open bool) {
 	gs.with(cluster, func(g *gate) {
-		g.visitors[v] = true
+		g.requests[r] = true
 		uid = g.uid
 		open = g.open
 		if open {
-			g.passes[v] = cancel
+			g.running[r] = cancel
 		} else {
-			gs.callKeeper(cluster)
+			gs.triggerShardController(cluster)
 		}
 	})
 	return uid, open
 }
 
 // leave records that a reconcile has finished. At a closed gate, the shard controller may be waiting for that.
-func (gs *gates) leave(cluster types.NamespacedName, v visitor) {
+func (gs *gates) leave(cluster types.NamespacedName, r queuedRequest) {
 	gs.with(cluster, func(g *gate) {
-		delete(g.passes, v)
+		delete(g.running, r)
 		if !g.open {
-			gs.callKeeper(cluster)
+			gs.triggerShardController(cluster)
 		}
 	})
 }
 
-// forgetVisitor unregisters a request. After the last one, the shard controller may drop the gate.
-func (gs *gates) forgetVisitor(cluster types.NamespacedName, v visitor) {
+// forget unregisters a request. After the last one, the shard controller may drop the gate.
+func (gs *gates) forget(cluster types.NamespacedName, r queuedRequest) {
 	gs.with(cluster, func(g *gate) {
-		delete(g.visitors, v)
-		if len(g.visitors) == 0 {
-			gs.callKeeper(cluster)
+		delete(g.requests, r)
+		if len(g.requests) == 0 {
+			gs.triggerShardController(cluster)
 		}
 	})
 }
@@ -102,7 +102,7 @@ func (gs *gates) forgetVisitor(cluster types.NamespacedName, v visitor) {
 // dropUnused removes a gate that has no requests, and reports whether it is gone.
 func (gs *gates) dropUnused(cluster types.NamespacedName) (gone bool) {
 	gs.with(cluster, func(g *gate) {
-		gone = len(g.visitors) == 0
+		gone = len(g.requests) == 0
 		if gone {
 			delete(gs.byCluster, cluster)
 		}
@@ -110,18 +110,18 @@ func (gs *gates) dropUnused(cluster types.NamespacedName) (gone bool) {
 	return gone
 }
 
-func (g *gate) wakeVisitors(priority int) {
-	for v := range g.visitors {
-		if ordered, ok := v.queue.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
-			ordered.AddWithOpts(priorityqueue.AddOpts{Priority: &priority}, v.request)
+func (g *gate) enqueueAll(priority int) {
+	for r := range g.requests {
+		if ordered, ok := r.queue.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
+			ordered.AddWithOpts(priorityqueue.AddOpts{Priority: &priority}, r.request)
 		} else {
-			v.queue.Add(v.request)
+			r.queue.Add(r.request)
 		}
 	}
 }
 
-func (g *gate) cancelPasses() {
-	for _, cancel := range g.passes {
+func (g *gate) cancelRunning() {
+	for _, cancel := range g.running {
 		cancel()
 	}
 }

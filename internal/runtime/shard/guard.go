@@ -36,69 +36,69 @@ func ClusterOf(o client.Object) (key types.NamespacedName, known bool) {
 	return key, true
 }
 
-// guard wraps the reconciler of one controller, so that it acts only on objects whose cluster this shard owns.
-type guard struct {
-	keeper *Keeper
-	kind   reflect.Type
-	next   reconcile.Reconciler
-	queue  queue
-	visits sync.Map // the last admission, by reconcile.Request
+// Guard wraps the reconciler of one controller, so that it acts only on objects whose cluster this shard owns.
+type Guard struct {
+	shard      *Reconciler
+	kind       reflect.Type
+	next       reconcile.Reconciler
+	queue      queue
+	admissions sync.Map // the last admission, by reconcile.Request
 }
 
 // NewGuard wraps next, which reconciles objects of this kind. Add SetQueue to the sources of the controller.
-func NewGuard(shard *Keeper, kind client.Object, next reconcile.Reconciler) *guard {
-	return &guard{keeper: shard, kind: reflect.TypeOf(kind), next: next}
+func NewGuard(shard *Reconciler, kind client.Object, next reconcile.Reconciler) *Guard {
+	return &Guard{shard: shard, kind: reflect.TypeOf(kind), next: next}
 }
 
 // SetQueue is a source.Func. It emits no events, and only receives the controller's work queue.
-func (g *guard) SetQueue(_ context.Context, q queue) error {
+func (g *Guard) SetQueue(_ context.Context, q queue) error {
 	g.queue = q
 	return nil
 }
 
-// visit records at which gate an object arrived, and whether that gate was open.
-type visit struct {
+// admission records at which gate an object arrived, and whether that gate was open.
+type admission struct {
 	cluster  types.NamespacedName
 	admitted bool
 }
 
 // Reconcile runs a reconcile if the gate of the object's cluster is open.
-func (g *guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+func (g *Guard) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	o := reflect.New(g.kind.Elem()).Interface().(client.Object)
-	err := g.keeper.Client.Get(ctx, req.NamespacedName, o, client.UnsafeDisableDeepCopy)
+	err := g.shard.Client.Get(ctx, req.NamespacedName, o, client.UnsafeDisableDeepCopy)
 	if client.IgnoreNotFound(err) != nil {
 		return reconcile.Result{}, fmt.Errorf("find the cluster of %s: %w", req.Name, err)
 	}
 	cluster, _ := ClusterOf(o)
-	gates := &g.keeper.gates
-	v := visitor{g.queue, req}
-	stored, _ := g.visits.LoadAndDelete(req)
-	last, seen := stored.(visit)
+	gates := &g.shard.gates
+	queued := queuedRequest{g.queue, req}
+	stored, _ := g.admissions.LoadAndDelete(req)
+	last, seen := stored.(admission)
 	if seen && last.cluster != cluster {
-		gates.forgetVisitor(last.cluster, v)
+		gates.forget(last.cluster, queued)
 	}
 	if apierrors.IsNotFound(err) {
 		return g.lastReconcile(ctx, req, last)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	uid, open := gates.enter(cluster, v, cancel)
-	g.visits.Store(req, visit{cluster, open})
+	uid, open := gates.enter(cluster, queued, cancel)
+	g.admissions.Store(req, admission{cluster, open})
 	if !open {
 		return g.lastReconcile(ctx, req, last)
 	}
-	defer gates.leave(cluster, v)
-	p := permit{
-		shard: g.keeper.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.keeper.APIReader,
+	defer gates.leave(cluster, queued)
+	token := fencingToken{
+		shard: g.shard.Name, kind: g.kind, object: req.NamespacedName, cluster: cluster, uid: uid, apiReader: g.shard.APIReader,
 	}
-	return g.next.Reconcile(context.WithValue(ctx, permitKey{}, p), req)
+	return g.next.Reconcile(context.WithValue(ctx, fencingTokenKey{}, token), req)
 }
 
 // lastReconcile runs once after an object was deleted or has left the shard, so that the controller drops its metrics and in-memory
 // state. The token is revoked: every Get returns NotFound, and every write fails.
-func (g *guard) lastReconcile(ctx context.Context, req reconcile.Request, last visit) (reconcile.Result, error) {
+func (g *Guard) lastReconcile(ctx context.Context, req reconcile.Request, last admission) (reconcile.Result, error) {
 	if !last.admitted {
 		return reconcile.Result{}, nil
 	}
-	return g.next.Reconcile(context.WithValue(ctx, permitKey{}, permit{ended: true}), req)
+	return g.next.Reconcile(context.WithValue(ctx, fencingTokenKey{}, fencingToken{revoked: true}), req)
 }

@@ -17,54 +17,54 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// minSilence is how long even a released Lease must stay unchanged, so that another replica of its shard can take it first.
-const minSilence = 10 * time.Second
+// minLeaseDuration is how long even a released Lease must stay unchanged, so that another replica of its shard can take it first.
+const minLeaseDuration = 10 * time.Second
 
 // leaseWatch tracks the Leases of other shards. Like leader election, it compares no clocks: it measures how long a Lease stays unchanged.
 type leaseWatch struct {
-	mu       sync.Mutex
-	byShard  map[string]sighting
-	together atomic.Bool // the Lease of the default shard was found
+	mu         sync.Mutex
+	byShard    map[string]leaseObservation
+	sawDefault atomic.Bool // the Lease of the default shard was found
 }
 
-// sighting records when one resourceVersion of a Lease was first and last seen.
-type sighting struct {
+// leaseObservation records when one resourceVersion of a Lease was first and last seen.
+type leaseObservation struct {
 	version     string // empty if the Lease does not exist
 	first, last time.Time
 	duration    time.Duration
 }
 
-func (s sighting) hasRunOut() bool { return s.last.Sub(s.first) >= s.duration }
+func (s leaseObservation) hasExpired() bool { return s.last.Sub(s.first) >= s.duration }
 
 // readLease returns what is known of a shard's Lease. It reads the Lease again unless the last reading is younger than maxAge.
-func (k *Keeper) readLease(ctx context.Context, shard string, maxAge time.Duration) (sighting, error) {
-	if k.LeaseNamespace == "" {
-		return sighting{}, errors.New("cannot take over a cluster from another shard without leader election")
+func (r *Reconciler) readLease(ctx context.Context, shard string, maxAge time.Duration) (leaseObservation, error) {
+	if r.LeaseNamespace == "" {
+		return leaseObservation{}, errors.New("cannot take over a cluster from another shard without leader election")
 	}
-	w := &k.leases
+	w := &r.leases
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s, known := w.byShard[shard]
-	readAt := k.Now()
+	readAt := r.Now()
 	if known && readAt.Sub(s.last) < maxAge {
 		return s, nil
 	}
 	var lease coordinationv1.Lease
-	err := k.APIReader.Get(ctx, types.NamespacedName{Namespace: k.LeaseNamespace, Name: kube.LeaseOf(shard)}, &lease)
+	err := r.APIReader.Get(ctx, types.NamespacedName{Namespace: r.LeaseNamespace, Name: kube.LeaseOf(shard)}, &lease)
 	if client.IgnoreNotFound(err) != nil {
 		return s, fmt.Errorf("get the Lease of shard %s: %w", shard, err)
 	}
 	// A missing Lease has no resourceVersion. After a long gap between two reads, it may have existed in the meantime.
-	mayHaveExisted := s.version == "" && readAt.Sub(s.last) > minSilence
+	mayHaveExisted := s.version == "" && readAt.Sub(s.last) > minLeaseDuration
 	if !known || s.version != lease.ResourceVersion || mayHaveExisted {
-		s = sighting{version: lease.ResourceVersion, first: k.Now(), duration: k.LeaseDuration}
+		s = leaseObservation{version: lease.ResourceVersion, first: r.Now(), duration: r.LeaseDuration}
 	}
 	if seconds := lease.Spec.LeaseDurationSeconds; seconds != nil {
-		s.duration = max(time.Duration(*seconds)*time.Second, minSilence)
+		s.duration = max(time.Duration(*seconds)*time.Second, minLeaseDuration)
 	}
 	s.last = readAt
 	if w.byShard == nil {
-		w.byShard = map[string]sighting{}
+		w.byShard = map[string]leaseObservation{}
 	}
 	w.byShard[shard] = s
 	return s, nil
@@ -72,18 +72,18 @@ func (k *Keeper) readLease(ctx context.Context, shard string, maxAge time.Durati
 
 // checkNamespace fails if this shard runs in a different namespace than the default shard. It would see none of the other shards'
 // Leases, and conclude that they have all stopped.
-func (k *Keeper) checkNamespace(ctx context.Context) error {
-	if k.Name == v1alpha2.DefaultShard || k.leases.together.Load() {
+func (r *Reconciler) checkNamespace(ctx context.Context) error {
+	if r.Name == v1alpha2.DefaultShard || r.leases.sawDefault.Load() {
 		return nil
 	}
-	s, err := k.readLease(ctx, v1alpha2.DefaultShard, progress.RetryDelay)
+	s, err := r.readLease(ctx, v1alpha2.DefaultShard, progress.RetryDelay)
 	if err != nil {
 		return err
 	}
 	if s.version == "" {
 		return fmt.Errorf("namespace %s has no Lease %s: install shard %s beside the default installation, and turn on leader election in both",
-			k.LeaseNamespace, v1alpha2.OperatorLease, k.Name)
+			r.LeaseNamespace, v1alpha2.OperatorLease, r.Name)
 	}
-	k.leases.together.Store(true)
+	r.leases.sawDefault.Store(true)
 	return nil
 }

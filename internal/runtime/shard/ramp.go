@@ -34,15 +34,15 @@ func (r *ramp) reserve(now time.Time, rate int) time.Time {
 	return now
 }
 
-// isAtRest reports whether a cluster is healthy, so that its first reconcile can wait. It also checks the Pods: the status may be stale.
-func (k *Keeper) isAtRest(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
+// isHealthy reports whether a cluster is healthy, so that its first reconcile can wait. It also checks the Pods: the status may be stale.
+func (r *Reconciler) isHealthy(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
 	st := &c.Status
 	if st.ObservedGeneration != c.Generation || !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReady) {
 		return false
 	}
 	for i := range st.Members {
 		var pod corev1.Pod
-		err := k.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: st.Members[i].Name}, &pod, client.UnsafeDisableDeepCopy)
+		err := r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: st.Members[i].Name}, &pod, client.UnsafeDisableDeepCopy)
 		served := st.Members[i].Healthy && st.Members[i].Role == v1alpha2.MemberRoleVoter
 		if served && (err != nil || !kube.IsReady(&pod)) {
 			return false

@@ -36,8 +36,8 @@ const (
 	overlapAfter = 2 * time.Minute
 )
 
-// Keeper is the shard controller. It acquires and releases clusters for one shard, and opens and closes their gates.
-type Keeper struct {
+// Reconciler is the shard controller. It acquires and releases clusters for one shard, and opens and closes their gates.
+type Reconciler struct {
 	Name     string
 	Selector labels.Selector
 	// LeaseNamespace has the Leases of all shards. It is empty without leader election.
@@ -56,15 +56,15 @@ type Keeper struct {
 	gates  gates
 	leases leaseWatch
 	ramp   ramp
-	waits  sync.Map // a *wait, by cluster
+	states sync.Map // a *wait, by cluster
 }
 
-// wait is the in-memory state of a cluster between two reconciles.
-type wait struct {
+// clusterState is the in-memory state of a cluster between two reconciles.
+type clusterState struct {
 	step    ownership.Step
 	since   time.Time // when step became the next one
 	warned  bool
-	turn    time.Time // when the gate opens under StartRate, if the cluster stays healthy
+	opensAt time.Time // when the gate opens under StartRate, if the cluster stays healthy
 	foreign types.UID // the last cluster of this name that another shard owned
 }
 
@@ -72,26 +72,26 @@ type wait struct {
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters/status,verbs=get;patch
 
 // Builder watches EtcdClusters and the gates.
-func (k *Keeper) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
+func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("shard").
 		For(&v1alpha2.EtcdCluster{}).
-		WatchesRawSource(source.Func(k.gates.connect)).
+		WatchesRawSource(source.Func(r.gates.connect)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 
 // Reconcile takes one ownership step. The cluster need not exist: a snapshot may still refer to its name.
-func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	key := req.NamespacedName
-	c, step, err := k.decide(ctx, k.Client, key, progress.RetryDelay)
+	c, step, err := r.decide(ctx, r.Client, key, progress.RetryDelay)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if c.UID == "" && k.gates.dropUnused(key) {
-		k.waits.Delete(key)
+	if c.UID == "" && r.gates.dropUnused(key) {
+		r.states.Delete(key)
 		return reconcile.Result{}, nil
 	}
-	delay, err := k.takeStep(ctx, key, c, k.remember(key, c, step))
+	delay, err := r.takeStep(ctx, key, c, r.remember(key, c, step))
 	if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -99,35 +99,35 @@ func (k *Keeper) Reconcile(ctx context.Context, req reconcile.Request) (reconcil
 }
 
 // decide returns the cluster, which is empty if it does not exist, and the next step. It reads the owner's Lease after the cluster.
-func (k *Keeper) decide(
+func (r *Reconciler) decide(
 	ctx context.Context, from client.Reader, key types.NamespacedName, leaseAge time.Duration,
 ) (c *v1alpha2.EtcdCluster, step ownership.Step, err error) {
 	if c, err = readCluster(ctx, from, key); err != nil {
 		return nil, step, err
 	}
-	f := ownership.Facts{Selected: k.Selector.Matches(labels.Set(c.Labels)), Claimed: c.Status.Shard != nil && c.Status.Shard.Claimant != ""}
+	f := ownership.Facts{Selected: r.Selector.Matches(labels.Set(c.Labels)), Claimed: c.Status.Shard != nil && c.Status.Shard.Claimant != ""}
 	if c.UID == "" {
-		f.Selected = k.Name == v1alpha2.DefaultShard
+		f.Selected = r.Name == v1alpha2.DefaultShard
 	}
-	k.gates.with(key, func(g *gate) {
+	r.gates.with(key, func(g *gate) {
 		f.Open = g.open
 		f.Replaced = g.uid != c.UID
-		f.Busy = len(g.passes) > 0
+		f.Busy = len(g.running) > 0
 	})
 	switch kube.OwnerOf(c) {
 	case "":
 		f.Owner = ownership.Nobody
-	case k.Name:
+	case r.Name:
 		f.Owner = ownership.ThisShard
 	default:
 		f.Owner = ownership.RunningShard
 	}
 	if ownership.Next(f) == ownership.AwaitOwner {
-		lease, err := k.readLease(ctx, kube.OwnerOf(c), leaseAge)
+		lease, err := r.readLease(ctx, kube.OwnerOf(c), leaseAge)
 		if err != nil {
 			return nil, step, err
 		}
-		if lease.hasRunOut() {
+		if lease.hasExpired() {
 			f.Owner = ownership.StoppedShard
 		}
 	}
@@ -151,98 +151,98 @@ func readCluster(ctx context.Context, from client.Reader, key types.NamespacedNa
 	return nil, fmt.Errorf("get EtcdCluster: %w", err)
 }
 
-func (k *Keeper) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster, step ownership.Step) *wait {
-	stored, _ := k.waits.LoadOrStore(key, &wait{})
-	w := stored.(*wait)
-	if w.step != step {
-		*w = wait{step: step, since: k.Now(), foreign: w.foreign}
+func (r *Reconciler) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster, step ownership.Step) *clusterState {
+	stored, _ := r.states.LoadOrStore(key, &clusterState{})
+	state := stored.(*clusterState)
+	if state.step != step {
+		*state = clusterState{step: step, since: r.Now(), foreign: state.foreign}
 	}
 	switch owner := kube.OwnerOf(c); {
-	case owner != k.Name && c.Status.Shard != nil && owner != "":
-		w.foreign = c.UID
-	case w.foreign == c.UID:
-		w.foreign = ""
+	case owner != r.Name && c.Status.Shard != nil && owner != "":
+		state.foreign = c.UID
+	case state.foreign == c.UID:
+		state.foreign = ""
 	}
-	return w
+	return state
 }
 
 // takeStep returns the time until the next reconcile, or 0 if an event will start it.
-func (k *Keeper) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
-	waited := k.Now().Sub(w.since)
-	switch w.step {
+func (r *Reconciler) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, state *clusterState) (time.Duration, error) {
+	waited := r.Now().Sub(state.since)
+	switch state.step {
 	case ownership.Nothing:
 		return 0, nil
 	case ownership.Close:
-		k.gates.with(key, func(g *gate) {
+		r.gates.with(key, func(g *gate) {
 			g.open = false
-			g.wakeVisitors(0)
+			g.enqueueAll(0)
 		})
 		return progress.CacheDelay, nil
 	case ownership.Drain:
-		k.gates.with(key, func(g *gate) {
-			if g.uid != c.UID || kube.OwnerOf(c) != k.Name || waited >= drainTimeout {
-				g.cancelPasses()
+		r.gates.with(key, func(g *gate) {
+			if g.uid != c.UID || kube.OwnerOf(c) != r.Name || waited >= drainTimeout {
+				g.cancelRunning()
 			}
 		})
 		return progress.RetryDelay, nil
 	case ownership.AwaitOwner:
-		if waited >= overlapAfter && !w.warned {
-			w.warned = true
-			k.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.ShardsOverlap, "Take",
-				"shard %s selects this cluster, but shard %s still owns it: make their selectors disjoint", k.Name, kube.OwnerOf(c))
+		if waited >= overlapAfter && !state.warned {
+			state.warned = true
+			r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.ShardsOverlap, "Take",
+				"shard %s selects this cluster, but shard %s still owns it: make their selectors disjoint", r.Name, kube.OwnerOf(c))
 		}
 		return progress.RetryDelay, nil
 	case ownership.Open:
-		return k.openGate(ctx, key, c, w)
+		return r.openGate(ctx, key, c, state)
 	default:
-		return progress.CacheDelay, k.recordOwner(ctx, key, w.step)
+		return progress.CacheDelay, r.recordOwner(ctx, key, state.step)
 	}
 }
 
 // confirm decides again without caches. It returns a nil cluster if the step has changed.
-func (k *Keeper) confirm(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
-	if err := k.checkNamespace(ctx); err != nil {
+func (r *Reconciler) confirm(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
+	if err := r.checkNamespace(ctx); err != nil {
 		return nil, err
 	}
-	c, confirmed, err := k.decide(ctx, k.APIReader, key, 0)
+	c, confirmed, err := r.decide(ctx, r.APIReader, key, 0)
 	if confirmed != step {
 		c = nil
 	}
 	return c, err
 }
 
-func (k *Keeper) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, w *wait) (time.Duration, error) {
+func (r *Reconciler) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, state *clusterState) (time.Duration, error) {
 	// A deleted cluster cannot be released, and its snapshots remain. Its former owner starts no new writes, but one may be in flight.
-	if left := drainTimeout - k.Now().Sub(w.since); w.foreign != "" && left > 0 {
+	if left := drainTimeout - r.Now().Sub(state.since); state.foreign != "" && left > 0 {
 		return left, nil
 	}
 	priority := 0
-	if k.isAtRest(ctx, cached) {
+	if r.isHealthy(ctx, cached) {
 		priority = handler.LowPriority
-		if w.turn.IsZero() {
-			w.turn = k.ramp.reserve(k.Now(), k.StartRate)
+		if state.opensAt.IsZero() {
+			state.opensAt = r.ramp.reserve(r.Now(), r.StartRate)
 		}
-		if left := w.turn.Sub(k.Now()); left > 0 {
+		if left := state.opensAt.Sub(r.Now()); left > 0 {
 			return left, nil
 		}
 	} else if meta.IsStatusConditionTrue(cached.Status.Conditions, v1alpha2.ConditionDegraded) {
 		priority = requeue.Healing
 	}
-	if c, err := k.confirm(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
+	if c, err := r.confirm(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
 		return progress.CacheDelay, err
 	}
-	w.foreign = ""
-	k.gates.with(key, func(g *gate) {
+	state.foreign = ""
+	r.gates.with(key, func(g *gate) {
 		g.open = true
 		g.uid = cached.UID
-		g.wakeVisitors(priority)
+		g.enqueueAll(priority)
 	})
 	return 0, nil
 }
 
 // recordOwner takes the steps Release, Claim and Take.
-func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step ownership.Step) error {
-	before, err := k.confirm(ctx, key, step)
+func (r *Reconciler) recordOwner(ctx context.Context, key types.NamespacedName, step ownership.Step) error {
+	before, err := r.confirm(ctx, key, step)
 	if before == nil {
 		return err
 	}
@@ -254,24 +254,24 @@ func (k *Keeper) recordOwner(ctx context.Context, key types.NamespacedName, step
 	case step == ownership.Release:
 		c.Status.Shard = &v1alpha2.ShardStatus{}
 	case step == ownership.Claim:
-		c.Status.Shard = &v1alpha2.ShardStatus{Owner: kube.OwnerOf(c), Claimant: k.Name}
-	case k.Name == v1alpha2.DefaultShard:
+		c.Status.Shard = &v1alpha2.ShardStatus{Owner: kube.OwnerOf(c), Claimant: r.Name}
+	case r.Name == v1alpha2.DefaultShard:
 		c.Status.Shard = nil
 	default:
-		c.Status.Shard = &v1alpha2.ShardStatus{Owner: k.Name}
+		c.Status.Shard = &v1alpha2.ShardStatus{Owner: r.Name}
 	}
-	if err := kube.PatchStatus(ctx, k.Client, before, c); err != nil {
+	if err := kube.PatchStatus(ctx, r.Client, before, c); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	if c.ResourceVersion == before.ResourceVersion {
 		return errors.New("record the shard of the cluster: Kubernetes drops status.shard: upgrade the CustomResourceDefinitions")
 	}
 	if step == ownership.Release {
-		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardReleased, "Release",
-			"shard %s does not select this cluster; its status is not updated until another shard takes it", k.Name)
+		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardReleased, "Release",
+			"shard %s does not select this cluster; its status is not updated until another shard takes it", r.Name)
 	}
 	if step == ownership.Take {
-		k.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardChanged, "Take", "shard %s manages this cluster now", k.Name)
+		r.Recorder.Eventf(c, nil, corev1.EventTypeNormal, reasons.ShardChanged, "Take", "shard %s manages this cluster now", r.Name)
 	}
 	return nil
 }

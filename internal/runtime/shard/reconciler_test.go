@@ -60,16 +60,16 @@ func (w world) label(shard string) {
 
 // installation has one controller, for snapshots.
 type installation struct {
-	*Keeper
+	*Reconciler
 	world
-	guard *guard
+	guard *Guard
 	lease *coordinationv1.Lease
 }
 
 func (w world) install(name, selector string) installation {
 	parsed, err := labels.Parse(selector)
 	kubetest.Must(w.t, err)
-	k := &Keeper{
+	k := &Reconciler{
 		Name: name, Selector: parsed, LeaseNamespace: "system", LeaseDuration: time.Minute,
 		Client: w.store, APIReader: w.store, Recorder: events.NewFakeRecorder(100), Now: w.clock.Now,
 	}
@@ -78,10 +78,10 @@ func (w world) install(name, selector string) installation {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: kube.LeaseOf(name)}}
 	lease.Spec.LeaseDurationSeconds = new(int32(60))
 	kubetest.Must(w.t, w.store.Create(w.t.Context(), lease))
-	return installation{k, w, &guard{keeper: k, kind: reflect.TypeFor[*v1alpha2.EtcdSnapshot](), queue: q}, lease}
+	return installation{k, w, &Guard{shard: k, kind: reflect.TypeFor[*v1alpha2.EtcdSnapshot](), queue: q}, lease}
 }
 
-// run gives each installation a reconcile of its keeper and a renewal of its Lease in each second.
+// run gives each installation a reconcile of its shard controller and a renewal of its Lease in each second.
 func (w world) run(seconds int, all ...installation) {
 	for range seconds {
 		w.clock.Step(time.Second)
@@ -281,7 +281,7 @@ func TestLeaderNamesTheShardsThatShouldRun(t *testing.T) {
 	first, second := w.install("default", "!shard"), w.install("b", "shard=b")
 	expect := func(i installation, want map[string]bool) {
 		t.Helper()
-		if got := i.Census(elected); !reflect.DeepEqual(got, want) {
+		if got := i.KnownShards(elected); !reflect.DeepEqual(got, want) {
 			t.Errorf("shard %s names %v, want %v", i.Name, got, want)
 		}
 	}

@@ -35,7 +35,7 @@ type Work map[types.NamespacedName]time.Time
 // Limiter grants concurrency slots. It is safe for concurrent use, and a nil Limiter has no limit.
 type Limiter struct {
 	MaxConcurrent int           // 0 means no limit
-	MaxSlot       time.Duration // work that takes longer continues, but no longer occupies a slot
+	MaxDuration   time.Duration // work that takes longer continues, but no longer occupies a slot
 	Running       func(context.Context) (Work, error)
 	Now           func() time.Time
 
@@ -50,8 +50,8 @@ type waiter struct {
 	expires time.Time
 }
 
-// Ask returns 0 if the work may start now. Otherwise it queues the ticket, and returns the delay until the next attempt.
-func (l *Limiter) Ask(ctx context.Context, t Ticket) time.Duration {
+// TryAcquire returns 0 if the work may start now. Otherwise it queues the ticket, and returns the delay until the next attempt.
+func (l *Limiter) TryAcquire(ctx context.Context, t Ticket) time.Duration {
 	if l == nil || l.MaxConcurrent == 0 {
 		return 0
 	}
@@ -110,7 +110,7 @@ func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(running, func(_ types.NamespacedName, began time.Time) bool { return now.Sub(began).Abs() >= l.MaxSlot })
+	maps.DeleteFunc(running, func(_ types.NamespacedName, began time.Time) bool { return now.Sub(began).Abs() >= l.MaxDuration })
 	maps.DeleteFunc(l.granted, func(key types.NamespacedName, at time.Time) bool {
 		return !running[key].IsZero() || now.Sub(at) >= cacheLag
 	})
@@ -120,8 +120,8 @@ func (l *Limiter) refresh(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// Leave removes an object from the queue, because it no longer needs a slot.
-func (l *Limiter) Leave(key types.NamespacedName) {
+// Dequeue removes an object from the queue, because it no longer needs a slot.
+func (l *Limiter) Dequeue(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -129,8 +129,8 @@ func (l *Limiter) Leave(key types.NamespacedName) {
 	}
 }
 
-// GiveBack frees a slot whose work could not start.
-func (l *Limiter) GiveBack(key types.NamespacedName) {
+// Release frees a slot whose work could not start.
+func (l *Limiter) Release(key types.NamespacedName) {
 	if l != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()

@@ -19,7 +19,7 @@ func ticket(n int) Ticket {
 
 func newLine(places int, work Work, now func() time.Time) *Limiter {
 	running := func(context.Context) (Work, error) { return maps.Clone(work), nil }
-	return &Limiter{MaxConcurrent: places, MaxSlot: 10 * time.Minute, Running: running, Now: now}
+	return &Limiter{MaxConcurrent: places, MaxDuration: 10 * time.Minute, Running: running, Now: now}
 }
 
 func TestThousandTicketsAreServedInOrderWithinTheLimit(t *testing.T) {
@@ -40,7 +40,7 @@ func TestThousandTicketsAreServedInOrderWithinTheLimit(t *testing.T) {
 			if due[n].After(now) && !restarts {
 				continue
 			}
-			if due[n] = now.Add(line.Ask(t.Context(), ticket(n))); due[n].After(now) {
+			if due[n] = now.Add(line.TryAcquire(t.Context(), ticket(n))); due[n].After(now) {
 				continue
 			}
 			delete(due, n)
@@ -70,7 +70,7 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 		{"that work never began", cacheLag, 1, true},
 	} {
 		now = now.Add(step.after)
-		if begins := line.Ask(t.Context(), ticket(step.ticket)) == 0; begins != step.begins {
+		if begins := line.TryAcquire(t.Context(), ticket(step.ticket)) == 0; begins != step.begins {
 			t.Fatalf("%s: the work begins: %t", step.pvc, begins)
 		}
 	}
@@ -83,14 +83,14 @@ func TestOneNamespaceDoesNotKeepAllPlaces(t *testing.T) {
 	work := Work{}
 	line := newLine(20, work, func() time.Time { return now })
 	other := Ticket{types.NamespacedName{Namespace: "bank", Name: "main"}, precedence.Priority{Since: began.Add(time.Second)}}
-	for ; now.Sub(began) <= line.MaxSlot; now = now.Add(20 * time.Second) {
+	for ; now.Sub(began) <= line.MaxDuration; now = now.Add(20 * time.Second) {
 		for n := range 100 {
 			key := types.NamespacedName{Namespace: "shop", Name: fmt.Sprint(n)}
-			if work[key].IsZero() && line.Ask(t.Context(), Ticket{key, precedence.Priority{Since: began}}) == 0 {
+			if work[key].IsZero() && line.TryAcquire(t.Context(), Ticket{key, precedence.Priority{Since: began}}) == 0 {
 				work[key] = now
 			}
 		}
-		if line.Ask(t.Context(), other) == 0 {
+		if line.TryAcquire(t.Context(), other) == 0 {
 			return
 		}
 	}

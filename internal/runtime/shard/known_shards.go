@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
-// Census returns the shards that should run, and for each whether it is this one. The default shard is always among them, because new
+// KnownShards returns the shards that should run, and for each whether it is this one. The default shard is always among them, because new
 // clusters begin there. The result is empty until elected is closed.
-func (k *Keeper) Census(elected <-chan struct{}) map[string]bool {
+func (r *Reconciler) KnownShards(elected <-chan struct{}) map[string]bool {
 	select {
 	case <-elected:
 	default:
@@ -22,7 +22,7 @@ func (k *Keeper) Census(elected <-chan struct{}) map[string]bool {
 	ctx, cancel := context.WithTimeout(context.Background(), progress.RetryDelay) //nolint:forbidigo // a scrape brings no context
 	defer cancel()
 	var clusters v1alpha2.EtcdClusterList
-	if err := k.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
 		log.FromContext(ctx).Info("cannot list the shards for the metrics", "error", err)
 	}
 	shards := map[string]bool{v1alpha2.DefaultShard: false}
@@ -31,6 +31,6 @@ func (k *Keeper) Census(elected <-chan struct{}) map[string]bool {
 			shards[owner] = false
 		}
 	}
-	shards[k.Name] = true
+	shards[r.Name] = true
 	return shards
 }
