@@ -32,7 +32,7 @@ func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 	request := resource.SyncRequest(s.Cluster)
 	for i := range s.archivePods {
 		switch pod := &s.archivePods[i]; {
-		case resource.IsEndReader(pod):
+		case resource.IsFinalRevisionPod(pod):
 			a.Sealed = a.Sealed || !resource.HasEnded(pod)
 		case isRunningArchiver(pod):
 			notes := resource.NotesOf(pod)

@@ -161,7 +161,7 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			s.Copies = append(s.Copies, p)
 			continue
 		}
-		if resource.IsOfRecovery(p) {
+		if resource.IsRecoveryPod(p) {
 			s.recovery.recoveryPods = append(s.recovery.recoveryPods, p)
 			continue
 		}

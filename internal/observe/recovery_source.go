@@ -220,11 +220,11 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 		ro.describeOwner(source, pvc)
 	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isKept):
 		source.reject("the volume has no data that was set aside in this directory")
-	case ro.findPod(resource.SweeperName(ro.cluster.Name, pvc.Name, directory)) != nil:
+	case ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
 	}
 	// The last reader keeps a deleted volume until the successor has its data.
-	if pvc.DeletionTimestamp != nil && ro.findPod(resource.ReaderName(ro.cluster, name, false)) == nil {
+	if pvc.DeletionTimestamp != nil && ro.findPod(resource.InspectionPodName(ro.cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}
 }
@@ -299,13 +299,13 @@ func (ro *RecoveryObserver) findReader(source *RecoverySource) {
 		return
 	}
 	source.Sender = plan.NoSender
-	pod := ro.findPod(resource.ReaderName(ro.cluster, source.Name, source.InUse))
+	pod := ro.findPod(resource.InspectionPodName(ro.cluster, source.Name, source.InUse))
 	if pod == nil {
 		return
 	}
 	source.reader = pod
 	source.Sender = plan.SenderStarting
-	if why := podDelay(pod, resource.ReaderContainer(pod)); why != "" {
+	if why := podDelay(pod, resource.LastInspectionContainer(pod)); why != "" {
 		source.Why = ": " + why
 	}
 	if source.Kind == plan.OnVolume {

@@ -92,7 +92,7 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.Rec
 	switch {
 	case resource.IsSuccessor(pod):
 		p.HasWork = pod.Name == resource.SuccessorName(ro.cluster) || findMember(ro.membersAndSpares, pod.Name) != nil
-	case resource.IsReader(pod):
+	case resource.IsInspectionPod(pod):
 		p.HasWork = ro.needsReader(pod)
 		p.Displaced = ro.isDisplaced(pod)
 		p.Broken = isBrokenReader(pod)
@@ -108,7 +108,7 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.Rec
 func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(ro.pvcs, func(pvc *corev1.PersistentVolumeClaim) bool {
 		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
-			return pod.Name == resource.SweeperName(ro.cluster.Name, pvc.Name, d.Directory)
+			return pod.Name == resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)
 		})
 	})
 }
@@ -117,7 +117,7 @@ func hasSwept(pod *corev1.Pod) bool { return kube.ResultOf(pod, resource.AgentCo
 
 // isBrokenReader reports whether a reader has ended without a result, or although it has data to send.
 func isBrokenReader(pod *corev1.Pod) bool {
-	last := resource.ReaderContainer(pod)
+	last := resource.LastInspectionContainer(pod)
 	report, hasResult := inspectionOf(pod)
 	return kube.ResultOf(pod, last).IsOver() && (!hasResult || (report.Succeeded && last == resource.SenderContainer))
 }
@@ -131,7 +131,7 @@ func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
 			return source.Kind == plan.OnVolume || to == nil || !isRunning(to)
 		}
 		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
-		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.ReaderName(ro.cluster, source.Name, true)
+		return isAwaited && pod.Spec.NodeName != "" && pod.Name == resource.InspectionPodName(ro.cluster, source.Name, true)
 	})
 }
 
@@ -146,7 +146,7 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 				Volume: pvc.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
 				Redundant: ro.hasLeaderCopy(pvc, d),
 			}
-			switch pod := ro.findPod(resource.SweeperName(ro.cluster.Name, pvc.Name, d.Directory)); {
+			switch pod := ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
 			case hasSwept(pod):
 				u.Sweep = plan.Swept

@@ -22,7 +22,7 @@ func endBesideProxy(pod *corev1.Pod, code int32) {
 func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 	c, pvc := &v1alpha2.EtcdCluster{}, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}
 	resource.SetUnusedData(pvc, []resource.UnusedData{{Directory: "member-4/data"}})
-	pod := resource.Sweeper(c, pvc.Name, "member-4/data", resource.AgentIntent{})
+	pod := resource.CleanupPod(c, pvc.Name, "member-4/data", resource.AgentIntent{})
 	s := &State{Cluster: c, SetAside: []*corev1.PersistentVolumeClaim{pvc}}
 	s.recovery.recoveryPods = []*corev1.Pod{pod}
 	for _, code := range []int32{0, 1} {
@@ -37,7 +37,7 @@ func TestAKilledReaderIsReplacedAlthoughAProxyStillRuns(t *testing.T) {
 	for _, recovery := range []*v1alpha2.RecoveryStatus{nil, {Phase: v1alpha2.RecoveryChecking, Request: v1alpha2.RecoverySpec{Token: "t"}}} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Recovery: recovery}}}
 		source := s.Recovery().addSource("data-a", plan.OnVolume, resource.RestoreMemberData("data-a", "data"))
-		source.reader = resource.Reader(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
+		source.reader = resource.InspectionPod(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
 		if s.Recovery().describePod(source.reader, noon).IsLeftover() {
 			t.Error("a reader is replaced before it has started")
 		}

@@ -29,8 +29,8 @@ func TestNewestRetainedVolumeIsChosenOnceNoneCanChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := restoringState()
 			s.recovery.recoveryPods = []*corev1.Pod{
-				finishedReader(t, resource.ReaderName(s.Cluster, "a", false), task.MemberData{Term: 2, Index: 9, Revision: 5}),
-				finishedReader(t, resource.ReaderName(s.Cluster, "b", tc.readInUse), tc.data),
+				finishedReader(t, resource.InspectionPodName(s.Cluster, "a", false), task.MemberData{Term: 2, Index: 9, Revision: 5}),
+				finishedReader(t, resource.InspectionPodName(s.Cluster, "b", tc.readInUse), tc.data),
 			}
 			live := kubetest.NewClient(
 				&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "a"}},

@@ -21,9 +21,9 @@ import (
 // revision on the volume of a paused member. The schedule owns them, and the cluster's NetworkPolicy for snapshots covers them.
 
 const (
-	componentArchiver  = "archiver"
-	componentPruner    = "archive-pruner"
-	componentEndReader = "end-reader"
+	componentArchiver      = "archiver"
+	componentPruner        = "archive-pruner"
+	componentFinalRevision = "end-reader"
 
 	annotationOrders = "etcd-operator.cozystack.io/archiver-orders"
 	annotationNotes  = "etcd-operator.cozystack.io/archive-notes"
@@ -58,8 +58,10 @@ func IsArchiver(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == com
 // IsPruner reports whether a Pod deletes old changes from an archive.
 func IsPruner(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentPruner }
 
-// IsEndReader reports whether a Pod reads the volume of a paused member for an archive.
-func IsEndReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentEndReader }
+// IsFinalRevisionPod reports whether a Pod reads the volume of a paused member for an archive.
+func IsFinalRevisionPod(pod *corev1.Pod) bool {
+	return pod.Labels[labelComponent] == componentFinalRevision
+}
 
 // ArchivePodLabels select the Pods of all archives of c. The cache needs the label, and no cluster can have its value as a name. With the
 // empty value of short-lived helpers, each cluster would read the archivers of all its neighbors in every reconcile.
@@ -215,17 +217,17 @@ func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings 
 	return pod
 }
 
-// EndReaderName returns the name of the Pod that reads the volume of a member during the present pause of c.
-func EndReaderName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, member string) string {
+// FinalRevisionPodName returns the name of the Pod that reads the volume of a member during the present pause of c.
+func FinalRevisionPodName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, member string) string {
 	return s.Name + "-end-" + digest(fmt.Sprintln(c.UID, SyncRequest(c), member), 10)
 }
 
-// EndReader returns that Pod. It changes nothing on the volume.
-func EndReader(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
+// FinalRevisionPod returns that Pod. It changes nothing on the volume.
+func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
 	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
 	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
 	in.Kind = task.Inspect
-	pod := volumePod(c, EndReaderName(s, c, m.Name), componentEndReader, t, in)
+	pod := volumePod(c, FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
 	giveToSchedule(pod, s, c)
 	return pod
 }

@@ -158,7 +158,7 @@ func TestGolden(t *testing.T) {
 		"pod-3.7-later":     resource.Pod(member(minor37), later),
 		"rehearsal-plain":   resource.StartupCheck(plain, startupCheck),
 		"rehearsal-full":    resource.StartupCheck(placedCluster(), startupCheck),
-		"pod-reader":        resource.Reader(recoveringCluster(), "db-read", memberData, resource.AgentIntent{OperatorImage: "operator:dev"}),
+		"pod-reader":        resource.InspectionPod(recoveringCluster(), "db-read", memberData, resource.AgentIntent{OperatorImage: "operator:dev"}),
 		"pod-successor":     successorPod(recoveringCluster(), first),
 		"service-headless":  resource.HeadlessService(plain),
 		"service-client":    resource.ClientService(full),

@@ -188,9 +188,9 @@ func TestAnUntriedSettingCannotBlockAnInspectionPod(t *testing.T) {
 		}
 		c := withField(recoveringCluster(), f.Name, "untried")
 		c.Status.Template = new(resource.Template(withField(c, f.Name, "recorded")))
-		pod := resource.WithRecordedDemands(c, resource.Reader(c, "db-read", memberData, resource.AgentIntent{}))
+		pod := resource.WithRecordedResources(c, resource.InspectionPod(c, "db-read", memberData, resource.AgentIntent{}))
 		if mentions(t, &pod.Spec, f.Name, "untried") && !mentions(t, &pod.Spec, f.Name, "recorded") {
-			t.Errorf("a wrong %s would block a recovery: handle it in withRecordedAccess or WithRecordedDemands", f.Name)
+			t.Errorf("a wrong %s would block a recovery: handle it in withRecordedAccess or WithRecordedResources", f.Name)
 		}
 	}
 }

@@ -52,16 +52,16 @@ func helperPodsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]*corev1.Pod 
 	schedule.Spec.Destination = storedInS3().Spec.Destination
 	snapshot := &v1alpha2.MemberRestore{Source: storedOnVolume().Spec.Destination}
 	all := map[string]*corev1.Pod{
-		"StartupCheck":                 resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
-		"Reader":                       resource.Reader(idle, "db-read", memberData, in),
-		"Reader that sends a volume":   resource.Reader(c, "db-read", memberData, in),
-		"Reader that sends a snapshot": resource.Reader(c, "db-read", snapshot, in),
-		"Sweeper":                      resource.Sweeper(c, "data-db-a", "data", in),
-		"SuccessorPod":                 successorPod(c, resource.PodIntent{PlatformUserIDs: true}),
-		"Archiver":                     resource.Archiver(schedule, c, in),
-		"Pruner":                       resource.Pruner(schedule, c, task.ArchiveSettings{}, in),
-		"EndReader":                    resource.EndReader(schedule, c, member(c), in),
-		"SplitBrainDetector":           resource.SplitBrainDetector(c, schedule.Spec.Destination, in),
+		"StartupCheck":                        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
+		"InspectionPod":                       resource.InspectionPod(idle, "db-read", memberData, in),
+		"InspectionPod that sends a volume":   resource.InspectionPod(c, "db-read", memberData, in),
+		"InspectionPod that sends a snapshot": resource.InspectionPod(c, "db-read", snapshot, in),
+		"CleanupPod":                          resource.CleanupPod(c, "data-db-a", "data", in),
+		"SuccessorPod":                        successorPod(c, resource.PodIntent{PlatformUserIDs: true}),
+		"Archiver":                            resource.Archiver(schedule, c, in),
+		"Pruner":                              resource.Pruner(schedule, c, task.ArchiveSettings{}, in),
+		"FinalRevisionPod":                    resource.FinalRevisionPod(schedule, c, member(c), in),
+		"SplitBrainDetector":                  resource.SplitBrainDetector(c, schedule.Spec.Destination, in),
 	}
 	in.Members, in.Source.DatabaseBytes = &c.Spec, databaseBytes
 	for store, s := range map[string]*v1alpha2.EtcdSnapshot{" in S3": storedInS3(), " on a volume": storedOnVolume()} {
@@ -143,7 +143,7 @@ func TestReadersRunWhereTheRecordedOrTheWantedSettingsLetThem(t *testing.T) {
 	c.Spec.Tolerations = []corev1.Toleration{{Key: "other"}}
 	c.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "other"}}
 	c.Spec.SchedulerName = "mistyped"
-	spec := resource.Reader(c, "db-read", memberData, resource.AgentIntent{}).Spec
+	spec := resource.InspectionPod(c, "db-read", memberData, resource.AgentIntent{}).Spec
 	for _, wanted := range []*v1alpha2.EtcdClusterSpec{recorded, &c.Spec} {
 		if !slices.Contains(spec.Tolerations, wanted.Tolerations[0]) || !slices.Contains(spec.ImagePullSecrets, wanted.ImagePullSecrets[0]) {
 			t.Errorf("the reader has only %v and %v", spec.Tolerations, spec.ImagePullSecrets)

@@ -15,8 +15,8 @@ import (
 // This file has the Pods that work on one volume for a recovery: a reader examines and sends its data, and a sweeper deletes unused data.
 
 const (
-	componentReader  = "data-reader"
-	componentSweeper = "data-sweeper"
+	componentInspection = "data-reader"
+	componentCleanup    = "data-sweeper"
 
 	// SenderContainer is the container of a reader that sends the data.
 	SenderContainer = "sender"
@@ -24,18 +24,20 @@ const (
 	volumeTransferTLS = "transfer-tls"
 )
 
-// IsReader reports whether a Pod reads a source of a recovery (see Reader).
-func IsReader(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentReader }
+// IsInspectionPod reports whether a Pod reads a source of a recovery (see Reader).
+func IsInspectionPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentInspection }
 
-// IsSweeper reports whether a Pod deletes unused data (see Sweeper).
-func IsSweeper(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentSweeper }
+// IsCleanupPod reports whether a Pod deletes unused data (see Sweeper).
+func IsCleanupPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentCleanup }
 
-// IsOfRecovery reports whether a Pod is a reader, a sweeper or a successor.
-func IsOfRecovery(pod *corev1.Pod) bool { return IsReader(pod) || IsSweeper(pod) || IsSuccessor(pod) }
+// IsRecoveryPod reports whether a Pod is a reader, a sweeper or a successor.
+func IsRecoveryPod(pod *corev1.Pod) bool {
+	return IsInspectionPod(pod) || IsCleanupPod(pod) || IsSuccessor(pod)
+}
 
-// ReaderName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its member
+// InspectionPodName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its member
 // has stopped. The earlier Pod stays meanwhile, so that the volume stays attached to its node.
-func ReaderName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
+func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	if r := ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
 	} else if c.Status.ClusterID == "" { // a retained volume: its reader also checks the version, which a person may correct
@@ -44,19 +46,19 @@ func ReaderName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	return c.Name + "-read-" + digest(source, 8)
 }
 
-// Reader returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends the
+// InspectionPod returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends the
 // data to the successor. A snapshot is only sent.
-func Reader(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
+func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
 	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
 	in.Kind = task.Inspect
-	inspector := volumePod(c, name, componentReader, t, in)
+	inspector := volumePod(c, name, componentInspection, t, in)
 	r := ActiveRecovery(c)
 	if r == nil {
 		return inspector
 	}
 	in.Kind = task.Send
 	t.Sender = task.Sender{Name: name, Address: fmt.Sprintf(":%d", PeerPort)}
-	pod := volumePod(c, name, componentReader, t, in)
+	pod := volumePod(c, name, componentInspection, t, in)
 	pod.Spec.Containers[0].Name = SenderContainer
 	mountTransferSecret(c, &pod.Spec)
 	if from.MemberData {
@@ -66,24 +68,24 @@ func Reader(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, 
 	return pod
 }
 
-// ReaderContainer returns the container of a reader that runs last.
-func ReaderContainer(pod *corev1.Pod) string {
+// LastInspectionContainer returns the container of a reader that runs last.
+func LastInspectionContainer(pod *corev1.Pod) string {
 	if pod.Annotations[v1alpha2.AnnotationRecovery] != "" {
 		return SenderContainer
 	}
 	return AgentContainer
 }
 
-// SweeperName returns the name of the Pod that deletes a data directory.
-func SweeperName(cluster, pvc, directory string) string {
+// CleanupPodName returns the name of the Pod that deletes a data directory.
+func CleanupPodName(cluster, pvc, directory string) string {
 	return cluster + "-sweep-" + digest(pvc+"/"+directory, 8)
 }
 
-// Sweeper returns a Pod that deletes an unused data directory.
-func Sweeper(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) *corev1.Pod {
+// CleanupPod returns a Pod that deletes an unused data directory.
+func CleanupPod(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) *corev1.Pod {
 	in.Kind = task.Sweep
 	t := task.Task{Location: RestoreMemberData(pvc, directory).Source}
-	return volumePod(c, SweeperName(c.Name, pvc, directory), componentSweeper, t, in)
+	return volumePod(c, CleanupPodName(c.Name, pvc, directory), componentCleanup, t, in)
 }
 
 func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in AgentIntent) *corev1.Pod {
@@ -119,8 +121,8 @@ func appendMissing[T any](all, more []T) []T {
 	return all
 }
 
-// WithRecordedDemands returns a reader or a sweeper with the priority and the limits that the members have run with.
-func WithRecordedDemands(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
+// WithRecordedResources returns a reader or a sweeper with the priority and the limits that the members have run with.
+func WithRecordedResources(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
 	pod, recorded := pod.DeepCopy(), Target(c, false).Spec
 	pod.Spec.PriorityClassName = recorded.PriorityClassName
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {

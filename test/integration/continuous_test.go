@@ -130,7 +130,7 @@ func TestPodsOfAnArchiveAreAccepted(t *testing.T) {
 	in := resource.AgentIntent{OperatorImage: "operator", Source: resource.AgentSource{Trust: "trust", Client: "client", Root: "root"}}
 	for _, pod := range []*corev1.Pod{
 		resource.Archiver(s, c, in), resource.Pruner(s, nil, task.ArchiveSettings{}, in),
-		resource.EndReader(s, c, &v1alpha2.EtcdMember{ObjectMeta: named}, in),
+		resource.FinalRevisionPod(s, c, &v1alpha2.EtcdMember{ObjectMeta: named}, in),
 	} {
 		if err := kube.Create(t.Context(), pod, client.DryRunAll); err != nil {
 			t.Error(err)

@@ -113,7 +113,7 @@ func (k *kubelet) podSeen(pod *corev1.Pod, gone bool) {
 		}
 		return
 	}
-	if resource.IsOfRecovery(pod) {
+	if resource.IsRecoveryPod(pod) {
 		return // No fault consents to a recovery, so the Pods that would read volumes for its preview stay pending.
 	}
 	r := k.pods[pod.UID]

@@ -69,7 +69,7 @@ func (h *history) withdraw(*v1alpha2.EtcdMember) {
 
 // deletePodOfRecovery spares a successor in memory after the point of no return: it may have the only copy of the data.
 func (h *history) deletePodOfRecovery(*v1alpha2.EtcdMember) {
-	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return !resource.IsOfRecovery(&p) })
+	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return !resource.IsRecoveryPod(&p) })
 	if r := h.cluster().Status.Recovery; len(pods) == 0 || h.inMemory && r != nil && resource.IsFinal(r) {
 		return
 	}

@@ -32,7 +32,7 @@ func taskOf(pod *corev1.Pod) (t task.Task, ok bool) {
 // dataOfAgent returns the name under which etcdfake has the data that the task of a Pod names. For a snapshot, that is its URI.
 func (k *kubelet) dataOfAgent(pod *corev1.Pod) string {
 	t, _ := taskOf(pod)
-	if !t.MemberData && !resource.IsSweeper(pod) {
+	if !t.MemberData && !resource.IsCleanupPod(pod) {
 		return task.URI(t.Location)
 	}
 	if claim := k.w.claimNamed(t.Location.PVC.ClaimName); claim != nil {
@@ -89,9 +89,9 @@ func (k *kubelet) runContainer(pod *corev1.Pod, name string) *corev1.ContainerSt
 	switch {
 	case name == resource.SenderContainer, name == resource.EtcdContainer: // etcd starts once the Pod is a member's
 		return nil
-	case resource.IsReader(pod):
+	case resource.IsInspectionPod(pod):
 		return k.inspect(k.dataOfAgent(pod))
-	case resource.IsSweeper(pod):
+	case resource.IsCleanupPod(pod):
 		k.sweep(k.dataOfAgent(pod))
 	case name == resource.SettingsContainer:
 		if versionOf(pod) == k.crashingVersion || parseArgs(pod)["auto-compaction-retention"] == invalidRetention {

@@ -149,7 +149,7 @@ func TestSweeperDoesNotKeepADeletedVolume(t *testing.T) {
 	resource.SetUnusedData(claim, []resource.UnusedData{{Directory: directory}})
 	x.must(x.store.Update(t.Context(), claim))
 	x.waitFor("a sweeper has the volume", func() bool {
-		pod := x.findPod(resource.SweeperName(demo.Name, claim.Name, directory))
+		pod := x.findPod(resource.CleanupPodName(demo.Name, claim.Name, directory))
 		return pod != nil && pod.Spec.NodeName != ""
 	})
 	x.deletePVCUnderPod(x.memberNamed(victim))

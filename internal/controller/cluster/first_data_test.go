@@ -49,7 +49,7 @@ func (o *orphans) run(t *testing.T, admit func(kubetest.Request) error, more ...
 	b.Client = kubetest.RefuseIf(b.live, func(r kubetest.Request) error {
 		pod, isPod := r.Object.(*corev1.Pod)
 		switch isNewPod := isPod && r.Verb == kubetest.Create; {
-		case isNewPod && resource.IsReader(pod):
+		case isNewPod && resource.IsInspectionPod(pod):
 			finishPod(pod, corev1.ContainerStateTerminated{Message: string(report)})
 		case isNewPod && resource.IsStartupCheck(pod):
 			finishPod(pod, o.startupCheck)

@@ -144,8 +144,8 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 		}
 	}
 	source := s.Recovery().FindRecoverySource(name)
-	reader := resource.ReaderName(s.Cluster, name, source.InUse)
-	return r.createVolumeHelper(ctx, s, resource.Reader(s.Cluster, reader, source.Restore, r.agentIntent()))
+	reader := resource.InspectionPodName(s.Cluster, name, source.InUse)
+	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, reader, source.Restore, r.agentIntent()))
 }
 
 // createTransferSecret creates the certificate for readers and successors, unless it exists. Its CA signs nothing else, and is forgotten.
@@ -173,7 +173,7 @@ func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdC
 
 // createVolumeHelper creates a reader or a sweeper. If Kubernetes refuses the settings of the spec, it gets those of the members.
 func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
-	recorded := resource.WithRecordedDemands(s.Cluster, pod)
+	recorded := resource.WithRecordedResources(s.Cluster, pod)
 	differs := !equality.Semantic.DeepEqual(recorded, pod)
 	err := r.createAtVolume(ctx, s, pod)
 	if kube.IsRefusal(err) && differs {

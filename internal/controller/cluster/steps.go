@@ -121,7 +121,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed), Bequest: s.FindPVC(step.Volume)}
 		return r.createMember(ctx, s, observed, heir)
 	case plan.SweepData:
-		return r.createVolumeHelper(ctx, s, resource.Sweeper(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
+		return r.createVolumeHelper(ctx, s, resource.CleanupPod(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case plan.ForgetData:
 		return r.forgetData(ctx, s, step)
 

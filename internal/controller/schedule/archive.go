@@ -108,7 +108,7 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 		base.Annotations[v1alpha2.AnnotationExtraBase] = "true"
 		return r.Client.Create(ctx, base)
 	case backup.ReadVolume:
-		return helperpod.Create(ctx, r.Client, resource.EndReader(s.schedule, s.cluster, s.members[step.Member], r.Agent))
+		return helperpod.Create(ctx, r.Client, resource.FinalRevisionPod(s.schedule, s.cluster, s.members[step.Member], r.Agent))
 	case backup.StartPruner:
 		return r.startPruner(ctx, s, step)
 	}

@@ -167,7 +167,7 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 				Done: helperpod.Result(pod).Succeeded(), Running: isRunning(pod), Deleting: pod.DeletionTimestamp != nil,
 				Problem: helperpod.Problem(pod),
 			}
-		case resource.IsEndReader(pod) && pod.DeletionTimestamp == nil:
+		case resource.IsFinalRevisionPod(pod) && pod.DeletionTimestamp == nil:
 			s.addReader(pod)
 		}
 	}
@@ -207,7 +207,9 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 // addReader takes the result of a Pod that reads a volume for the present pause. Any other one is a leftover.
 func (s *archiveState) addReader(pod *corev1.Pod) {
 	a := &s.archive
-	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool { return resource.EndReaderName(s.schedule, s.cluster, v.Member) == pod.Name })
+	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool {
+		return resource.FinalRevisionPodName(s.schedule, s.cluster, v.Member) == pod.Name
+	})
 	if i < 0 {
 		a.StaleInspectionPods = append(a.StaleInspectionPods, pod.Name)
 		return

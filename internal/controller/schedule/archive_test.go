@@ -136,17 +136,17 @@ func TestPauseEndsWithARecordThatTheVolumesProve(t *testing.T) {
 	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Synced: resource.OrdersOf(w.newest()).Sync})
 	w.settle()
 	w.Expect(resource.NotesOf(w.newest()).Synced).To(HavePrefix("pause-"))
-	w.Expect(w.pods(resource.IsEndReader)).To(BeEmpty())
+	w.Expect(w.pods(resource.IsFinalRevisionPod)).To(BeEmpty())
 
 	w.changeCluster(v1alpha2.ReasonPaused, func(*v1alpha2.EtcdCluster) {})
 	for i, revision := range []int64{8, 10, 9} { // only one member has the last entry
 		w.expect("Sealing", 1)
 		w.Expect(resource.OrdersOf(w.newest()).EndAt).To(BeZero())
-		w.end(w.pods(resource.IsEndReader)[i], task.Report{Succeeded: true, Member: &task.MemberData{ClusterID: "1", Revision: revision}})
+		w.end(w.pods(resource.IsFinalRevisionPod)[i], task.Report{Succeeded: true, Member: &task.MemberData{ClusterID: "1", Revision: revision}})
 	}
 	w.settle()
 	w.Expect(resource.OrdersOf(w.newest()).EndAt).To(BeEquivalentTo(9))
-	w.Expect(w.pods(resource.IsEndReader)).To(BeEmpty())
+	w.Expect(w.pods(resource.IsFinalRevisionPod)).To(BeEmpty())
 	w.answer(archiver, task.ArchiverState{Stored: 9, Ended: true})
 	w.Expect(w.expect("Sealed", 1).Sealed).To(BeTrue())
 	w.Expect(w.gauge("lag_seconds")).To(Equal(-1.0))
@@ -166,14 +166,14 @@ func TestVolumesAreReadAgainForEachPause(t *testing.T) {
 	w, _ := followingWorld(t)
 	w.changeCluster(v1alpha2.ReasonPaused, scaleTo(0))
 	w.settle()
-	for _, pod := range w.pods(resource.IsEndReader) {
+	for _, pod := range w.pods(resource.IsFinalRevisionPod) {
 		w.end(pod, task.Report{Succeeded: true, Member: &task.MemberData{ClusterID: "1", Revision: 1}})
 	}
 	w.changeCluster("QuorumHealthy", scaleTo(3))
 	w.changeCluster(v1alpha2.ReasonPaused, scaleTo(0))
 	w.expect("Sealing", 1)
 	w.Expect(resource.OrdersOf(w.newest()).EndAt).To(BeZero())
-	w.Expect(w.pods(resource.IsEndReader)).To(HaveLen(3))
+	w.Expect(w.pods(resource.IsFinalRevisionPod)).To(HaveLen(3))
 }
 
 func TestPruningWaitsForARestoreAndIsRepeatedUntilItWorks(t *testing.T) {
