@@ -233,7 +233,7 @@ func (f formats) names() {
 			resource.PeerURL(member, cluster, "prod", true), resource.ClientURLOf(object, false),
 			resource.ClusterToken("prod", cluster, sampleUID), resource.SnapshotLabel(cluster+"-nightly-20261221-020000"))
 		for _, plane := range []resource.Plane{resource.ClientPlane, resource.PeerPlane} {
-			f.add("name", cluster, resource.LeafName(member, plane), resource.AuthorityName(cluster, plane), resource.TrustName(cluster, plane, "h"))
+			f.add("name", cluster, resource.LeafName(member, plane), resource.CASecretName(cluster, plane), resource.TrustName(cluster, plane, "h"))
 		}
 		for _, kind := range []task.Kind{task.Save, task.Fetch, task.Delete, task.Verify} {
 			f.add("name", cluster, resource.AgentJobName(cluster+"-nightly", kind, 3, "again"))

@@ -19,7 +19,7 @@ func joinOpen(s *Subject) string {
 
 func externalMemberDown(s *Subject) string {
 	var down []string
-	for _, m := range resource.ListedOutside(s.Cluster) {
+	for _, m := range resource.ListedExternalMembers(s.Cluster) {
 		if !m.Healthy {
 			down = append(down, m.Name)
 		}
@@ -36,7 +36,7 @@ func externalMemberDown(s *Subject) string {
 func oldServiceAstray(s *Subject) string {
 	var misrouted []string
 	for i := range s.MovedServices {
-		if service := &s.MovedServices[i]; resource.IsAstray(s.Cluster, service) {
+		if service := &s.MovedServices[i]; resource.IsMisrouted(s.Cluster, service) {
 			misrouted = append(misrouted, service.Namespace+"/"+service.Name)
 		}
 	}

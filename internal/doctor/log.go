@@ -21,7 +21,7 @@ func logNearVolume(s *Subject) string {
 	if s.State == nil || space.Volume == 0 || s.options().SnapshotCount != nil {
 		return ""
 	}
-	available := resource.LogRoom(space.Volume, space.Quota)
+	available := resource.WALSpace(space.Volume, space.Quota)
 	for _, m := range s.State.Members {
 		// Without any room, the checks of the volume's size have the better advice.
 		if log := resource.LogLimitsOf(m.Pod); available > 0 && log.OnVolume*log.EntryBytes > available {

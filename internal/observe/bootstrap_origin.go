@@ -17,7 +17,7 @@ import (
 // plugin needs no right to them.
 func (s *State) readEarlierBackups(ctx context.Context, from client.Reader) error {
 	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.UnusedVolumes) > 0
-	if resource.HasBegun(s.Cluster) || !hasPredecessor {
+	if resource.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
 		return nil
 	}
 	if err := s.ReadSnapshots(ctx, from); !apierrors.IsForbidden(err) {
@@ -33,15 +33,15 @@ func (s *State) buildOrigin() plan.Origin {
 		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.UnusedVolumes,
 		StartWith: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
-	if chosen := resource.FirstDataOf(c); chosen != nil {
+	if chosen := resource.InitialDataOf(c); chosen != nil {
 		o.StartWith = plan.StartDecision(o.UID, chosen.Restore != nil)
 	}
-	if resource.HasBegun(c) {
+	if resource.HasBootstrapStarted(c) {
 		from := resource.RestoreOf(c)
 		o.StartedFromVolumes = from != nil && from.Volumes != nil
 		return o
 	}
-	if _, err := resource.ReadFirstData(c); err != nil {
+	if _, err := resource.ParseInitialData(c); err != nil {
 		o.StartWithError = err.Error()
 	}
 	for _, object := range s.Objects {

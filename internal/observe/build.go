@@ -183,7 +183,7 @@ func (s *State) InitialCluster() string {
 // NextPeerURL returns the peer URL for the next start of m. That is the URL that the spec asks for once etcd's member list has
 // it, and the URL in the EtcdMember until then.
 func NextPeerURL(cluster *v1alpha2.EtcdCluster, m *Member) string {
-	wanted := resource.WantedPeerURLOf(cluster, m.Object)
+	wanted := resource.DesiredPeerURLOf(cluster, m.Object)
 	if m.Entry != nil && slices.Equal(m.Entry.PeerURLs, []string{wanted}) {
 		return wanted
 	}

@@ -35,7 +35,7 @@ func (s *State) clientService() *corev1.Service {
 		return m.Object.Spec.WithoutClients == nil && m.Pod != nil && !resource.TakesClients(m.Pod)
 	}
 	if slices.ContainsFunc(s.Members, isWithheld) && !slices.ContainsFunc(s.Members, lacksLabel) {
-		resource.LeaveOutWithheld(service)
+		resource.SelectOnlyServingPods(service)
 	}
 	return service
 }

@@ -28,7 +28,7 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 		return metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(uid), Labels: labels}
 	}
 	copied := func(m metav1.ObjectMeta) metav1.ObjectMeta {
-		resource.Identify(&m, "original")
+		resource.RecordUID(&m, "original")
 		return m
 	}
 	ownedBy := func(m metav1.ObjectMeta, kind string, uid types.UID) metav1.ObjectMeta {

@@ -73,7 +73,7 @@ func stateWithPasswords(t *testing.T, uid string, root resource.Root) *State {
 // root has a current and a next password. The member c-a is a learner. It accepts only tokens that a voter has issued, so the operator
 // logs in at the voter c-v (LoginAt).
 func TestPasswordsAreTriedInOrderAndOnlyOverTLS(t *testing.T) {
-	root := resource.Root{Kept: true, Password: "first", Next: "second"}
+	root := resource.Root{Managed: true, Password: "first", Next: "second"}
 	if got := stateWithPasswords(t, "u0", root).passwords; len(got) > 0 {
 		t.Error("the passwords of an earlier cluster are used")
 	}

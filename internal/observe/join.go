@@ -73,7 +73,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 		Stage: plan.JoinStage(spec.Stage), Outside: jo.buildOutside(),
 		Version:     jo.cluster.Spec.Version,
 		Quota:       resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
-		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.WantedPeerURL(jo.cluster, "")),
+		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
 		Barred:      jo.barred, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
 	}
 	c.Want = c.Join.Stage.Want(c.Want)
@@ -96,7 +96,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 func (jo *JoinObserver) buildOutside() (all []plan.Member) {
 	members := jo.external
 	if jo.memberList == nil {
-		for _, m := range resource.ListedOutside(jo.cluster) {
+		for _, m := range resource.ListedExternalMembers(jo.cluster) {
 			members = append(members, outsideMember{entry: &etcd.Member{
 				ID: ParseID(m.MemberID), Name: m.Name, PeerURLs: []string{m.PeerURL}, Learner: m.Role == v1alpha2.MemberRoleLearner,
 			}})

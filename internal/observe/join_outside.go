@@ -61,7 +61,7 @@ func (o *Observer) queryOutside(ctx context.Context, jo *JoinObserver) {
 			urls = slices.DeleteFunc(urls, func(u string) bool { return u == m.ClientURL })
 		}
 	}
-	for _, m := range resource.ListedOutside(c) {
+	for _, m := range resource.ListedExternalMembers(c) {
 		urls = append(urls, m.ClientURL)
 	}
 	jo.queried = true

@@ -50,7 +50,7 @@ func (s *State) isUnstarted() bool {
 // takeOverConflict returns the problem that a person has to repair before the cluster can be taken over, or an empty string.
 func (s *State) takeOverConflict() string {
 	for _, m := range s.Members {
-		if resource.IsInherited(m.Object) && !resource.HasWantedTLS(s.Cluster, m.Object) {
+		if resource.IsInherited(m.Object) && !resource.HasDesiredTLS(s.Cluster, m.Object) {
 			return "spec.tls was changed, but " + m.Object.Name + " still runs with the previous settings: change spec.tls back, and " +
 				"repeat the change after the take-over"
 		}

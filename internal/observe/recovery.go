@@ -172,7 +172,7 @@ func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Ti
 		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.NamesData(r.Request), Detached: !r.FollowsSpec,
 		Expired: now.After(resource.RecoveryDeadline(r, plan.ConsentTimeout, now).Time), Withdrawn: r.FollowsSpec,
 	}
-	c.NodesOff, c.Force = resource.RecoveryConsent(ro.cluster)
+	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
 		c.Withdrawn = asked.Cancel || !resource.NamesSameData(*asked, r.Request)
 	}
@@ -220,7 +220,7 @@ func (ro *RecoveryObserver) possibleVoters() int {
 	if ro.memberList != nil {
 		return ro.voters
 	}
-	n := len(ro.orphans) + len(resource.ListedOutside(ro.cluster))
+	n := len(ro.orphans) + len(resource.ListedExternalMembers(ro.cluster))
 	for _, m := range ro.members {
 		if !isRemoved(m.Object) && (wasVoter(m) || m.Object.Status.Incarnation != nil) {
 			n++

@@ -134,7 +134,7 @@ func (ro *RolloutObserver) setDifferences(a rolloutTarget, m *Member, p *plan.Me
 	a = a.forMember(o)
 	p.Memory = ro.extraMemory(m)
 	p.NextPeerURL = o.Spec.PeerURL
-	p.WantedPeerURL = resource.WantedPeerURLOf(ro.cluster, o)
+	p.WantedPeerURL = resource.DesiredPeerURLOf(ro.cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(a.target, o, ro.classes.canExpand(a.target, m))
 	p.OnDelete = resource.IsOnDelete(o)

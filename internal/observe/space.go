@@ -129,7 +129,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 func (s *State) setLogs(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
-		p.ShortLog = m.Pod != nil && resource.HasShortLog(m.Pod)
-		p.CanShortenLog = !p.CannotRestart && resource.GetsShortLog(m.Object)
+		p.ShortLog = m.Pod != nil && resource.HasShortWAL(m.Pod)
+		p.CanShortenLog = !p.CannotRestart && resource.GetsShortWAL(m.Object)
 	}
 }

@@ -43,7 +43,7 @@ const nodeExpansionTimeout = time.Minute
 func (s *State) readClasses(ctx context.Context, from client.Reader) {
 	wanted := ptr.Deref(s.Cluster.Spec.Storage.MaxSize, s.Cluster.Spec.Storage.Size)
 	for _, m := range s.Members {
-		if !resource.SizeOf(m.PVC, wanted).Short() {
+		if !resource.SizeOf(m.PVC, wanted).IsTooSmall() {
 			continue
 		}
 		name := className(m.PVC)
@@ -81,7 +81,7 @@ func className(pvc *corev1.PersistentVolumeClaim) string {
 
 // canExpand reports whether the volume of m can reach the wanted size without being replaced, or already has it.
 func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
-	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).Short() {
+	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).IsTooSmall() {
 		return true
 	}
 	name := className(m.PVC)
@@ -111,7 +111,7 @@ func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Qu
 	case -1:
 		return true
 	case 1:
-		return m.PVC == nil || (!volume.Wanted.IsZero() && volume.Has.Cmp(requested) < 0)
+		return m.PVC == nil || (!volume.Desired.IsZero() && volume.Capacity.Cmp(requested) < 0)
 	}
 	return false
 }
@@ -123,7 +123,7 @@ func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member,
 	}
 	size := resource.SizeOf(m.PVC, target.Spec.Storage.Size)
 	d := plan.Disk{
-		TooSmall:     size.Short(),
+		TooSmall:     size.IsTooSmall(),
 		NotRequested: needsOtherSize(m, size, target.Spec.Storage.Size),
 		Fixed:        !classes.canExpand(target, m),
 	}
@@ -134,7 +134,7 @@ func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member,
 		d.Obstacle = fmt.Sprintf("the StorageClass %s does not exist any more, so volumes can be neither expanded nor created: "+
 			"create it again, or set another one in spec.storage.storageClassName", name)
 	}
-	d.Progress = fmt.Sprintf("it has %s of %s", size.Has.String(), size.Wanted.String())
+	d.Progress = fmt.Sprintf("it has %s of %s", size.Capacity.String(), size.Desired.String())
 	if c := expansionCondition(m); c != nil && !d.NotRequested {
 		d.RequestedFor = timeSince(c.LastTransitionTime.Time, now)
 		d.Refused = isExpansionRefused(c)

@@ -34,19 +34,19 @@ func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	size := resource.SizeOf(m.PVC, resource.RequestedSize(m.Object))
 	usable := resource.UsableSize(m.Object)
-	if size.Has.IsZero() {
+	if size.Capacity.IsZero() {
 		return plan.GrowingVolume{}
 	}
 	name := className(m.PVC)
 	v := plan.GrowingVolume{
-		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Wanted.Value(), Capacity: size.Has.Value(),
-		LongestLog: resource.LongestLog(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
+		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Desired.Value(), Capacity: size.Capacity.Value(),
+		LongestLog: resource.MaxWALBytes(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
 	}
-	if size.Wanted.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
+	if size.Desired.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
 		return v
 	}
-	v.NeedsRestart = (size.Short() && growsAtRestart(m, now)) || (v.Usable <= v.Capacity && s.needsGrownQuota(m))
-	if size.Short() && !v.NeedsRestart {
+	v.NeedsRestart = (size.IsTooSmall() && growsAtRestart(m, now)) || (v.Usable <= v.Capacity && s.needsGrownQuota(m))
+	if size.IsTooSmall() && !v.NeedsRestart {
 		v.Refusal = growthRefusal(m, now)
 	}
 	return v

@@ -154,13 +154,13 @@ func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in Agen
 	pod.GenerateName = s.Name + "-archiver-"
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	pod.Spec.TerminationGracePeriodSeconds = new(int64((task.FlushTimeout + 5*time.Second).Seconds()))
-	standApart(&pod.Spec, c)
+	addArchiverAntiAffinity(&pod.Spec, c)
 	mountFiles(&pod.Spec, volumeOrders, path.Dir(task.OrdersPath), []corev1.VolumeProjection{{DownwardAPI: &corev1.DownwardAPIProjection{
 		Items: []corev1.DownwardAPIVolumeFile{{Path: path.Base(task.OrdersPath), FieldRef: &corev1.ObjectFieldSelector{
 			APIVersion: "v1", FieldPath: "metadata.annotations['" + annotationOrders + "']",
 		}}},
 	}}})
-	addLastingEtcdAccess(&pod.Spec, in)
+	addReloadableEtcdAccess(&pod.Spec, in)
 	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
 	allowEviction(pod)
 	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16), Timeline: c.Status.ClusterID})
@@ -175,8 +175,8 @@ func ArchivePeriod(s *v1alpha2.EtcdSnapshotSchedule) time.Duration {
 	return s.Spec.Continuous.Period.Duration
 }
 
-// addLastingEtcdAccess is like addEtcdAccess, but mounts the password, because a variable would not follow its Secret.
-func addLastingEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
+// addReloadableEtcdAccess is like addEtcdAccess, but mounts the password, because a variable would not follow its Secret.
+func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	if in.Source.Root != "" {
 		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser})
 		mountFiles(pod, volumeLogin, task.EtcdLoginRoot, []corev1.VolumeProjection{{Secret: &corev1.SecretProjection{
@@ -188,8 +188,8 @@ func addLastingEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	addEtcdAccess(pod, in)
 }
 
-// standApart prefers a node without another archiver of c, which may be the node that has failed, and then one without a member.
-func standApart(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
+// addArchiverAntiAffinity prefers a node without another archiver of c, which may be the node that has failed, and then one without a member.
+func addArchiverAntiAffinity(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 	avoid := func(component string, weight int32) corev1.WeightedPodAffinityTerm {
 		pods := map[string]string{labelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}
 		return corev1.WeightedPodAffinityTerm{Weight: weight, PodAffinityTerm: corev1.PodAffinityTerm{
@@ -228,7 +228,7 @@ func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster,
 	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
 	in.Kind = task.Inspect
 	pod := volumePod(c, FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
-	giveToSchedule(pod, s, c)
+	setScheduleOwner(pod, s, c)
 	return pod
 }
 
@@ -246,11 +246,11 @@ func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, compo
 	agent.VolumeMounts = []corev1.VolumeMount{{Name: volumeScratch, MountPath: task.ScratchRoot}}
 	pod := helperPod(clusterHelperMeta(c, "", component), helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
 	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
-	giveToSchedule(pod, s, c)
+	setScheduleOwner(pod, s, c)
 	return pod
 }
 
-func giveToSchedule(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster) {
+func setScheduleOwner(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster) {
 	owner := metav1.NewControllerRef(s, v1alpha2.GroupVersion.WithKind("EtcdSnapshotSchedule"))
 	owner.BlockOwnerDeletion = new(false)
 	pod.Namespace = s.Namespace

@@ -7,13 +7,13 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// avoidPlaces extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
+// avoidTopology extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
 // places.Strict that is required, otherwise preferred. The affinity that users set stays.
-func avoidPlaces(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
+func avoidTopology(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 	if places == nil || len(places.Nodes)+len(places.Zones) == 0 {
 		return
 	}
-	affinity := ownAffinity(pod)
+	affinity := cloneAffinity(pod)
 	if places.Strict {
 		requireElsewhere(places, affinity.NodeAffinity)
 	} else {
@@ -66,8 +66,8 @@ func notInZones(zones []string) corev1.NodeSelectorRequirement {
 	return corev1.NodeSelectorRequirement{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpNotIn, Values: zones}
 }
 
-// ownAffinity gives a Pod a copy of its affinity, with a part for nodes, and returns it.
-func ownAffinity(pod *corev1.Pod) *corev1.Affinity {
+// cloneAffinity gives a Pod a copy of its affinity, with a part for nodes, and returns it.
+func cloneAffinity(pod *corev1.Pod) *corev1.Affinity {
 	affinity := pod.Spec.Affinity.DeepCopy()
 	if affinity == nil {
 		affinity = &corev1.Affinity{}
@@ -85,7 +85,7 @@ const annotationPreferredNode = "etcd-operator.cozystack.io/preferred-node"
 // PreferNode draws a Pod to a node. The term has the lowest weight, so that the nodes that users prefer come first.
 func PreferNode(pod *corev1.Pod, node string) {
 	on := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
-	preferred := &ownAffinity(pod).NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	preferred := &cloneAffinity(pod).NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
 	*preferred = append(*preferred, corev1.PreferredSchedulingTerm{
 		Weight: 1, Preference: corev1.NodeSelectorTerm{MatchFields: []corev1.NodeSelectorRequirement{on}},
 	})

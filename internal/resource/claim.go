@@ -22,7 +22,7 @@ func PVC(m *v1alpha2.EtcdMember) *corev1.PersistentVolumeClaim {
 			},
 		},
 	}
-	keepFromTools(pvc)
+	preventPruning(pvc)
 	metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationMemberUID, string(m.UID))
 	if owner := metav1.GetControllerOf(m); owner != nil {
 		pvc.OwnerReferences = []metav1.OwnerReference{*owner}
@@ -36,7 +36,7 @@ func PVC(m *v1alpha2.EtcdMember) *corev1.PersistentVolumeClaim {
 func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	setAdded(pvc, m.Spec.AdditionalMetadata)
 	SetLabels(PVC(m), pvc)
-	keepFromTools(pvc)
+	preventPruning(pvc)
 	for key, value := range map[string]string{
 		v1alpha2.AnnotationDataDirectory: m.Spec.DataDirectory, v1alpha2.AnnotationHeadlessService: m.Spec.HeadlessService,
 		v1alpha2.AnnotationClaimName: m.Spec.ClaimName, v1alpha2.AnnotationSubdirectory: m.Spec.Subdirectory,
@@ -51,7 +51,7 @@ func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 			metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationMemberID, in.MemberID)
 		}
 		if !IsCopy(pvc) {
-			Identify(pvc, pvc.UID)
+			RecordUID(pvc, pvc.UID)
 		}
 	}
 }

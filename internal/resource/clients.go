@@ -15,11 +15,11 @@ func clientsLabelValue(m *v1alpha2.EtcdMember) string {
 	return strconv.FormatBool(m.Spec.WithoutClients == nil)
 }
 
-// TakesClients reports whether a member's Pod has the label that LeaveOutWithheld selects.
+// TakesClients reports whether a member's Pod has the label that SelectOnlyServingPods selects.
 func TakesClients(pod *corev1.Pod) bool { return pod.Labels[v1alpha2.LabelTakesClients] == "true" }
 
-// LeaveOutWithheld narrows the client Service to the Pods that take clients.
-func LeaveOutWithheld(service *corev1.Service) {
+// SelectOnlyServingPods narrows the client Service to the Pods that take clients.
+func SelectOnlyServingPods(service *corev1.Service) {
 	service.Spec.Selector[v1alpha2.LabelTakesClients] = "true"
 }
 
@@ -28,8 +28,8 @@ func Selects(service *corev1.Service, pod *corev1.Pod) bool {
 	return labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
-// FreeClients requests a new Pod for m with the settings that it has, and records it.
-func FreeClients(m *v1alpha2.EtcdMember, times int, now time.Time) {
+// RestartForClients requests a new Pod for m with the settings that it has, and records it.
+func RestartForClients(m *v1alpha2.EtcdMember, times int, now time.Time) {
 	requestRestart(m, StartHash(TemplateOf(m)))
 	m.Spec.ClientsFreed = &v1alpha2.ClientsFreed{Time: metav1.NewTime(now), Times: int32(times), Start: m.Spec.Start}
 }
@@ -43,7 +43,7 @@ func RecordContainerRestart(m *v1alpha2.EtcdMember, now time.Time) {
 	m.Spec.ClientsFreed.Times = 0
 }
 
-// RestartsOnlyForClients reports whether the last request for a new Pod came from FreeClients.
+// RestartsOnlyForClients reports whether the last request for a new Pod came from RestartForClients.
 func RestartsOnlyForClients(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.Start > 0 && m.Spec.ClientsFreed != nil && m.Spec.ClientsFreed.Start == m.Spec.Start
 }

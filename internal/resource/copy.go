@@ -13,9 +13,9 @@ import (
 // This file recognizes copies of the operator's objects. Backup tools, and users who apply the output of "kubectl get -o yaml", create
 // such copies. A copy has the original labels and annotations, but another UID, no status, and usually no owners.
 
-// Identify records the UID of an object in an annotation of that object. A copy keeps the annotation but gets a new UID, which reveals
+// RecordUID records the UID of an object in an annotation of that object. A copy keeps the annotation but gets a new UID, which reveals
 // it.
-func Identify(o metav1.Object, uid types.UID) {
+func RecordUID(o metav1.Object, uid types.UID) {
 	o.SetAnnotations(mergeMaps(o.GetAnnotations(), map[string]string{v1alpha2.AnnotationUID: string(uid)}))
 }
 
@@ -52,25 +52,25 @@ func IsLeftBehind(o metav1.Object, cluster string, uid types.UID) bool {
 		len(o.GetOwnerReferences()) == 0 && o.GetDeletionTimestamp() == nil
 }
 
-// TakeOver gives o the UID and the resource version of existing, so that an update with o overwrites an object that was left behind.
-func TakeOver(o, existing metav1.Object) {
+// PrepareOverwrite gives o the UID and the resource version of existing, so that an update with o overwrites an object that was left behind.
+func PrepareOverwrite(o, existing metav1.Object) {
 	o.SetUID(existing.GetUID())
 	o.SetResourceVersion(existing.GetResourceVersion())
 }
 
-// keepAnnotations tell Argo CD, Flux and Helm not to delete a volume. These tools prune objects that are not in Git or in the chart,
+// noPruneAnnotations tell Argo CD, Flux and Helm not to delete a volume. These tools prune objects that are not in Git or in the chart,
 // and may take a volume for theirs because of its label app.kubernetes.io/instance. The annotations do not keep Kubernetes from
 // deleting a volume with its cluster.
-var keepAnnotations = map[string]string{
+var noPruneAnnotations = map[string]string{
 	"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
 	"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
 	"kustomize.toolkit.fluxcd.io/prune":  "disabled",
 	"helm.sh/resource-policy":            "keep",
 }
 
-// keepFromTools sets keepAnnotations on a PVC. Values that others have set stay.
-func keepFromTools(pvc metav1.Object) {
-	annotations := maps.Clone(keepAnnotations)
+// preventPruning sets noPruneAnnotations on a PVC. Values that others have set stay.
+func preventPruning(pvc metav1.Object) {
+	annotations := maps.Clone(noPruneAnnotations)
 	maps.Copy(annotations, pvc.GetAnnotations())
 	pvc.SetAnnotations(annotations)
 }

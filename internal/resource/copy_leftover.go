@@ -14,9 +14,9 @@ func excludeFromBackups(o *metav1.ObjectMeta) {
 	metav1.SetMetaDataLabel(o, "velero.io/exclude-from-backup", "true")
 }
 
-// LeadsToOriginal reports whether o has the address or a key of the cluster that c was copied from, or is one of its agents.
+// RefersToOriginal reports whether o has the address or a key of the cluster that c was copied from, or is one of its agents.
 // Keys and agents count only beside a copy: without a backup, they may hold something that exists nowhere else.
-func LeadsToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
+func RefersToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	switch o := o.(type) {
 	case *corev1.ConfigMap:
 		isTakenOver := c.Status.ClusterID != ""

@@ -54,7 +54,7 @@ func TestCopiesAreRecognized(t *testing.T) {
 	if IsCopy(pvc) {
 		t.Error("a volume without the annotation of its UID counts as a copy")
 	}
-	Identify(pvc, pvc.UID)
+	RecordUID(pvc, pvc.UID)
 	copied := pvc.DeepCopy()
 	copied.UID = "v2"
 	if IsCopy(pvc) || !IsCopy(copied) {

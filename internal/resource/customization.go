@@ -94,7 +94,7 @@ var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).Match
 // withExtraArgs adds the users' flags to those of the operator. Their feature gates join the operator's in one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {
 	for _, name := range slices.Sorted(maps.Keys(extra)) {
-		flag, value := "--"+name+"=", unexpanded(extra[name])
+		flag, value := "--"+name+"=", escapeVariables(extra[name])
 		if i := slices.IndexFunc(flags, func(f string) bool { return strings.HasPrefix(f, flag) }); i >= 0 && name == featureGates {
 			flags[i] += "," + value
 		} else {
@@ -106,10 +106,10 @@ func withExtraArgs(flags []string, extra map[string]string) []string {
 
 func extraEnv(own []v1alpha2.EnvVar) (env []corev1.EnvVar) {
 	for _, v := range own {
-		env = append(env, corev1.EnvVar{Name: v.Name, Value: unexpanded(v.Value)})
+		env = append(env, corev1.EnvVar{Name: v.Name, Value: escapeVariables(v.Value)})
 	}
 	return env
 }
 
-// unexpanded keeps the kubelet from replacing $(NAME) and $$ in text.
-func unexpanded(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+// escapeVariables keeps the kubelet from replacing $(NAME) and $$ in text.
+func escapeVariables(text string) string { return strings.ReplaceAll(text, "$", "$$") }

@@ -28,9 +28,9 @@ func RootLoginOf(c *v1alpha2.EtcdCluster) v1alpha2.RootLogin {
 	return v1alpha2.RootWithPassword
 }
 
-// addFirstData lets an initial member start with authentication on. A member that starts after the cluster has formed gets that from
+// addInitialAuth lets an initial member start with authentication on. A member that starts after the cluster has formed gets that from
 // the leader. The password is only in an init container, so that "kubectl exec" does not reveal it.
-func addFirstData(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
+func addInitialAuth(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 	if m.Spec.InitialAuth == "" || m.Spec.Restore != nil || !in.MayFormCluster {
 		return
 	}

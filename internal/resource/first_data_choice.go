@@ -11,25 +11,25 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// HasBegun reports whether the first data of a cluster is settled.
-func HasBegun(c *v1alpha2.EtcdCluster) bool {
+// HasBootstrapStarted reports whether the first data of a cluster is settled.
+func HasBootstrapStarted(c *v1alpha2.EtcdCluster) bool {
 	return len(c.Status.InitialMembers) > 0 || c.Status.ClusterID != "" || c.Status.Recovery != nil
 }
 
-// FirstDataOf returns what a person has chosen in place of spec.bootstrap, or nil. Once the cluster has begun to form, only the status
+// InitialDataOf returns what a person has chosen in place of spec.bootstrap, or nil. Once the cluster has begun to form, only the status
 // counts: a tool that replaces the object removes the annotation.
-func FirstDataOf(c *v1alpha2.EtcdCluster) *v1alpha2.FirstData {
-	if HasBegun(c) {
+func InitialDataOf(c *v1alpha2.EtcdCluster) *v1alpha2.FirstData {
+	if HasBootstrapStarted(c) {
 		return c.Status.FirstData
 	}
-	if chosen, err := ReadFirstData(c); err == nil && chosen.UID != "" && chosen.UID == string(c.UID) {
+	if chosen, err := ParseInitialData(c); err == nil && chosen.UID != "" && chosen.UID == string(c.UID) {
 		return &chosen
 	}
 	return nil
 }
 
-// ReadFirstData decodes the annotation start-with. The result is zero if it chooses nothing in place of spec.bootstrap.
-func ReadFirstData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err error) {
+// ParseInitialData decodes the annotation start-with. The result is zero if it chooses nothing in place of spec.bootstrap.
+func ParseInitialData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err error) {
 	text := c.Annotations[v1alpha2.AnnotationStartWith]
 	if text == "" || strings.HasPrefix(text, "snapshot-") || c.Spec.Standby || c.Spec.Join != nil {
 		return chosen, nil
@@ -42,11 +42,11 @@ func ReadFirstData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err erro
 	if decoder.Decode(&chosen) != nil || decoder.More() {
 		return chosen, errors.New("it is neither nothing-UID, snapshot-UID, nor JSON with the fields of status.firstData")
 	}
-	return chosen, checkFirstData(chosen)
+	return chosen, validateInitialData(chosen)
 }
 
-// checkFirstData checks what readers rely on. The API server checks the rest when the choice is recorded, before any member exists.
-func checkFirstData(chosen v1alpha2.FirstData) error {
+// validateInitialData checks what readers rely on. The API server checks the rest when the choice is recorded, before any member exists.
+func validateInitialData(chosen v1alpha2.FirstData) error {
 	from := chosen.Restore
 	if from == nil || !isExactlyOne(from.Source != nil, from.SnapshotRef != nil, from.Upload != nil, from.Volumes != nil) {
 		return errors.New("restore needs exactly one of source, snapshotRef, upload and volumes")
@@ -73,14 +73,14 @@ func isExactlyOne(conditions ...bool) bool {
 	return count == 1
 }
 
-// FirstDataRequest returns the value of the annotation start-with that starts c from a snapshot. version may be empty.
-func FirstDataRequest(c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec, version string) string {
+// InitialDataRequest returns the value of the annotation start-with that starts c from a snapshot. version may be empty.
+func InitialDataRequest(c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec, version string) string {
 	return encodeJSON(v1alpha2.FirstData{UID: string(c.UID), Restore: from, Version: version})
 }
 
 // chosenVersion returns the version that a person has chosen, until status.wantedVersion has recorded it.
 func chosenVersion(c *v1alpha2.EtcdCluster) string {
-	if chosen := FirstDataOf(c); chosen != nil && !HasBegun(c) {
+	if chosen := InitialDataOf(c); chosen != nil && !HasBootstrapStarted(c) {
 		return chosen.Version
 	}
 	return ""

@@ -38,7 +38,7 @@ func TestTheChoiceOfFirstDataTakesThePlaceOfBootstrap(t *testing.T) {
 		if restore := RestoreOf(c); restore != nil {
 			got = restore.SnapshotRef.Name
 		}
-		if _, err := ReadFirstData(c); got != tc.want || (err != nil) != tc.isInvalid {
+		if _, err := ParseInitialData(c); got != tc.want || (err != nil) != tc.isInvalid {
 			t.Errorf("%s: starts from %q, error %v", name, got, err)
 		}
 	}

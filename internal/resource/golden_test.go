@@ -80,7 +80,7 @@ func member(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 	name := resource.MemberName(c.Name, c.UID, 1)
 	m := resource.Member(c, resource.MemberIntent{
 		Ordinal: 1, InitialMember: true,
-		InitialCluster: resource.InitialCluster(resource.Peer{Name: name, URL: resource.WantedPeerURL(c, name)}),
+		InitialCluster: resource.InitialCluster(resource.Peer{Name: name, URL: resource.DesiredPeerURL(c, name)}),
 	})
 	m.UID = "member-uid"
 	return m

@@ -53,7 +53,7 @@ func inheritedMember(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdMember {
 			IsVoter: true, MemberID: "a1", Incarnation: &v1alpha2.MemberIncarnation{MemberID: "a1", VolumeUID: "volume-uid"},
 		},
 	}
-	m.Spec.PeerURL = resource.WantedPeerURLOf(c, m)
+	m.Spec.PeerURL = resource.DesiredPeerURLOf(c, m)
 	m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
 	if c.Spec.TLS != nil {
 		m.Spec.TLS = &v1alpha2.EtcdMemberTLS{
@@ -317,7 +317,7 @@ func TestAnInheritedMemberCanHaveAnotherHeadlessService(t *testing.T) {
 	m.Spec.HeadlessService, m.Spec.DataDirectory, m.Spec.PeerURL = "db-headless", "default.etcd", ""
 	pod := resource.Pod(m, resource.PodIntent{})
 	const host = inheritedName + ".db-headless.prod.svc"
-	if got := resource.WantedPeerURLOf(c, m); got != "http://"+host+":2380" {
+	if got := resource.DesiredPeerURLOf(c, m); got != "http://"+host+":2380" {
 		t.Errorf("the peer URL is %s", got)
 	}
 	if resource.HostOf(m) != host || resource.HostOfPod(pod, "db") != host || resource.ClientURLOf(m, true) != "https://"+host+":2379" ||

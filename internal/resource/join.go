@@ -28,8 +28,8 @@ func HasJoined(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.Join != nil && c.Status.Join.Reached == v1alpha2.JoinOwn
 }
 
-// ListedOutside returns the outside members that etcd listed when the status was written.
-func ListedOutside(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
+// ListedExternalMembers returns the outside members that etcd listed when the status was written.
+func ListedExternalMembers(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
 	if c.Status.Join == nil {
 		return nil
 	}
@@ -40,15 +40,15 @@ func ListedOutside(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
 
 // IsJoinGivenUp reports whether a person has removed spec.join during a loss of quorum, and the outside members may still vote.
 func IsJoinGivenUp(c *v1alpha2.EtcdCluster) bool {
-	return c.Spec.Join == nil && !HasJoined(c) && len(ListedOutside(c)) > 0
+	return c.Spec.Join == nil && !HasJoined(c) && len(ListedExternalMembers(c)) > 0
 }
 
 // LabelMovedTo is a label that no Pod has. The old headless Service selects it after a join, and so gets no endpoints from Kubernetes.
 // Without a selector, it would keep its last ones.
 const LabelMovedTo = "etcd-operator.cozystack.io/moved-to"
 
-// IsAstray reports whether a Service that a join has moved no longer leads to the members of c. Helm merges its labels into a selector.
-func IsAstray(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
+// IsMisrouted reports whether a Service that a join has moved no longer leads to the members of c. Helm merges its labels into a selector.
+func IsMisrouted(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
 	clients := ClientService(c)
 	selector := maps.Clone(moved.Spec.Selector)
 	delete(selector, v1alpha2.LabelTakesClients)
@@ -73,8 +73,8 @@ func JoinBudget(c *v1alpha2.EtcdCluster, members int32) *policyv1.PodDisruptionB
 	return b
 }
 
-// allowOutside connects the members with the outside members. The status has only those whose addresses the cluster may use.
-func (p policyBuilder) allowOutside(c *v1alpha2.EtcdCluster) {
+// allowExternalMembers connects the members with the outside members. The status has only those whose addresses the cluster may use.
+func (p policyBuilder) allowExternalMembers(c *v1alpha2.EtcdCluster) {
 	if !IsJoining(c) || c.Status.Join == nil {
 		return
 	}

@@ -101,9 +101,9 @@ func objectMeta(namespace, name string, own map[string]string, add *v1alpha2.Add
 	return meta
 }
 
-// unlistedMeta is like objectMeta for objects that need no lists: helper Pods are never updated, and an EtcdMember has the entries in its
+// untrackedMeta is like objectMeta for objects that need no lists: helper Pods are never updated, and an EtcdMember has the entries in its
 // spec.
-func unlistedMeta(namespace, name string, own map[string]string, add *v1alpha2.AdditionalMetadata) metav1.ObjectMeta {
+func untrackedMeta(namespace, name string, own map[string]string, add *v1alpha2.AdditionalMetadata) metav1.ObjectMeta {
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: own}
 	if add != nil {
 		allowed := allowedMetadata(add)
@@ -135,9 +135,9 @@ func hasOwnPrefix(key string) bool { return strings.HasPrefix(key, v1alpha2.Grou
 // would keep it off the nodes of members. So it gets only those labels of spec.additionalMetadata that no such selector uses.
 func helperMeta(namespace, name string, own map[string]string, members *v1alpha2.EtcdClusterSpec) metav1.ObjectMeta {
 	if members == nil {
-		return unlistedMeta(namespace, name, own, nil)
+		return untrackedMeta(namespace, name, own, nil)
 	}
-	meta := unlistedMeta(namespace, name, own, members.AdditionalMetadata)
+	meta := untrackedMeta(namespace, name, own, members.AdditionalMetadata)
 	for _, key := range append(placementLabels(members), labelInstance, v1alpha2.LabelCluster, v1alpha2.LabelClusterUID,
 		v1alpha2.LabelMember, v1alpha2.LabelOrdinal, v1alpha2.LabelRole) {
 		if _, needed := own[key]; !needed {

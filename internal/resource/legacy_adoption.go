@@ -23,11 +23,11 @@ const (
 	inheritedQuota         int64 = v1alpha2.DefaultQuotaBackendBytes
 )
 
-// IsTakeOverOpen reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all clusters.
+// NeedsLegacyAdoption reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all clusters.
 //
 // It looks at both the members and the status, so that a half converted cluster is recognized even with an outdated cache or a lost
 // status.
-func IsTakeOverOpen(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) bool {
+func NeedsLegacyAdoption(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) bool {
 	complete := c.Status.TakeOver != nil && c.Status.TakeOver.Phase == v1alpha2.TakeOverComplete
 	return slices.ContainsFunc(members, func(m v1alpha2.EtcdMember) bool {
 		return ClusterUID(&m) == c.UID && (IsInherited(&m) || m.Spec.DataDirectory != "" && !complete)
@@ -48,9 +48,9 @@ func PeerURLOf(m *v1alpha2.EtcdMember) string {
 	return cmp.Or(m.Spec.PeerURL, PeerURL(m.Name, service, m.Namespace, tls != nil && (tls.PeerSecretRef != nil || tls.PeerAutoTLS)))
 }
 
-// HasWantedTLS reports whether the inherited member m uses TLS exactly where c asks for it. Version 0.5 permits no change of spec.tls,
+// HasDesiredTLS reports whether the inherited member m uses TLS exactly where c asks for it. Version 0.5 permits no change of spec.tls,
 // so this is false only if users changed spec.tls while they upgraded the operator.
-func HasWantedTLS(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
+func HasDesiredTLS(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	has := ptr.Deref(m.Spec.TLS, v1alpha2.EtcdMemberTLS{})
 	client, mutual := WantsTLS(c, ClientPlane)
 	peer, _ := WantsTLS(c, PeerPlane)
@@ -107,18 +107,18 @@ func MarkInheritedPVC(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.Persi
 	MarkPVC(marked, pvc)
 }
 
-// AwaitsRelease reports whether m is being deleted and still has the finalizer of version 0.5.
-func AwaitsRelease(m *v1alpha2.EtcdMember) bool {
+// HasPendingLegacyFinalizer reports whether m is being deleted and still has the finalizer of version 0.5.
+func HasPendingLegacyFinalizer(m *v1alpha2.EtcdMember) bool {
 	return !m.DeletionTimestamp.IsZero() && slices.Contains(m.Finalizers, inheritedFinalizer)
 }
 
 // AwaitsRemoval reports whether m is being deleted, but its removal from etcd is not confirmed yet. Until then the cluster may need m,
 // so the finalizer of version 0.5 has to stay, and m keeps its Pod.
 func AwaitsRemoval(m *v1alpha2.EtcdMember) bool {
-	return AwaitsRelease(m) && m.Spec.Removal != nil && !m.Spec.Removal.Confirmed
+	return HasPendingLegacyFinalizer(m) && m.Spec.Removal != nil && !m.Spec.Removal.Confirmed
 }
 
-// Release removes the finalizer of version 0.5.
-func Release(m *v1alpha2.EtcdMember) {
+// RemoveLegacyFinalizer removes the finalizer of version 0.5.
+func RemoveLegacyFinalizer(m *v1alpha2.EtcdMember) {
 	m.Finalizers = slices.DeleteFunc(m.Finalizers, func(f string) bool { return f == inheritedFinalizer })
 }

@@ -15,8 +15,8 @@ const (
 	snapshotCountFlag = "--snapshot-count="
 	// minSnapshotCount limits the cost of etcd's own snapshots: each one waits for the disk several times.
 	minSnapshotCount = 100
-	// logOverhead is the size of three log files: the oldest and the newest, which are needed only in part, and the one that etcd prepares.
-	logOverhead = 3 * 64 << 20
+	// walOverhead is the size of three log files: the oldest and the newest, which are needed only in part, and the one that etcd prepares.
+	walOverhead = 3 * 64 << 20
 )
 
 // The defaults of etcd.
@@ -28,14 +28,14 @@ const (
 	etcdTrimInterval    = 100 // since 3.6, etcd trims the log in memory after this many entries; 3.5 does so with each snapshot
 )
 
-// LogRoom returns the bytes that a volume has for log entries beside a full database.
-func LogRoom(volume, quota int64) int64 { return max(volume-quota-logOverhead, 0) }
+// WALSpace returns the bytes that a volume has for log entries beside a full database.
+func WALSpace(volume, quota int64) int64 { return max(volume-quota-walOverhead, 0) }
 
-// fittingSnapshotCount returns how many of the largest writes fit into half of LogRoom. etcd frees its log only after a number of writes,
+// fittingSnapshotCount returns how many of the largest writes fit into half of WALSpace. etcd frees its log only after a number of writes,
 // whatever their size. The other half is for files that etcd no longer needs, because it deletes them only every 30 seconds.
 func fittingSnapshotCount(volume resource.Quantity, o *v1alpha2.EtcdOptions) int64 {
 	largest := cmp.Or(ptr.Deref(o.MaxRequestBytes, 0), etcdRequestBytes)
-	return min(max(LogRoom(volume.Value(), Quota(o, volume))/2/largest, minSnapshotCount), etcdSnapshotCount)
+	return min(max(WALSpace(volume.Value(), Quota(o, volume))/2/largest, minSnapshotCount), etcdSnapshotCount)
 }
 
 // LogLimits say how long the log of a member gets.

@@ -27,8 +27,8 @@ type MemberIntent struct {
 	Restore *v1alpha2.MemberRestore
 	// Volume is the existing claim if a deleted EtcdMember is created again for it. It is nil for a new member.
 	Volume *corev1.PersistentVolumeClaim
-	// Bequest is the volume of an earlier member that a new member takes over, or nil.
-	Bequest *corev1.PersistentVolumeClaim
+	// ReusableVolume is the volume of an earlier member that a new member takes over, or nil.
+	ReusableVolume *corev1.PersistentVolumeClaim
 	// Avoid lists where the first Pod of the member should not run, nil if it may run anywhere.
 	Avoid *v1alpha2.AvoidedPlaces
 	// Spare is true if the member stays a learner until the cluster needs a voter.
@@ -45,7 +45,7 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	own := memberLabels(c.Name, c.UID, name, strconv.FormatInt(in.Ordinal, 10))
 
 	m := &v1alpha2.EtcdMember{
-		ObjectMeta: unlistedMeta(c.Namespace, name, own, c.Spec.AdditionalMetadata),
+		ObjectMeta: untrackedMeta(c.Namespace, name, own, c.Spec.AdditionalMetadata),
 		Spec: v1alpha2.EtcdMemberSpec{
 			ClusterName:     c.Name,
 			Bootstrap:       in.InitialMember,
@@ -63,18 +63,18 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 			HeadlessService: cmp.Or(asLabel(inherited[v1alpha2.AnnotationHeadlessService]), c.Spec.HeadlessService),
 		},
 	}
-	m.Spec.PeerURL = WantedPeerURLOf(c, m)
+	m.Spec.PeerURL = DesiredPeerURLOf(c, m)
 	if in.Volume != nil {
 		m.Spec.PeerURL = formerPeerURL(c, m, in.Volume)
 	}
 	m.Spec.SpreadWithNodeAffinity = c.Status.SpreadWithNodeAffinity
 	m.OwnerReferences = clusterOwner(c)
 	applyFields(c, m, allFields)
-	if in.Bequest != nil {
-		m.Spec.ClaimName = in.Bequest.Name
+	if in.ReusableVolume != nil {
+		m.Spec.ClaimName = in.ReusableVolume.Name
 		m.Spec.Subdirectory = subdirectory(in.Ordinal)
 		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is renewed later
-			m.Spec.Storage.StorageClassName = in.Bequest.Spec.StorageClassName
+			m.Spec.Storage.StorageClassName = in.ReusableVolume.Spec.StorageClassName
 		}
 	}
 	return m

@@ -46,7 +46,7 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	m.allowFrom(tcpPorts(ClientPort), clients...)
 	m.allowFrom(tcpPorts(MetricsPort), spec.Metrics...)
 	m.allowTo(tcpPorts(ClientPort, PeerPort), members)
-	m.allowOutside(c)
+	m.allowExternalMembers(c)
 	if StartsWithData(c) && c.Status.ClusterID == "" {
 		m.allowStores(spec.Stores)
 	}

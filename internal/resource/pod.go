@@ -104,13 +104,13 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	pod.Spec.Affinity = affinity(m)
 	if in.Grant != GrantNone {
 		pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: v1alpha2.GateFirstStart}}
-		avoidPlaces(m.Spec.Avoid, pod)
+		avoidTopology(m.Spec.Avoid, pod)
 	}
 	if startsFromSnapshot(m, in) {
 		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addFetchAccess(fetch, m) })
 	}
 	mountTokenKey(m.Spec.SignedTokens, pod)
-	addFirstData(m, in, pod)
+	addInitialAuth(m, in, pod)
 	annotateStart(m, pod)
 	annotatePromotion(m, in, pod)
 	annotateCustomization(m, pod)

@@ -128,14 +128,14 @@ func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 	return aliveProbe(m, 10, 15, int32(min(max(8, indexing), 120)))
 }
 
-// probedSince is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches. Their
+// firstPatchWithLivez is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches. Their
 // liveness probe only opens a TCP connection, as in version 0.5 of the operator, because /health fails without a quorum.
-const probedSince = 11
+const firstPatchWithLivez = 11
 
 // aliveProbe returns a probe that checks only whether etcd is alive. period and timeout are in seconds.
 func aliveProbe(m *v1alpha2.EtcdMember, period, timeout, failures int32) *corev1.Probe {
 	p := probe("/livez", period, timeout, failures)
-	if isOlder35(m.Spec.Version, probedSince) {
+	if isOlder35(m.Spec.Version, firstPatchWithLivez) {
 		p.ProbeHandler = corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: p.HTTPGet.Port}}
 	}
 	return p
@@ -162,7 +162,7 @@ func NeedsLongerProbe(m *v1alpha2.EtcdMember, pod *corev1.Pod, inUse int64) bool
 // readinessProbe returns a probe that fails for learners (since etcd 3.5.19), for corrupt members and, through its timeout, without a
 // quorum. It does not fail if the database is full, unless etcd has only /health.
 func readinessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
-	if isOlder35(m.Spec.Version, probedSince) {
+	if isOlder35(m.Spec.Version, firstPatchWithLivez) {
 		return probe("/health", 1, 3, 3)
 	}
 	return probe("/readyz", 1, 3, 3)

@@ -60,13 +60,13 @@ func certificateSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 			names = append(names, client.AdditionalCASecretRef.Name)
 		}
 		if client.Auto != nil {
-			names = append(names, AuthorityName(c.Name, ClientPlane))
+			names = append(names, CASecretName(c.Name, ClientPlane))
 		}
 	}
 	if peer := c.Spec.TLS.Peer; peer != nil {
 		refs = append(refs, peer.SecretRef)
 		if peer.Auto != nil {
-			names = append(names, AuthorityName(c.Name, PeerPlane))
+			names = append(names, CASecretName(c.Name, PeerPlane))
 		}
 	}
 	for _, ref := range refs {

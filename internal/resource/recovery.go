@@ -75,9 +75,9 @@ func IsFormingAgain(c *v1alpha2.EtcdCluster) bool {
 	return r != nil && r.Phase == v1alpha2.RecoveryForming
 }
 
-// RecoveryConsent returns the nodes that a user has declared as switched off for the current recovery, and whether the user forces the
+// RecoveryConfirmation returns the nodes that a user has declared as switched off for the current recovery, and whether the user forces the
 // recovery. Users can add both to spec.recovery while the recovery waits.
-func RecoveryConsent(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
+func RecoveryConfirmation(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
 	r, asked := ActiveRecovery(c), c.Spec.Recovery
 	if r == nil {
 		return nil, false

@@ -69,7 +69,7 @@ func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
 	m, shared := &v1alpha2.EtcdMember{}, &pvcs[0]
 	m.Name, m.Spec.Subdirectory = "n", subdirectory(4)
 	SetUnusedData(shared, []UnusedData{{Directory: SharedDirectory(4)}})
-	HandOver(m, shared)
+	ReassignPVC(m, shared)
 	if unused := UnusedDataOf(shared); len(unused) != 1 || DirectoryOf(shared) != "member-4/data" || IsAside(shared) {
 		t.Errorf("got %+v", shared.ObjectMeta)
 	}

@@ -27,7 +27,7 @@ func fetchedPath(from *v1alpha2.MemberRestore) string {
 
 // RestoreOf returns which snapshot a cluster starts from, or nil if it starts without one.
 func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
-	if chosen := FirstDataOf(c); chosen != nil {
+	if chosen := InitialDataOf(c); chosen != nil {
 		return chosen.Restore
 	}
 	return BootstrapOf(c)
@@ -127,8 +127,8 @@ func hasSucceeded(s corev1.ContainerState) bool {
 	return s.Terminated != nil && s.Terminated.ExitCode == 0
 }
 
-// StoreNeeds returns the objects that are needed to fetch the snapshot of m. Only their names are set.
-func StoreNeeds(m *v1alpha2.EtcdMember) (all []Object) {
+// RestoreDependencies returns the objects that are needed to fetch the snapshot of m. Only their names are set.
+func RestoreDependencies(m *v1alpha2.EtcdMember) (all []Object) {
 	if m.Spec.Restore == nil {
 		return nil
 	}
@@ -142,8 +142,8 @@ func StoreNeeds(m *v1alpha2.EtcdMember) (all []Object) {
 	return all
 }
 
-// StoreLacks returns the keys that are missing in a Secret from StoreNeeds.
-func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
+// MissingStoreKeys returns the keys that are missing in a Secret from RestoreDependencies.
+func MissingStoreKeys(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 	for _, need := range task.NeedsOf(m.Spec.Restore.Source) {
 		if key := need.Lacks(s.Data); need.Secret == s.Name && key != "" {
 			keys = append(keys, key)
@@ -153,7 +153,7 @@ func StoreLacks(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 	return keys
 }
 
-// StoreAccess returns the resource versions that the Secrets from StoreNeeds had when a Pod was created.
+// StoreAccess returns the resource versions that the Secrets from RestoreDependencies had when a Pod was created.
 func StoreAccess(pod *corev1.Pod) string { return pod.Annotations[v1alpha2.AnnotationStoreAccess] }
 
 // addSnapshotFetch adds the init container that fetches the snapshot. That container first runs the launcher, which prepares the volume.

@@ -88,7 +88,7 @@ func splitArgs(args []string) (own, command []string) {
 }
 
 // The node may restart years later, when the Secrets for the snapshot no longer exist. So the Pod refers to them as optional, and
-// StoreLacks finds their missing keys instead of the kubelet.
+// MissingStoreKeys finds their missing keys instead of the kubelet.
 func TestRestoredMemberRestartsWithoutStoreSecrets(t *testing.T) {
 	m := restoredMember(plainCluster(), v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{
 		Bucket: "b", Key: "k",
@@ -107,12 +107,12 @@ func TestRestoredMemberRestartsWithoutStoreSecrets(t *testing.T) {
 			t.Errorf("the Pod requires %s", v.Name)
 		}
 	}
-	if got := resource.StoreLacks(m, &corev1.Secret{}); len(got) > 0 {
+	if got := resource.MissingStoreKeys(m, &corev1.Secret{}); len(got) > 0 {
 		t.Errorf("keys are missing in an unrelated Secret: %v", got)
 	}
 	secret := &corev1.Secret{Data: map[string][]byte{resource.S3AccessKey: []byte("x")}}
 	secret.Name = "s3"
-	if got := resource.StoreLacks(m, secret); !slices.Equal(got, []string{resource.S3SecretKey, "ca.crt"}) {
+	if got := resource.MissingStoreKeys(m, secret); !slices.Equal(got, []string{resource.S3SecretKey, "ca.crt"}) {
 		t.Errorf("the missing keys are %v", got)
 	}
 }

@@ -26,7 +26,7 @@ func OperatorRootName(cluster string) string { return cluster + "-operator-root"
 // Root is the content of the Secret in which the operator keeps the credentials of etcd's user root.
 type Root struct {
 	Digest         []byte // the key for the password digests in status.auth
-	Kept           bool   // the operator manages the user root
+	Managed        bool   // the operator manages the user root
 	Password, Next string // the current password, and the one that is being set; empty if there is none
 	Declared       []byte // only for a standby: see task.DeclaredAccessFile
 }
@@ -37,7 +37,7 @@ func ParseRoot(s *corev1.Secret) Root {
 		return Root{}
 	}
 	return Root{
-		Digest: s.Data[rootDigest], Kept: string(s.Data[rootUsername]) == RootUser,
+		Digest: s.Data[rootDigest], Managed: string(s.Data[rootUsername]) == RootUser,
 		Password: string(s.Data[rootPassword]), Next: string(s.Data[rootNextPassword]), Declared: s.Data[task.DeclaredAccessFile],
 	}
 }
@@ -71,7 +71,7 @@ func (r Root) secretData() map[string][]byte {
 	if len(r.Declared) > 0 {
 		data[task.DeclaredAccessFile] = r.Declared
 	}
-	if r.Kept {
+	if r.Managed {
 		data[rootUsername] = []byte(RootUser)
 	}
 	for key, password := range map[string]string{rootPassword: r.Password, rootNextPassword: r.Next} {

@@ -142,7 +142,7 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 		},
 	}
 	metav1.SetMetaDataLabel(&job.ObjectMeta, labelInstance, shortenName(s.Spec.ClusterRef.Name, validation.LabelValueMaxLength))
-	keepNode(&job.Spec.Template.ObjectMeta)
+	preventConsolidation(&job.Spec.Template.ObjectMeta)
 	if in.Request != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.AnnotationVerify, in.Request)
 	}
@@ -190,9 +190,9 @@ func AttemptNumber(job *batchv1.Job) int {
 	return n
 }
 
-// Needs returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for its
+// JobDependencies returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for its
 // requests and limits. These come from an annotation of the Job, because admission policies may change the Pod template.
-func Needs(job *batchv1.Job) map[string]bool {
+func JobDependencies(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
 	for _, v := range job.Spec.Template.Spec.Volumes {
 		switch {
@@ -232,9 +232,9 @@ func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) stri
 	return version
 }
 
-// keepNode keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would start from
+// preventConsolidation keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would start from
 // the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
-func keepNode(pod *metav1.ObjectMeta) {
+func preventConsolidation(pod *metav1.ObjectMeta) {
 	if key := "karpenter.sh/do-not-disrupt"; !metav1.HasAnnotation(*pod, key) {
 		metav1.SetMetaDataAnnotation(pod, key, "true")
 	}

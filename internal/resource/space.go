@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	quotaFlag    = "--quota-backend-bytes="
-	logFilesFlag = "--max-wals="
-	// shortLogFiles replaces etcd's five files of 64 MB on volumes below smallVolume, where they take the room that the defragmentation of
+	quotaFlag   = "--quota-backend-bytes="
+	maxWALsFlag = "--max-wals="
+	// shortWALFiles replaces etcd's five files of 64 MB on volumes below smallVolume, where they take the room that the defragmentation of
 	// a full database needs. etcd never deletes a file that it needs for a restart.
-	shortLogFiles = 2
+	shortWALFiles = 2
 	smallVolume   = 4 << 30
 )
 
@@ -37,7 +37,7 @@ func withVolumeDefaults(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1al
 		options.QuotaBackendBytes = new(Quota(nil, volume))
 	}
 	if options.MaxWALs == nil && !volume.IsZero() && volume.Value() < smallVolume {
-		options.MaxWALs = new(int32(shortLogFiles))
+		options.MaxWALs = new(int32(shortWALFiles))
 	}
 	if options.SnapshotCount == nil && !volume.IsZero() {
 		options.SnapshotCount = new(fittingSnapshotCount(volume, &options))
@@ -45,16 +45,16 @@ func withVolumeDefaults(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1al
 	return &options
 }
 
-// HasShortLog reports whether the etcd of a Pod keeps few files of its write-ahead log.
-func HasShortLog(pod *corev1.Pod) bool {
-	n, err := strconv.Atoi(flagOf(pod, logFilesFlag))
-	return err == nil && n > 0 && n <= shortLogFiles
+// HasShortWAL reports whether the etcd of a Pod keeps few files of its write-ahead log.
+func HasShortWAL(pod *corev1.Pod) bool {
+	n, err := strconv.Atoi(flagOf(pod, maxWALsFlag))
+	return err == nil && n > 0 && n <= shortWALFiles
 }
 
-// GetsShortLog reports whether HasShortLog is true for the next Pod of m.
-func GetsShortLog(m *v1alpha2.EtcdMember) bool {
+// GetsShortWAL reports whether HasShortWAL is true for the next Pod of m.
+func GetsShortWAL(m *v1alpha2.EtcdMember) bool {
 	n := ptr.Deref(withVolumeDefaults(UsableSize(m), m.Spec.Options).MaxWALs, 0)
-	return n > 0 && n <= shortLogFiles
+	return n > 0 && n <= shortWALFiles
 }
 
 // QuotaOfPod returns the quota that the etcd of a Pod was started with. Without the flag, or with 0, it is etcd's

@@ -50,7 +50,7 @@ func IsUnstarted(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 
 // setFirstStart gives an unstarted member those settings of c that are fixed for all other members.
 func setFirstStart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
-	m.Spec.PeerURL = WantedPeerURLOf(c, m)
+	m.Spec.PeerURL = DesiredPeerURLOf(c, m)
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.InitialAuth = RootLoginOf(c)
 	if spec := RestoreOf(c); spec != nil && spec.Source != nil {

@@ -31,8 +31,8 @@ const (
 	volumeRecovery     = "recovery"
 	releaseFile        = "member"
 
-	// sharedReserve has to stay free on a volume with two members: two files of 64 MiB for the write-ahead log of each.
-	sharedReserve = 256 << 20
+	// sharedVolumeReserve has to stay free on a volume with two members: two files of 64 MiB for the write-ahead log of each.
+	sharedVolumeReserve = 256 << 20
 )
 
 // SuccessorPlan is what the Pod of a successor was created for. The Pod keeps it, and the EtcdMember is created from it.
@@ -85,7 +85,7 @@ func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 // SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it takes over, or nil.
 func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
 	ordinal := c.Status.Recovery.Successor.Ordinal
-	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, Bequest: shared})
+	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, ReusableVolume: shared})
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
 	m.Spec.ClusterToken = fmt.Sprintf("%s-%d", ClusterToken(c.Namespace, c.Name, c.UID), ordinal)
 	m.Spec.SignedTokens = memberTokens(successorTarget(c), m.Spec.ClusterToken)
@@ -120,7 +120,7 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 	reserve := 0
 	if m.Spec.Subdirectory != "" {
 		pod.Spec.Tolerations = append(slices.Clone(pod.Spec.Tolerations), tolerateCordon)
-		reserve = sharedReserve
+		reserve = sharedVolumeReserve
 	}
 
 	t, access := successorFetch(c, m, in)

@@ -45,9 +45,9 @@ func TrustName(cluster string, p Plane, hash string) string {
 	return fmt.Sprintf("%s-%s-trust-%s", cluster, p, hash)
 }
 
-// AuthorityName returns the name of the Secret with the operator's own CA for a plane. Each plane has its own CA, so
+// CASecretName returns the name of the Secret with the operator's own CA for a plane. Each plane has its own CA, so
 // that a client certificate does not allow its holder to join as a member.
-func AuthorityName(cluster string, p Plane) string {
+func CASecretName(cluster string, p Plane) string {
 	if p == ClientPlane {
 		return cluster + "-ca"
 	}
@@ -141,8 +141,8 @@ func StageOf(c *v1alpha2.EtcdCluster, p Plane) v1alpha2.TLSStage {
 	return cmp.Or(stage, v1alpha2.TLSPlain)
 }
 
-// WantedPeerURL returns the URL at which a new member of the cluster should listen for other members.
-func WantedPeerURL(c *v1alpha2.EtcdCluster, member string) string {
+// DesiredPeerURL returns the URL at which a new member of the cluster should listen for other members.
+func DesiredPeerURL(c *v1alpha2.EtcdCluster, member string) string {
 	return fmt.Sprintf("%s://%s:%d", scheme(peersListenSecured(c)), HostIn(c, member), PeerPort)
 }
 
@@ -152,8 +152,8 @@ func peersListenSecured(c *v1alpha2.EtcdCluster) bool {
 	return stage == v1alpha2.TLSSecured || stage == v1alpha2.TLSSelfSigned
 }
 
-// WantedPeerURLOf returns the URL at which m should listen for other members. Only its scheme ever changes, never its host and port.
-func WantedPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
+// DesiredPeerURLOf returns the URL at which m should listen for other members. Only its scheme ever changes, never its host and port.
+func DesiredPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 	return peerURLWith(m, peersListenSecured(c))
 }
 
@@ -161,7 +161,7 @@ func WantedPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) string {
 	hasCertificate := StageOf(c, PeerPlane) != v1alpha2.TLSPlain
 	if pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
-		return WantedPeerURLOf(c, m)
+		return DesiredPeerURLOf(c, m)
 	}
 	return peerURLWith(m, ListenedSecured(pvc))
 }

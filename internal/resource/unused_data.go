@@ -60,13 +60,13 @@ func SharedDirectory(ordinal int64) string {
 	return path.Join(subdirectory(ordinal), path.Base(DataDir))
 }
 
-// AwaitsHandOver reports whether m has to take over a volume that is still marked as that of an earlier member.
-func AwaitsHandOver(m *v1alpha2.EtcdMember, pvc metav1.Object) bool {
+// AwaitsReassignment reports whether m has to take over a volume that is still marked as that of an earlier member.
+func AwaitsReassignment(m *v1alpha2.EtcdMember, pvc metav1.Object) bool {
 	return m.Spec.Subdirectory != "" && IsAside(pvc) && pvc.GetLabels()[v1alpha2.LabelMember] != m.Name
 }
 
-// HandOver gives m a volume that was set aside. The data on it stays, and is recorded as unused.
-func HandOver(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
+// ReassignPVC gives m a volume that was set aside. The data on it stays, and is recorded as unused.
+func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	SetUnusedData(pvc, append(UnusedDataOf(pvc), setAsideData(pvc)))
 	delete(pvc.Labels, v1alpha2.LabelSetAside)
 	for _, key := range []string{

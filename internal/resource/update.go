@@ -103,7 +103,7 @@ func HasOldMemberList(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 func etcdFlagsOf(pod *corev1.Pod) []string {
 	return slices.DeleteFunc(slices.Clone(etcdCommand(pod)), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
-		return slices.Contains([]string{"--initial-cluster-state=", quotaFlag, logFilesFlag, snapshotCountFlag}, name+"=")
+		return slices.Contains([]string{"--initial-cluster-state=", quotaFlag, maxWALsFlag, snapshotCountFlag}, name+"=")
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // VolumeSize holds three sizes of a member's volume: the size in the spec, the request of the PVC, and the actual capacity.
-type VolumeSize struct{ Wanted, Asked, Has resource.Quantity }
+type VolumeSize struct{ Desired, Requested, Capacity resource.Quantity }
 
 // SizeOf compares a PVC with the wanted size. The result is empty if there is no bound volume, or if its size is
 // unknown.
@@ -24,15 +24,15 @@ func SizeOf(pvc *corev1.PersistentVolumeClaim, wanted resource.Quantity) VolumeS
 	if !known {
 		return VolumeSize{}
 	}
-	return VolumeSize{Wanted: wanted, Asked: pvc.Spec.Resources.Requests[corev1.ResourceStorage], Has: has}
+	return VolumeSize{Desired: wanted, Requested: pvc.Spec.Resources.Requests[corev1.ResourceStorage], Capacity: has}
 }
 
-// Short reports whether a volume is smaller than wanted.
-func (s VolumeSize) Short() bool { return s.Has.Cmp(s.Wanted) < 0 }
+// IsTooSmall reports whether a volume is smaller than wanted.
+func (s VolumeSize) IsTooSmall() bool { return s.Capacity.Cmp(s.Desired) < 0 }
 
-// Unasked reports whether the volume is too small and its PVC does not request the wanted size. The PVC may also request too
+// NeedsRequest reports whether the volume is too small and its PVC does not request the wanted size. The PVC may also request too
 // much: users lower the wanted size if the storage cannot provide an earlier one.
-func (s VolumeSize) Unasked() bool { return s.Short() && s.Asked.Cmp(s.Wanted) != 0 }
+func (s VolumeSize) NeedsRequest() bool { return s.IsTooSmall() && s.Requested.Cmp(s.Desired) != 0 }
 
 // Expand makes a PVC request the size that m asks for.
 func Expand(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {

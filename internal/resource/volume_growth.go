@@ -69,13 +69,13 @@ func Growth(requested, reached int64) *v1alpha2.VolumeGrowth {
 	}
 }
 
-// LongestLog returns the bytes that the write-ahead log of a Pod's etcd takes with the largest writes, or 0 without a Pod.
-func LongestLog(pod *corev1.Pod) int64 {
+// MaxWALBytes returns the bytes that the write-ahead log of a Pod's etcd takes with the largest writes, or 0 without a Pod.
+func MaxWALBytes(pod *corev1.Pod) int64 {
 	const fileBytes, beyondAnyVolume = 64 << 20, 1 << 60
 	limits := LogLimitsOf(pod)
 	if limits.EntryBytes == 0 {
 		return 0
 	}
-	files, _ := strconv.ParseInt(flagOf(pod, logFilesFlag), 10, 32) // 0 without the flag
-	return max(min(limits.OnVolume, beyondAnyVolume/limits.EntryBytes)*limits.EntryBytes+logOverhead, (files+1)*fileBytes)
+	files, _ := strconv.ParseInt(flagOf(pod, maxWALsFlag), 10, 32) // 0 without the flag
+	return max(min(limits.OnVolume, beyondAnyVolume/limits.EntryBytes)*limits.EntryBytes+walOverhead, (files+1)*fileBytes)
 }

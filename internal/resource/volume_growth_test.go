@@ -39,11 +39,11 @@ func TestLongestLogFollowsTheOptions(t *testing.T) {
 	for want, o := range map[int64]v1alpha2.EtcdOptions{
 		1692 << 20:          {SnapshotCount: new(int64(1000))},
 		6400 << 20:          {MaxWALs: new(int32(99))},
-		1<<60 + logOverhead: {SnapshotCount: new(int64(math.MaxInt64)), MaxRequestBytes: new(int64(1 << 20))},
+		1<<60 + walOverhead: {SnapshotCount: new(int64(math.MaxInt64)), MaxRequestBytes: new(int64(1 << 20))},
 	} {
 		c := grownCluster()
 		c.Spec.Options = &o
-		if got := LongestLog(Pod(Member(c, MemberIntent{}), PodIntent{})); got != want {
+		if got := MaxWALBytes(Pod(Member(c, MemberIntent{}), PodIntent{})); got != want {
 			t.Errorf("got %d bytes, want %d", got, want)
 		}
 	}

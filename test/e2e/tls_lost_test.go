@@ -42,7 +42,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 	d.Expect(bed.CutPeers(d.ctx, d.pod(victim))).To(gomega.Succeed())
 	d.Expect(testbed.DeleteByHand(d.ctx, d.claim(victim))).To(gomega.Succeed())
 	d.await("the victim has left the Service", func() { d.Expect(d.serviceAddresses()).To(gomega.HaveLen(2)) })
-	d.loseSecrets(resource.AuthorityName(d.name, resource.ClientPlane), resource.OperatorClientName(d.name))
+	d.loseSecrets(resource.CASecretName(d.name, resource.ClientPlane), resource.OperatorClientName(d.name))
 	d.scaleOperator(2)
 
 	d.awaitNotReady("CertificateRefused", "delete the Pod "+victim+", set replicas to 0")
@@ -71,7 +71,7 @@ func TestCrashingVersionIsRolledBackAfterThePeerCAIsLost(t *testing.T) {
 		}
 		w.Expect(victim).NotTo(gomega.BeEmpty())
 	})
-	w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
+	w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane), resource.LeafName(victim, resource.PeerPlane))
 	w.awaitRolledBack(v1alpha2.FailureCrashing) // the new CA comes first, so another member may try the version again
 	w.awaitAcks(w.load, 20)
 	w.stopAndVerify(w.load)
@@ -104,10 +104,10 @@ func TestDeletedEtcdMembersReturnWhilePeerTLSChanges(t *testing.T) {
 	w.await("TLS is off", func() { w.Expect(w.get().Status.TLS).To(gomega.BeNil()) })
 	w.awaitAdopted(before, w.loseMembersWith(3, func() { w.change(peerTLS) }))
 	w.awaitTLSStages(v1alpha2.TLSPlain, v1alpha2.TLSSecured)
-	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane)) }))
+	w.awaitAdopted(before, w.loseMembersWith(2, func() { w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane)) }))
 	w.awaitAdopted(before, w.loseMembersWith(3, func() {
 		w.change(noTLS)
-		w.loseSecrets(resource.AuthorityName(w.name, resource.PeerPlane))
+		w.loseSecrets(resource.CASecretName(w.name, resource.PeerPlane))
 		for _, m := range w.members() {
 			w.loseSecrets(resource.LeafName(m.Name, resource.PeerPlane))
 		}

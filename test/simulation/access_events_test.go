@@ -54,7 +54,7 @@ func (h *history) deleteUserSecret(*v1alpha2.EtcdMember) {
 // deleteOperatorSecret deletes one of the Secrets that the operator creates.
 func (h *history) deleteOperatorSecret(*v1alpha2.EtcdMember) {
 	names := []string{
-		resource.AuthorityName(demo.Name, resource.ClientPlane), resource.AuthorityName(demo.Name, resource.PeerPlane),
+		resource.CASecretName(demo.Name, resource.ClientPlane), resource.CASecretName(demo.Name, resource.PeerPlane),
 		resource.OperatorClientName(demo.Name),
 	}
 	for _, m := range h.members() {
@@ -65,7 +65,7 @@ func (h *history) deleteOperatorSecret(*v1alpha2.EtcdMember) {
 
 // loseSecret spares the CAs of members in memory. They cannot restart to trust a new one, so a person has to restore the Secret.
 func (h *history) loseSecret(name string) {
-	if h.inMemory && slices.ContainsFunc(planes, func(p resource.Plane) bool { return name == resource.AuthorityName(demo.Name, p) }) {
+	if h.inMemory && slices.ContainsFunc(planes, func(p resource.Plane) bool { return name == resource.CASecretName(demo.Name, p) }) {
 		return
 	}
 	h.logf("Secret %s is deleted; it existed: %t", name, h.secret(name) != nil)
@@ -91,7 +91,7 @@ func hasOwnCertificate(tls *v1alpha2.EtcdClusterTLS) bool {
 }
 
 func (h *history) rotateCA(*v1alpha2.EtcdMember) {
-	h.loseSecret(resource.AuthorityName(demo.Name, oneOf(h.rng, planes...)))
+	h.loseSecret(resource.CASecretName(demo.Name, oneOf(h.rng, planes...)))
 }
 
 func (h *history) rotateKey(*v1alpha2.EtcdMember) {

@@ -20,7 +20,7 @@ import (
 
 func TestVotersLoseTheirEtcdMembersWhileTLSChanges(t *testing.T) {
 	loseCA := func(p resource.Plane) func(*randomHistory) {
-		return func(r *randomHistory) { r.loseSecret(resource.AuthorityName(demo.Name, p)) }
+		return func(r *randomHistory) { r.loseSecret(resource.CASecretName(demo.Name, p)) }
 	}
 	askFor := func(tls *v1alpha2.EtcdClusterTLS) func(*randomHistory) {
 		return func(r *randomHistory) { r.changeSpec(accessOf(clusterSpec{TLS: tls})) }
@@ -67,8 +67,8 @@ func TestVotersLoseTheirEtcdMembersAndSecrets(t *testing.T) {
 			urls := r.deleteEtcdMembers(3)
 			r.loseCertificatesOf(urls)
 			if c.withCAs {
-				r.loseSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
-				r.loseSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+				r.loseSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
+				r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 			}
 			r.requireLateReturnAt(urls)
 			r.awaitSpec()

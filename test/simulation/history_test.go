@@ -150,7 +150,7 @@ func (h *history) keepsData(m string) bool {
 // 0.5 at once, so the Pod may stop at any time.
 func (h *history) isBeingDeleted(m string) bool {
 	return slices.ContainsFunc(h.members(), func(o v1alpha2.EtcdMember) bool {
-		return o.Name == m && resource.AwaitsRelease(&o) && !resource.IsInherited(&o) && !resource.AwaitsRemoval(&o)
+		return o.Name == m && resource.HasPendingLegacyFinalizer(&o) && !resource.IsInherited(&o) && !resource.AwaitsRemoval(&o)
 	})
 }
 

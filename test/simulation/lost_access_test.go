@@ -26,7 +26,7 @@ func TestOperatorRegainsAccessToReplaceALostVoter(t *testing.T) {
 				r := newRandomHistory(t, 1, features.Set{features.New, features.TLS, with})
 				r.begin(features.New, 3, nil)
 				r.within(time.Minute, never)
-				r.loseSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+				r.loseSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
 				r.loseSecret(resource.OperatorClientName(demo.Name))
 				lose(r.history, r.memberNamed(r.follower()))
 				r.within(time.Minute, never)
@@ -44,7 +44,7 @@ func TestCrashingMemberIsRolledBackWithoutItsCertificateAndCA(t *testing.T) {
 	r.crashVersion(nil)
 	r.expectWithin(repairBound, "a member crashes", func() bool { return r.countAtVersion(crashingVersion) == 1 })
 	r.runTurns(20)
-	r.loseSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	r.loseSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 	r.runTurns(60)
 	for name, serves := range r.servingVoters() {
 		if !serves {

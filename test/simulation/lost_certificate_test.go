@@ -20,7 +20,7 @@ func TestMemberGetsANewCertificateWhileTheCAChanges(t *testing.T) {
 				t.Parallel()
 				w := newWorld(t, uint64(turns))
 				u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-				u.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+				u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 				w.runTurns(turns)
 				u.deleteSecret(resource.LeafName(w.members()[member].Name, resource.PeerPlane))
 				w.runTurns(30)
@@ -59,7 +59,7 @@ func TestLostCertificatesDoNotSpreadABrokenVersion(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, uint64(seed))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-			u.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+			u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 			for _, m := range w.members() {
 				u.deleteSecret(resource.LeafName(m.Name, resource.PeerPlane))
 			}
@@ -84,7 +84,7 @@ func TestMemberJoinsWhileADeletedCAIsReplaced(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, uint64(turns))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}})
-			u.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+			u.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 			w.runTurns(turns)
 			w.scale(4)
 			w.waitFor("all members use TLS again", w.readyWithTLS)
@@ -101,7 +101,7 @@ func TestTLSIsTurnedOffWithoutTheCertificateOfTheOperator(t *testing.T) {
 			w := newWorld(t, uint64(turns))
 			u := w.createWithTLS(&v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}})
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.TLS = nil })
-			u.deleteSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+			u.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
 			w.runTurns(turns)
 			u.deleteSecret(resource.OperatorClientName(demo.Name))
 			w.waitFor("no member uses TLS", func() bool { return w.ready() && w.cluster().Status.TLS == nil })
@@ -138,7 +138,7 @@ func TestLostMemberIsReplacedAlthoughTheCAWentWithPeerTLS(t *testing.T) {
 	x.startThree(autoTLS)
 	x.loseVolumeOf(x.follower())
 	x.change(func(s *clusterSpec) { s.TLS.Peer = nil })
-	x.user.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	x.user.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 	x.expectWithin(repairBound, "TLS is off among three members", func() bool {
 		return x.ready() && x.threeServe() && x.status().TLS.Peer == nil
 	})

@@ -76,7 +76,7 @@ func TestMembersInMemoryServeWithoutTheirSecrets(t *testing.T) {
 		s.TLS = &v1alpha2.EtcdClusterTLS{Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}}}
 	})
 	w.waitFor("all members use TLS", w.readyWithTLS)
-	u, ca := newUser(w), w.secret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	u, ca := newUser(w), w.secret(resource.CASecretName(demo.Name, resource.PeerPlane))
 	u.deleteSecret(ca.Name)
 	for _, m := range w.members() {
 		u.deleteSecret(resource.LeafName(m.Name, resource.PeerPlane))

@@ -96,7 +96,7 @@ func TestChangeOfTheCAGoesOnAfterALackOfMemory(t *testing.T) {
 	x := newSequence(t, networkDisks)
 	x.allowTLS()
 	x.startThree(autoscaled, autoTLS)
-	x.user.deleteSecret(resource.AuthorityName(demo.Name, resource.PeerPlane))
+	x.user.deleteSecret(resource.CASecretName(demo.Name, resource.PeerPlane))
 	x.runTurns(15)
 	x.runOutOfMemory(1)
 	x.sizes.recommend("InPlaceOrRecreate", "1Gi")

@@ -36,7 +36,7 @@ func TestRecoveryEndsAlthoughACAIsLostWithTheQuorum(t *testing.T) {
 			x.allowTLS()
 			x.startThree(autoTLS)
 			acked := x.loseMajority()
-			x.user.deleteSecret(resource.AuthorityName(demo.Name, plane))
+			x.user.deleteSecret(resource.CASecretName(demo.Name, plane))
 			x.recoverWith(acked)
 			x.expectWithin(repairBound, "the cluster is ready", func() bool { return x.ready() && x.isSettled() })
 		})

@@ -73,7 +73,7 @@ func TestSpareDelaysNoNewCAAndNoNewKey(t *testing.T) {
 				w.waitFor("all is well", func() bool { return w.readyWithTLS() && w.hasReadySpare() == hasNode })
 			}
 			settle()
-			u.deleteSecret(resource.AuthorityName(demo.Name, resource.ClientPlane))
+			u.deleteSecret(resource.CASecretName(demo.Name, resource.ClientPlane))
 			settle()
 			w.change(func(s *v1alpha2.EtcdClusterSpec) { s.Auth.SignedTokens.KeyVersion++ })
 			settle()

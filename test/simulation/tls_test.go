@@ -228,7 +228,7 @@ func (k *tlsState) findRejections() (rejections []string) {
 	}
 	for pair := range k.cutPairs {
 		for _, url := range pair {
-			if k.deleted[resource.AuthorityName(demo.Name, resource.PeerPlane)] && k.isLearner(url) {
+			if k.deleted[resource.CASecretName(demo.Name, resource.PeerPlane)] && k.isLearner(url) {
 				k.deleted[peerSecret(url)] = true // its certificate is from the new CA, which the others trust only after a restart
 			}
 		}
@@ -257,7 +257,7 @@ func (k *tlsState) isPresented(name string) bool {
 	switch {
 	case secret == nil:
 		return false
-	case name == resource.AuthorityName(demo.Name, resource.PeerPlane):
+	case name == resource.CASecretName(demo.Name, resource.PeerPlane):
 		return false
 	case secret.Labels[v1alpha2.LabelMember] == "":
 		return true

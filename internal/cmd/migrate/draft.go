@@ -226,7 +226,7 @@ func (d *draft) checkCreation(ctx context.Context, r reader) {
 	d.checkName(ctx, r, "PodDisruptionBudget", resource.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
 	d.checkName(ctx, r, "ConfigMap", resource.ConnectionName(c.Name), &corev1.ConfigMap{})
 	for _, plane := range autoPlanes(c) {
-		d.checkName(ctx, r, "Secret", resource.AuthorityName(c.Name, plane), &corev1.Secret{})
+		d.checkName(ctx, r, "Secret", resource.CASecretName(c.Name, plane), &corev1.Secret{})
 	}
 	d.checkSecrets(ctx, r)
 	if err := r.Create(ctx, c.DeepCopy(), client.DryRunAll); err != nil {

@@ -188,7 +188,7 @@ func (j *joining) checkOwnSource(ctx context.Context) {
 // checkSameMembers fails if etcd has an old member that the record lacks. It would never stop. And a member with a new peer URL would
 // seem removed, and be stopped without permission.
 func (j *joining) checkSameMembers() error {
-	for _, status := range resource.ListedOutside(j.cluster) {
+	for _, status := range resource.ListedExternalMembers(j.cluster) {
 		if !slices.ContainsFunc(j.record.Members, func(m retiree) bool { return m.is(status) }) {
 			return fmt.Errorf("etcd had no member at %s when the join began: go back with %s, and begin again", status.PeerURL,
 				j.commandWith("--undo"))
@@ -224,7 +224,7 @@ func (j *joining) recheckGuards(ctx context.Context) (err error) {
 
 // checkOldServe refuses to leave the stage Learn while an old member is down. New voters would raise the quorum.
 func (j *joining) checkOldServe() {
-	for _, m := range resource.ListedOutside(j.cluster) {
+	for _, m := range resource.ListedExternalMembers(j.cluster) {
 		if !m.Healthy {
 			j.refuse(`the old member %s does not serve: start it again, or go back with %s`, m.Name, j.commandWith("--undo"))
 		}

@@ -84,7 +84,7 @@ func (w *joinWorld) takeServiceBack() {
 }
 
 func (w *joinWorld) isAstray() bool {
-	return resource.IsAstray(stored(w, "shop", "main", &v1alpha2.EtcdCluster{}), w.oldService())
+	return resource.IsMisrouted(stored(w, "shop", "main", &v1alpha2.EtcdCluster{}), w.oldService())
 }
 
 func (w *joinWorld) scaleOld(replicas int32) {

@@ -53,7 +53,7 @@ func (j *joining) findUnserved(ctx context.Context) (string, error) {
 		if j.changesNamespace() {
 			withEndpoints = client.ObjectKeyFromObject(j.addressHolder(i))
 		}
-		if isServed, err := j.hasNewEndpoints(ctx, withEndpoints); err != nil || !isServed || resource.IsAstray(j.cluster, service) {
+		if isServed, err := j.hasNewEndpoints(ctx, withEndpoints); err != nil || !isServed || resource.IsMisrouted(j.cluster, service) {
 			return s.Name, err
 		}
 	}
@@ -176,7 +176,7 @@ func (j *joining) reopen(ctx context.Context, args []string) error {
 		return err
 	}
 	join := &v1alpha2.JoinSpec{ClusterID: j.cluster.Status.ClusterID, Stage: stage}
-	for _, m := range resource.ListedOutside(j.cluster) {
+	for _, m := range resource.ListedExternalMembers(j.cluster) {
 		if m.ClientURL != "" {
 			join.Endpoints = append(join.Endpoints, m.ClientURL)
 		}

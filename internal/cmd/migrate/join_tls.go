@@ -284,7 +284,7 @@ func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret 
 func (j *joining) checkCopy(plane resource.Plane) {
 	p := j.old.planes[plane]
 	ca := p.authority.Certificate()
-	j.note("Secret %s gets the old CA, with the key in %s", resource.AuthorityName(j.cluster.Name, plane), p.keyFrom)
+	j.note("Secret %s gets the old CA, with the key in %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)
 	switch end := pki.LastRenewal(ca); {
 	case j.now().Add(authorityMargin).After(end):
 		j.refuse("the CA for %s connections is so old that the operator would replace it during the move: %s", plane, otherIssuer)
@@ -305,7 +305,7 @@ func (j *joining) addAuthorities() (err error) {
 		if p.authority == nil {
 			continue // the old members use no TLS there
 		}
-		secret := resource.CertificateSecret(j.cluster, resource.AuthorityName(j.cluster.Name, plane), "")
+		secret := resource.CertificateSecret(j.cluster, resource.CASecretName(j.cluster.Name, plane), "")
 		if secret.Data, err = p.authority.Data(pki.NewBundle(p.authority.Certificate())); err != nil {
 			return err
 		}

@@ -80,7 +80,7 @@ func TestExecPassesItsInputOnlyIfEtcdctlReadsIt(t *testing.T) {
 func TestShellRunsEachLineOfAFile(t *testing.T) {
 	s, _, objects := securedState(t, false)
 	s.Cluster.Spec.Auth, s.Cluster.Status.AuthEnabled = &v1alpha2.AuthSpec{Enabled: true}, true
-	objects = append(objects, resource.RootSecret(s.Cluster, resource.Root{Kept: true, Password: "swordfish"}))
+	objects = append(objects, resource.RootSecret(s.Cluster, resource.Root{Managed: true, Password: "swordfish"}))
 	e := &etcdctl{}
 	out, err := testEnv{
 		state: s, objects: objects, dialer: loginDialer{stateDialer{State: s}, "swordfish"}, attach: e.attach,

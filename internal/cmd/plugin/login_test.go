@@ -53,7 +53,7 @@ func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
 			s.Cluster.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true}
 			s.Cluster.Status.AuthEnabled = true
 			objects = append(objects, client.Object(resource.RootSecret(s.Cluster, resource.Root{
-				Kept: true, Password: "first", Next: "second",
+				Managed: true, Password: "first", Next: "second",
 			})))
 			out, err := testEnv{
 				state: s, objects: objects, forbidden: c.forbidden, dialer: loginDialer{stateDialer{State: s}, c.password},

@@ -50,7 +50,7 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 	secret := resource.RootSecret(s.cluster, root)
 	switch {
 	case s.isSecretLeftBehind():
-		resource.TakeOver(secret, s.secret)
+		resource.PrepareOverwrite(secret, s.secret)
 		if err := r.Client.Update(ctx, secret); err != nil {
 			return fmt.Errorf("replace Secret %s: %w", secret.Name, err)
 		}
@@ -69,10 +69,10 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 func (r *Reconciler) writeRecord(ctx context.Context, s *authState, record auth.Record) error {
 	root := s.root
 	var digest string
-	digest, root.Kept = record.Users[resource.RootUser]
+	digest, root.Managed = record.Users[resource.RootUser]
 	root.Password = s.passwords[digest].Reveal()
 	root.Next = s.passwords[record.Next].Reveal()
-	if root.Kept != s.root.Kept || root.Password != s.root.Password || root.Next != s.root.Next {
+	if root.Managed != s.root.Managed || root.Password != s.root.Password || root.Next != s.root.Next {
 		if err := r.writeSecret(ctx, s, root); err != nil {
 			return err
 		}

@@ -78,7 +78,7 @@ func (s *authState) planRecord() auth.Record {
 			record.Users[u.Name] = u.PasswordDigest
 		}
 	}
-	if s.root.Kept {
+	if s.root.Managed {
 		record.Users[resource.RootUser] = s.passwordDigest(s.root.Password)
 	}
 	return record

@@ -83,7 +83,7 @@ func TestClientsNeedCertificatesUntilTheOperatorHasAPassword(t *testing.T) {
 	})
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonChangingTransport, "until the operator has a password of root")
-	kubetest.Must(t, w.store.Create(t.Context(), resource.RootSecret(w.cluster(), resource.Root{Kept: true, Password: "p"})))
+	kubetest.Must(t, w.store.Create(t.Context(), resource.RootSecret(w.cluster(), resource.Root{Managed: true, Password: "p"})))
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 }

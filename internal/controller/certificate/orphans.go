@@ -15,7 +15,7 @@ import (
 // readOrphans finds out whether members of a previous cluster with this name still serve. A copy from a backup has no such members.
 func (s *clusterState) readOrphans(ctx context.Context, from client.Reader) error {
 	c := s.cluster
-	if resource.HasBegun(c) {
+	if resource.HasBootstrapStarted(c) {
 		return nil
 	}
 	var pods corev1.PodList

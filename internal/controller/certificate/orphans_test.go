@@ -56,7 +56,7 @@ func TestCopyGetsItsOwnCA(t *testing.T) {
 	t.Parallel()
 	w := newClusterWithApplication(t, autoTLS(90*day, 900*day))
 	before := w.secret("demo-ca").Data
-	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.Identify(o, "original") })
+	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.RecordUID(o, "original") })
 	w.mayReject = true
 	w.createAgain()
 	if equalData(before, w.secret("demo-ca").Data) {
@@ -85,7 +85,7 @@ func TestMembersOrphanedDuringACARotationKeepTheirClients(t *testing.T) {
 		t.Error("the new cluster has no certificates")
 	}
 
-	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.Identify(o, "gone") })
+	w.changeAll(&corev1.PodList{}, func(o client.Object) { resource.RecordUID(o, "gone") })
 	w.settle()
 	if equalData(application, w.secret("shop").Data) {
 		t.Error("without orphans, the application still has a certificate of the old CA")

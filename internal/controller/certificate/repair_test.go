@@ -355,7 +355,7 @@ func TestSecretOfAnotherClusterIsANameConflict(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, autoTLS(90*day, 900*day))
 	other := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: demo.Namespace, Name: "demo-peer", UID: "u2"}}
-	secret := resource.CertificateSecret(other, resource.AuthorityName(other.Name, resource.ClientPlane), "")
+	secret := resource.CertificateSecret(other, resource.CASecretName(other.Name, resource.ClientPlane), "")
 	kubetest.Must(t, w.store.Create(t.Context(), secret))
 	for range 20 {
 		_, _ = w.pass()

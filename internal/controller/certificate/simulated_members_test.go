@@ -112,7 +112,7 @@ func (w *world) restartOutdated() (restarted bool) {
 	together := c.Status.TLS != nil && c.Status.TLS.Peer != nil && c.Status.TLS.Peer.AtOnce
 	for _, name := range slices.Sorted(maps.Keys(w.running)) {
 		m := w.memberNamed(name)
-		wanted := resource.WantedPeerURL(c, name)
+		wanted := resource.DesiredPeerURL(c, name)
 		if d := resource.Differences(c, m, false); len(d.Restart) == 0 && wanted == m.Spec.PeerURL {
 			continue
 		}

@@ -42,7 +42,7 @@ type offer struct {
 // until all members use the new source: for members that join, and for certificates that expire.
 func (r *Reconciler) sourceFor(p *plane) certificateSource {
 	s := r.specSource(p)
-	if secret := p.secrets[resource.AuthorityName(p.cluster.Name, p.kind)]; secret != nil && !s.issues {
+	if secret := p.secrets[resource.CASecretName(p.cluster.Name, p.kind)]; secret != nil && !s.issues {
 		for _, ca := range parseAuthorities(secret) {
 			p.knownCAs = p.knownCAs.With(pki.NewBundle(ca.Certificate()))
 			s.addOffers(p, ca, v1alpha2.AutoCertificates{})
@@ -74,7 +74,7 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 // formerSource returns the source for a plane on which the spec no longer enables TLS, while members still use it. A CA of the operator
 // continues to issue. The spec no longer names any other source, so members keep the certificates that they have.
 func (r *Reconciler) formerSource(p *plane) certificateSource {
-	if p.secrets[resource.AuthorityName(p.cluster.Name, p.kind)] == nil && !p.missesDeletedAuthority() {
+	if p.secrets[resource.CASecretName(p.cluster.Name, p.kind)] == nil && !p.missesDeletedAuthority() {
 		return certificateSource{}
 	}
 	return r.autoSource(p, v1alpha2.AutoCertificates{})

@@ -43,7 +43,7 @@ type authorities struct {
 // pass creates a new CA.
 func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) certificateSource {
 	s := certificateSource{issues: true}
-	name := resource.AuthorityName(p.cluster.Name, p.kind)
+	name := resource.CASecretName(p.cluster.Name, p.kind)
 	secret := p.secrets[name]
 	if secret == nil {
 		s.firstStep = p.createAuthority(nil, durations)
@@ -99,7 +99,7 @@ func (a *authorities) isReplacementDue(p *plane) bool {
 
 // createAuthority returns the step that creates the CA, or replaces the one in before. A replaced CA stays in the Secret while it is valid.
 func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCertificates) *step {
-	name := resource.AuthorityName(p.cluster.Name, p.kind)
+	name := resource.CASecretName(p.cluster.Name, p.kind)
 	description := "create CA in Secret " + name
 	if before != nil {
 		description = fmt.Sprintf("replace CA %s in Secret %s", pki.Fingerprint(before.current.Certificate()), name)

@@ -305,7 +305,7 @@ func (p *plane) isUnneeded(name string) bool {
 		return !needed && !p.isMounted(holder)
 	case name == resource.OperatorClientName(p.cluster.Name) && p.kind == resource.ClientPlane:
 		return p.operatorSecret() == "" && !p.membersRequireCertificates()
-	case name == resource.AuthorityName(p.cluster.Name, p.kind):
+	case name == resource.CASecretName(p.cluster.Name, p.kind):
 		return !p.wanted || !p.source.issues && p.isSettled() && len(p.source.problems) == 0
 	}
 	return false
@@ -365,7 +365,7 @@ func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 		}
 		labels, cluster := existing.GetLabels(), o.GetLabels()[v1alpha2.LabelCluster]
 		if resource.IsLeftBehind(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
-			resource.TakeOver(o, existing)
+			resource.PrepareOverwrite(o, existing)
 			return r.update(ctx, o)
 		}
 		ofPrevious := labels[v1alpha2.LabelClusterUID] != "" && labels[v1alpha2.LabelCluster] == cluster

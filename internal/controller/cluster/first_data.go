@@ -17,7 +17,7 @@ import (
 
 // checkFirstDataIsKept fails if an older CRD would prune the choice from the status. The cluster would then start with other data, or none.
 func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdCluster) error {
-	chosen := resource.FirstDataOf(c)
+	chosen := resource.InitialDataOf(c)
 	if chosen == nil || (chosen.Restore == nil && resource.BootstrapOf(c) == nil) {
 		return nil
 	}

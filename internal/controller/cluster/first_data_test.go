@@ -35,7 +35,7 @@ func newOrphans() *orphans {
 		object.SetOwnerReferences(nil)
 	}
 	from := &v1alpha2.RestoreSpec{Volumes: &[]string{resource.PVCNameOf(o.member)}}
-	o.cluster.Annotations = map[string]string{v1alpha2.AnnotationStartWith: resource.FirstDataRequest(o.cluster, from, "")}
+	o.cluster.Annotations = map[string]string{v1alpha2.AnnotationStartWith: resource.InitialDataRequest(o.cluster, from, "")}
 	return o
 }
 

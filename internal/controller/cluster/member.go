@@ -35,7 +35,7 @@ func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, 
 	}
 	peers := make([]resource.Peer, len(s.Cluster.Status.InitialMembers))
 	for i, member := range s.Cluster.Status.InitialMembers {
-		peers[i] = resource.Peer{Name: member, URL: resource.WantedPeerURL(s.Cluster, member)}
+		peers[i] = resource.Peer{Name: member, URL: resource.DesiredPeerURL(s.Cluster, member)}
 	}
 	intent.InitialCluster = resource.InitialCluster(peers...)
 	for n := s.Cluster.Status.LastOrdinal; n > 0; n-- {

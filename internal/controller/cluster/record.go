@@ -36,7 +36,7 @@ func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, obse
 		return
 	}
 	marked := c.DeepCopy()
-	resource.Identify(marked, c.UID)
+	resource.RecordUID(marked, c.UID)
 	if err := kube.Patch(ctx, r.Client, c, marked); err != nil {
 		log.FromContext(ctx).Info("cannot annotate the EtcdCluster with its UID yet", "error", err)
 		return
@@ -50,7 +50,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		return err
 	}
 	r.warnUnusedVolumes(s)
-	chosen := resource.FirstDataOf(s.Cluster)
+	chosen := resource.InitialDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.InitialMembers = nil // a standby in memory has had one before
 		for range count {

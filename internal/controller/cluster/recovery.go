@@ -91,7 +91,7 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 			pinPoint(recovery, point)
 		}
 		// The recovery may still need these, and no longer needs the spec.
-		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConsent(s.Cluster)
+		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConfirmation(s.Cluster)
 	})
 }
 

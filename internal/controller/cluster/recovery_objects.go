@@ -95,12 +95,12 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 
 // checkStoreAccess returns an error if the objects for fetching the snapshot of m are missing or incomplete.
 func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMember) error {
-	for _, o := range resource.StoreNeeds(m) {
+	for _, o := range resource.RestoreDependencies(m) {
 		if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return fmt.Errorf("get access to the snapshot: %w", err)
 		}
-		if secret, is := o.(*corev1.Secret); is && len(resource.StoreLacks(m, secret)) > 0 {
-			return fmt.Errorf("read %s: %w: %s", secret.Name, errIncompleteSecret, strings.Join(resource.StoreLacks(m, secret), ", "))
+		if secret, is := o.(*corev1.Secret); is && len(resource.MissingStoreKeys(m, secret)) > 0 {
+			return fmt.Errorf("read %s: %w: %s", secret.Name, errIncompleteSecret, strings.Join(resource.MissingStoreKeys(m, secret), ", "))
 		}
 	}
 	return nil

@@ -118,7 +118,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir:
-		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed), Bequest: s.FindPVC(step.Volume)}
+		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed), ReusableVolume: s.FindPVC(step.Volume)}
 		return r.createMember(ctx, s, observed, heir)
 	case plan.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.CleanupPod(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
@@ -132,7 +132,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.ConvertMember:
 		return r.convertMember(ctx, s, s.Find(step.Name))
 	case plan.ReleaseMember:
-		return r.patchMember(ctx, s.Find(step.Name).Object, resource.Release)
+		return r.patchMember(ctx, s.Find(step.Name).Object, resource.RemoveLegacyFinalizer)
 	case plan.RecordMember:
 		return r.recordMember(ctx, s.Find(step.Member.Name), step)
 	case plan.GrantEmptyStart:
@@ -156,7 +156,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.ReturnClients:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.WithoutClients = nil })
 	case plan.FreeClients:
-		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.FreeClients(m, step.Times, r.Now()) })
+		return r.patchMember(ctx, s.Find(step.Name).Object, func(m *v1alpha2.EtcdMember) { resource.RestartForClients(m, step.Times, r.Now()) })
 	case plan.KeepPod:
 		return r.changeSpec(ctx, s, step.Name, func(spec *v1alpha2.EtcdMemberSpec) { spec.ClientsFreed.Withdrawn = true })
 	case plan.ExpandVolumeOf:

@@ -93,7 +93,7 @@ func findLeftovers(ctx context.Context, from client.Reader, key client.ObjectKey
 		return nil, false, err
 	}
 	inUse = slices.ContainsFunc(all, func(o client.Object) bool { return resource.IsPreviousMember(o, c) })
-	return slices.DeleteFunc(all, func(o client.Object) bool { return !resource.LeadsToOriginal(o, c) }), inUse, nil
+	return slices.DeleteFunc(all, func(o client.Object) bool { return !resource.RefersToOriginal(o, c) }), inUse, nil
 }
 
 func readObjects(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (all []client.Object, err error) {

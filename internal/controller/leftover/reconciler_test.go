@@ -34,7 +34,7 @@ func objectsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]client.Object {
 	}
 	for _, o := range all {
 		o.SetOwnerReferences(nil)
-		resource.Identify(o, "original")
+		resource.RecordUID(o, "original")
 	}
 	return all
 }
@@ -61,7 +61,7 @@ func TestOnlyWhatLeadsToTheOriginalIsDeleted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", UID: "original"}}
 			all := objectsOf(t, c)
-			resource.Identify(c, c.UID)
+			resource.RecordUID(c, c.UID)
 			c.UID = "copy"
 			test.change(c, all)
 			builder := kubetest.NewClientBuilder().WithObjects(c)

@@ -26,7 +26,7 @@ func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
 		}
 		b.Awaits = repair
 		b.Debugged = len(s.pod.Spec.EphemeralContainers) > 0
-		b.VolumeGrown = meta.IsStatusConditionTrue(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding) && !s.volumeSize().Short()
+		b.VolumeGrown = meta.IsStatusConditionTrue(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding) && !s.volumeSize().IsTooSmall()
 		if !end.FinishedAt.IsZero() { // the age of the Pod counts too, because the node's clock may be behind
 			b.For = min(now.Sub(end.FinishedAt.Time), now.Sub(s.pod.CreationTimestamp.Time))
 		}

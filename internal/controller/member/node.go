@@ -316,6 +316,6 @@ func matchesRequirements(wanted []corev1.NodeSelectorRequirement, have labels.Se
 }
 
 func isDeclaredOff(c *v1alpha2.EtcdCluster, node string) bool {
-	nodesOff, _ := resource.RecoveryConsent(c)
+	nodesOff, _ := resource.RecoveryConfirmation(c)
 	return slices.Contains(nodesOff, node) && c.Status.Recovery.Phase != v1alpha2.RecoveryChecking // which stops no member
 }

@@ -76,7 +76,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if resource.IsInherited(s.member) || (resource.AwaitsRelease(s.member) && s.mayRelease()) {
+	if resource.IsInherited(s.member) || (resource.HasPendingLegacyFinalizer(s.member) && s.mayRelease()) {
 		return r.releaseMember(ctx, req.NamespacedName)
 	}
 	next, stepErr := r.takeStep(ctx, s, next)

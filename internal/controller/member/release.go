@@ -25,7 +25,7 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if !resource.AwaitsRelease(s.member) {
+	if !resource.HasPendingLegacyFinalizer(s.member) {
 		return reconcile.Result{}, nil
 	}
 	if !s.mayRelease() {
@@ -38,7 +38,7 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	before := s.member.DeepCopy()
-	resource.Release(s.member)
+	resource.RemoveLegacyFinalizer(s.member)
 	if err := client.IgnoreNotFound(kube.Patch(ctx, r.Client, before, s.member)); err != nil {
 		return reconcile.Result{}, fmt.Errorf("remove the finalizer from EtcdMember %s: %w", s.member.Name, err)
 	}

@@ -33,7 +33,7 @@ func (s *memberState) readFetchInputs(ctx context.Context, live client.Reader) e
 	if !s.isRestoring() {
 		return nil
 	}
-	for _, o := range resource.StoreNeeds(s.member) {
+	for _, o := range resource.RestoreDependencies(s.member) {
 		err := live.Get(ctx, client.ObjectKeyFromObject(o), o)
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get %s %s: %w", kindOf(o), o.GetName(), err)
@@ -50,7 +50,7 @@ func (s *memberState) readFetchInputs(ctx context.Context, live client.Reader) e
 // checkCredentials records the version of a Secret, and the keys that it lacks.
 func (s *memberState) checkCredentials(secret *corev1.Secret) {
 	s.credentialVersions = append(s.credentialVersions, secret.Name+"="+secret.ResourceVersion)
-	for _, key := range resource.StoreLacks(s.member, secret) {
+	for _, key := range resource.MissingStoreKeys(s.member, secret) {
 		s.missingSource = append(s.missingSource, fmt.Sprintf("key %s of Secret %s", key, secret.Name))
 	}
 }

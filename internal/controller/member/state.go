@@ -180,9 +180,9 @@ func (s *memberState) planVolume() provision.Volume {
 	p.Known = string(c.UID) == s.recordedVolumeUID()
 	p.Lost = c.Status.Phase == corev1.ClaimLost
 	p.SetAside = resource.IsAside(c)
-	p.Reusable = resource.AwaitsHandOver(m, c)
+	p.Reusable = resource.AwaitsReassignment(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
-	p.NeedsExpansion = s.volumeSize().Unasked()
+	p.NeedsExpansion = s.volumeSize().NeedsRequest()
 	return p
 }
 
@@ -218,7 +218,7 @@ func (s *memberState) refreshedPod() *corev1.Pod {
 		intent.Peers = s.peers
 	}
 	pod := resource.Pod(s.member, intent)
-	resource.Identify(pod, s.pod.UID)
+	resource.RecordUID(pod, s.pod.UID)
 	if resource.IsInheritedPod(s.pod) {
 		resource.RecordTrust(s.member, pod)
 	}

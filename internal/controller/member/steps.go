@@ -51,7 +51,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.ReleasePod:
 		return r.patchObject(ctx, s.pod, func(o client.Object) {
 			resource.RemoveGate(o.(*corev1.Pod))
-			resource.Identify(o, o.GetUID())
+			resource.RecordUID(o, o.GetUID())
 		})
 	case provision.AdoptPod:
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.AdoptPod(s.member, o) })
@@ -59,7 +59,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 		wanted := s.refreshedPod()
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.RefreshPod(wanted, o) })
 	case provision.TakeOverVolume:
-		return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.HandOver(s.member, o.(*corev1.PersistentVolumeClaim)) })
+		return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.ReassignPVC(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	case provision.SetVolumeAside:
 		return r.setVolumeAside(ctx, s)
 	case provision.LabelVolume:

@@ -40,7 +40,7 @@ func (r *Reconciler) expandVolume(ctx context.Context, s *memberState) error {
 func (s *memberState) setExpanding(conditions condition.Writer) {
 	size := s.volumeSize()
 	before := meta.FindStatusCondition(s.member.Status.Conditions, v1alpha2.ConditionVolumeExpanding)
-	if !size.Short() { // the volume is large enough
+	if !size.IsTooSmall() { // the volume is large enough
 		conditions.Remove(v1alpha2.ConditionVolumeExpanding)
 		return
 	}
@@ -49,12 +49,12 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 	case s.expansionRefused != "":
 		c.Reason = v1alpha2.ReasonExpansionRefused
 		c.Message = s.expansionRefused
-	case size.Unasked() && before != nil && before.Reason == v1alpha2.ReasonExpansionRefused:
+	case size.NeedsRequest() && before != nil && before.Reason == v1alpha2.ReasonExpansionRefused:
 		c.Reason = before.Reason
 		c.Message = before.Message
-	case size.Unasked():
+	case size.NeedsRequest():
 		c.Reason = v1alpha2.ReasonExpansionRequested
-		c.Message = "the PersistentVolumeClaim is about to request " + size.Wanted.String()
+		c.Message = "the PersistentVolumeClaim is about to request " + size.Desired.String()
 	default:
 		c.Reason, c.Message = resource.Expansion(s.pvc)
 	}

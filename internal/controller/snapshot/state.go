@@ -301,7 +301,7 @@ func (r *Reconciler) compareNeeds(s *snapshotState, t *backup.Attempt, kind task
 	if err != nil {
 		return err
 	}
-	t.Outdated = !equalSets(resource.Needs(s.jobs[t.Job]), resource.Needs(wanted))
+	t.Outdated = !equalSets(resource.JobDependencies(s.jobs[t.Job]), resource.JobDependencies(wanted))
 	return nil
 }
 

@@ -206,7 +206,7 @@ func TestVerificationOutlivesTheSecretThatItsPodWaitsFor(t *testing.T) {
 	kubetest.Must(t, w.store.Create(t.Context(), secret))
 	w.change(s, "now", func() { s.Spec.Destination.S3.CredentialsSecretRef.Name = "renamed" })
 	w.advance(time.Minute)
-	if needs := resource.Needs(w.job(job)); !strings.Contains(fmt.Sprint(needs), "renamed") {
+	if needs := resource.JobDependencies(w.job(job)); !strings.Contains(fmt.Sprint(needs), "renamed") {
 		t.Errorf("the Job needs %v", needs)
 	}
 }

@@ -60,5 +60,5 @@ func mustWait(ctx context.Context, from client.Reader, key types.NamespacedName,
 	if err != nil {
 		return false, fmt.Errorf("list EtcdMembers: %w", err)
 	}
-	return resource.IsTakeOverOpen(c, members.Items) && !mayRun(c), nil
+	return resource.NeedsLegacyAdoption(c, members.Items) && !mayRun(c), nil
 }

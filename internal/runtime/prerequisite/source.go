@@ -79,7 +79,7 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 		return nil, fmt.Errorf("list EtcdMembers: %w", err)
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
-	if resource.IsTakeOverOpen(c, members.Items) {
+	if resource.NeedsLegacyAdoption(c, members.Items) {
 		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5; the backup starts afterwards"
 		return nil, nil
 	}

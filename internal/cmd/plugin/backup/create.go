@@ -202,7 +202,7 @@ func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.Etc
 	for i := range all.Items {
 		o := &all.Items[i]
 		complete := o.Spec.ClusterRef.Name == c.cluster.Name && o.Status.Phase == v1alpha2.SnapshotComplete
-		if complete && !resource.LiesWithOriginal(o) && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
+		if complete && !resource.IsStoredWithOriginal(o) && (last == nil || o.CreationTimestamp.After(last.CreationTimestamp.Time)) {
 			last = o
 		}
 	}

@@ -102,7 +102,7 @@ func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
 			return err
 		}
-		if c.UID != seen.UID || resource.HasBegun(c) {
+		if c.UID != seen.UID || resource.HasBootstrapStarted(c) {
 			return errors.New("it has started or was replaced meanwhile")
 		}
 		trial := c.DeepCopy() // the API server does not validate annotations
@@ -115,7 +115,7 @@ func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 			return r.setInitialDataInSpec(ctx, c, from)
 		}
 		decided := c.DeepCopy()
-		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.FirstDataRequest(c, from, r.version))
+		metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, resource.InitialDataRequest(c, from, r.version))
 		if r.changesVersion(c) {
 			decided.Spec.Version = r.version
 		}
