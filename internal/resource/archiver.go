@@ -188,7 +188,8 @@ func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	addEtcdAccess(pod, in)
 }
 
-// addArchiverAntiAffinity prefers a node without another archiver of c, which may be the node that has failed, and then one without a member.
+// addArchiverAntiAffinity prefers a node without another archiver of c, which may be the node that has failed, and then one without a
+// member.
 func addArchiverAntiAffinity(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 	avoid := func(component string, weight int32) corev1.WeightedPodAffinityTerm {
 		pods := map[string]string{labelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}

@@ -23,7 +23,8 @@ const (
 	inheritedQuota         int64 = v1alpha2.DefaultQuotaBackendBytes
 )
 
-// NeedsLegacyAdoption reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all clusters.
+// NeedsLegacyAdoption reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all
+// clusters.
 //
 // It looks at both the members and the status, so that a half converted cluster is recognized even with an outdated cache or a lost
 // status.

@@ -128,8 +128,8 @@ func livenessProbe(m *v1alpha2.EtcdMember) *corev1.Probe {
 	return aliveProbe(m, 10, 15, int32(min(max(8, indexing), 120)))
 }
 
-// firstPatchWithLivez is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches. Their
-// liveness probe only opens a TCP connection, as in version 0.5 of the operator, because /health fails without a quorum.
+// firstPatchWithLivez is the first patch of etcd 3.5 that has /livez and /readyz. Only members that were taken over run older patches.
+// Their liveness probe only opens a TCP connection, as in version 0.5 of the operator, because /health fails without a quorum.
 const firstPatchWithLivez = 11
 
 // aliveProbe returns a probe that checks only whether etcd is alive. period and timeout are in seconds.

@@ -35,8 +35,8 @@ func IsRecoveryPod(pod *corev1.Pod) bool {
 	return IsInspectionPod(pod) || IsCleanupPod(pod) || IsSuccessor(pod)
 }
 
-// InspectionPodName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its member
-// has stopped. The earlier Pod stays meanwhile, so that the volume stays attached to its node.
+// InspectionPodName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its
+// member has stopped. The earlier Pod stays meanwhile, so that the volume stays attached to its node.
 func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	if r := ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
@@ -46,8 +46,8 @@ func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) strin
 	return c.Name + "-read-" + digest(source, 8)
 }
 
-// InspectionPod returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends the
-// data to the successor. A snapshot is only sent.
+// InspectionPod returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends
+// the data to the successor. A snapshot is only sent.
 func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
 	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
 	in.Kind = task.Inspect

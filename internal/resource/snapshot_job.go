@@ -190,8 +190,8 @@ func AttemptNumber(job *batchv1.Job) int {
 	return n
 }
 
-// JobDependencies returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for its
-// requests and limits. These come from an annotation of the Job, because admission policies may change the Pod template.
+// JobDependencies returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for
+// its requests and limits. These come from an annotation of the Job, because admission policies may change the Pod template.
 func JobDependencies(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
 	for _, v := range job.Spec.Template.Spec.Volumes {
@@ -232,8 +232,8 @@ func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) stri
 	return version
 }
 
-// preventConsolidation keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would start from
-// the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
+// preventConsolidation keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would
+// start from the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
 func preventConsolidation(pod *metav1.ObjectMeta) {
 	if key := "karpenter.sh/do-not-disrupt"; !metav1.HasAnnotation(*pod, key) {
 		metav1.SetMetaDataAnnotation(pod, key, "true")

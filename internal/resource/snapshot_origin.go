@@ -35,7 +35,8 @@ func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
 	return origin, true
 }
 
-// IsStoredWithOriginal reports whether s was copied from another namespace, in whose prefix it lies. New snapshots must not follow it there.
+// IsStoredWithOriginal reports whether s was copied from another namespace, in whose prefix it lies. New snapshots must not follow it
+// there.
 func IsStoredWithOriginal(s *v1alpha2.EtcdSnapshot) bool {
 	origin, _ := OriginOf(s)
 	return origin.Namespace != "" && origin.Namespace != s.Namespace && task.InBucket(s.Spec.Destination)
