@@ -13,11 +13,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// storeAccess returns the access to buckets that the Pod's mounts give.
+// storeAccess returns the bucket credentials and CA bundle from the Pod's mounts.
 func (a *Agent) storeAccess() (store.Access, error) {
 	cas, err := readOptional(filepath.Join(a.Roots.StoreCA, task.TrustKey))
 	secret := func(key string) string {
-		value, _ := os.ReadFile(filepath.Join(a.Roots.StoreLogin, key)) // the store names a value that it lacks
+		value, _ := os.ReadFile(filepath.Join(a.Roots.StoreLogin, key)) // the store client reports a missing value
 		return string(value)
 	}
 	return store.Access{Secret: secret, InPod: true, CAs: cas}, withReason(task.BadTask, err)

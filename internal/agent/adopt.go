@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// adopt reads the snapshot that an earlier EtcdSnapshot of this name has stored, and returns its description and the time when it was
-// stored. The expected checksum identifies it, or else the original UID. Without both, any snapshot of the operator counts.
+// adopt verifies the snapshot that an earlier EtcdSnapshot of this name stored, and returns its description and upload time. It must match
+// the expected checksum, or else the original UID. If neither is known, any snapshot that the operator wrote is accepted.
 func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtifact, time.Time, error) {
 	place, err := a.place(task.Save, t)
 	if err != nil {
@@ -41,6 +41,7 @@ func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtif
 	found.TotalKeys = t.Expect.TotalKeys
 	found.Duration = t.Expect.Duration
 	// A tool that copies a bucket may drop the metadata with these facts.
-	found.EtcdVersion, found.ClusterID = cmp.Or(found.EtcdVersion, t.Expect.EtcdVersion), cmp.Or(found.ClusterID, t.Expect.ClusterID)
+	found.EtcdVersion = cmp.Or(found.EtcdVersion, t.Expect.EtcdVersion)
+	found.ClusterID = cmp.Or(found.ClusterID, t.Expect.ClusterID)
 	return found, stored.Modified, nil
 }

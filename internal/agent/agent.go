@@ -28,11 +28,11 @@ type Agent struct {
 	Log      logr.Logger
 	Progress *Progress
 	Uploads  *Uploads
-	// Patience is how long the agent keeps asking while it reaches no member.
+	// Patience is how long the agent retries while no member is reachable, or while it waits for an archive.
 	Patience time.Duration
-	// Listener is where an archiver offers its state, or nil.
+	// Listener is where an archiver serves its state, or nil.
 	Listener net.Listener
-	// Bucket replaces the store of a Fetch from an archive, and of a lookout. Only tests set it.
+	// Bucket replaces the store of a Fetch from an archive, and of a split-brain detector. Only tests set it.
 	Bucket store.Folder
 
 	checkedKey string // the last valid public key in an archiver's orders
@@ -147,7 +147,7 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 	return report, err
 }
 
-// place returns the place in the store that the task names.
+// place returns a handle for the task's snapshot.
 func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 	if err := requireComplete(kind, t); err != nil {
 		return nil, withReason(task.BadTask, err)
@@ -170,7 +170,7 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 		}
 		return store.Volume{Root: a.Roots.Volume, PVC: at.PVC.ClaimName, Path: name}, nil
 	}
-	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither a bucket nor a claim", errTask))
+	return nil, withReason(task.BadTask, fmt.Errorf("%w: the location has neither a bucket nor a PVC", errTask))
 }
 
 // requireComplete returns an error if the task lacks a field that its kind needs. The UID matters most: stored data of
@@ -179,7 +179,8 @@ func requireComplete(kind task.Kind, t task.Task) error {
 	if (kind == task.Save || kind == task.Delete) && t.UID == "" {
 		return fmt.Errorf("%w: the UID of the EtcdSnapshot is missing", errTask)
 	}
-	if kind == task.Save && (t.Snapshot == "" || len(t.Endpoints) == 0 && !t.Adopt) {
+	lacksEndpoints := len(t.Endpoints) == 0 && !t.Adopt
+	if kind == task.Save && (t.Snapshot == "" || lacksEndpoints) {
 		return fmt.Errorf("%w: saving needs the name of the snapshot and at least one member's endpoint, but got the name %q and %d endpoints",
 			errTask, t.Snapshot, len(t.Endpoints))
 	}

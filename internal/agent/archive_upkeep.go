@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveBeside returns the archive in the folder of a snapshot, and the snapshot's name there.
+// archiveBeside returns the archive under the same prefix as a snapshot, and the snapshot's name relative to that prefix.
 func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archive, name string, err error) {
 	prefix, name := path.Split(task.KeyOf(exact))
 	in.Reader.RefusesPlain = exact.RequireEncryption
@@ -27,7 +27,7 @@ func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archi
 	return in, name, err
 }
 
-// recordBase enters a saved snapshot into the archive, if the task has one. After a failure, the next attempt finds the snapshot stored.
+// recordBase registers a saved snapshot as a base, if the task has an archive. If that fails, the next attempt reuses the stored snapshot.
 func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.SnapshotArtifact, takenAt time.Time) error {
 	if t.Archive == nil || !task.InBucket(t.Location) {
 		return nil
@@ -50,8 +50,8 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 	return in.PutBase(ctx, archive.BaseRecord{Snapshot: name, Time: takenAt, Artifact: saved, Spec: t.Archive.Spec})
 }
 
-// baseTime corrects the time of a snapshot if the clock of this node is known to be behind. The snapshot would seem older than it is, and a
-// restore to a time before an accident would begin with data from after it.
+// baseTime corrects a snapshot's time if this node's clock is known to be behind. Otherwise the snapshot would be backdated, and a restore
+// to just before an accident could start from data that includes it.
 func (a *Agent) baseTime(ctx context.Context, in archive.Archive, timeline string, takenAt time.Time) (time.Time, error) {
 	last, _, err := in.LastSegment(ctx, timeline)
 	if passed := last.PassedTime(); passed.Sub(a.Now()) > archive.ClockSlack && passed.After(takenAt) {
@@ -60,12 +60,13 @@ func (a *Agent) baseTime(ctx context.Context, in archive.Archive, timeline strin
 	return takenAt, err
 }
 
-// takenAt returns a time soon after the member began to send the snapshot. For that of an earlier attempt, only the store knows one.
+// takenAt returns a time shortly after the snapshot stream began. For a snapshot from an earlier attempt, it uses the store's timestamp.
 func takenAt(sources []memberSource, earlier *store.Stored) time.Time {
-	if len(sources) > 0 && !sources[0].streamedAt.IsZero() || earlier == nil {
+	wasStreamed := len(sources) > 0 && !sources[0].streamedAt.IsZero()
+	if wasStreamed || earlier == nil {
 		return sources[0].streamedAt
 	}
-	return earlier.Modified.Add(time.Second) // stores drop the fraction
+	return earlier.Modified.Add(time.Second) // stores truncate to seconds
 }
 
 func (a *Agent) prune(ctx context.Context, t task.Task) error {
@@ -81,10 +82,10 @@ func (a *Agent) prune(ctx context.Context, t task.Task) error {
 	return err
 }
 
-// maxProofMessage leaves room in the report, even if JSON needs six bytes for each character.
+// maxProofMessage keeps the report within its size limit, even if JSON needs six bytes for each character.
 const maxProofMessage = 500
 
-// proveArchive compares the snapshot in file with the previous one and the segments between them. It returns nil without an archive.
+// proveArchive checks that replaying the archive on the previous snapshot reproduces file. It returns nil if the task has no archive.
 func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *task.ArchiveProof {
 	if t.Archive == nil || !task.InBucket(t.Location) {
 		return nil
@@ -96,11 +97,11 @@ func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *tas
 	switch {
 	case err == nil:
 		proof.Proven = true
-		proof.Message = fmt.Sprintf("%s and the archived changes give exactly %s", from, to)
+		proof.Message = fmt.Sprintf("%s and the archived changes reproduce %s", from, to)
 	case slices.ContainsFunc([]error{archive.ErrMismatch, archive.ErrDamaged, archive.ErrMissing, archive.ErrDiverged}, isFault),
 		reasonOf(ctx, err) == task.SnapshotDamaged:
 		proof.Broken = true
-		proof.Message = fmt.Sprintf("%s and the archived changes do not give %s: %v", from, to, err)
+		proof.Message = fmt.Sprintf("%s and the archived changes do not reproduce %s: %v", from, to, err)
 	default:
 		proof.Message = fmt.Sprintf("the archive was not compared with %s: %v", to, err)
 	}
@@ -109,7 +110,7 @@ func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *tas
 	return &proof
 }
 
-// compareWithArchive also returns how a message calls the snapshot that it began with.
+// compareWithArchive replays and compares. from describes the base snapshot, for messages.
 func (a *Agent) compareWithArchive(ctx context.Context, t task.Task, file string) (from string, err error) {
 	from = "the previous snapshot"
 	in, _, err := a.archiveBeside(t.Location)

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiverHeap is two thirds of the least memory limit of an archiver.
+// archiverHeap is two thirds of the smallest memory limit of an archiver.
 const archiverHeap = 256 << 20
 
 // archiveChanges runs an archiver until the Pod stops.
@@ -38,7 +38,7 @@ func (a *Agent) archiveChanges(ctx context.Context, t task.Task) error {
 	return running.Run(ctx)
 }
 
-// newArchiver returns an archiver that reads the Pod's files each time it needs them, because it outlives certificates and passwords.
+// newArchiver returns an archiver that rereads the mounted files on each use, to pick up rotated certificates and passwords.
 func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archiver, error) {
 	id, err := strconv.ParseUint(t.ClusterID, 16, 64)
 	if err != nil || t.Archive == nil || t.Archive.Period < 0 || !task.InBucket(t.Location) {
@@ -72,7 +72,7 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 	}, nil
 }
 
-// readOrders refuses orders that would leave segments plain at a location with encryption.
+// readOrders reads the archiver's dynamic configuration. An encrypted location requires a valid public key in it.
 func (a *Agent) readOrders(at v1alpha2.SnapshotLocation) (orders task.Orders, err error) {
 	text, err := os.ReadFile(a.Roots.Orders)
 	if err == nil {
@@ -80,9 +80,9 @@ func (a *Agent) readOrders(at v1alpha2.SnapshotLocation) (orders task.Orders, er
 	}
 	switch {
 	case err != nil:
-		return orders, withReason(task.BadTask, fmt.Errorf("read the orders of the operator: %w", err))
+		return orders, withReason(task.BadTask, fmt.Errorf("read the archiver's configuration: %w", err))
 	case orders.PublicKey == "" && at.EncryptionSecretRef != nil:
-		return orders, withReason(task.KeyMissing, errors.New("the orders of the operator have no public key"))
+		return orders, withReason(task.KeyMissing, errors.New("the archiver's configuration has no public key"))
 	case orders.PublicKey == a.checkedKey:
 		return orders, nil
 	}
@@ -93,7 +93,7 @@ func (a *Agent) readOrders(at v1alpha2.SnapshotLocation) (orders task.Orders, er
 	return orders, nil
 }
 
-// connectFeed tries both passwords, because etcd may have either one during a change.
+// connectFeed tries both passwords, because etcd may have either one during a rotation.
 func (a *Agent) connectFeed(ctx context.Context, t task.Task, clusterID uint64, at task.Endpoint) (m archiver.Member, err error) {
 	target := etcd.Target{Endpoint: at.URL, Username: a.Getenv(task.EnvEtcdUser), MinPingInterval: at.MinPingInterval}
 	if strings.HasPrefix(at.URL, "https:") {
@@ -106,7 +106,8 @@ func (a *Agent) connectFeed(ctx context.Context, t task.Task, clusterID uint64, 
 		if unread != nil {
 			return m, fmt.Errorf("read the password for etcd: %w", unread)
 		}
-		if i == 0 || len(password) > 0 && errors.Is(err, etcd.ErrAuthFailed) {
+		shouldTryNext := len(password) > 0 && errors.Is(err, etcd.ErrAuthFailed)
+		if i == 0 || shouldTryNext {
 			target.Password = etcd.NewSecret(string(password))
 			m, err = openFeed(ctx, target, clusterID)
 		}
@@ -125,7 +126,7 @@ func openFeed(ctx context.Context, target etcd.Target, clusterID uint64) (archiv
 		err = checkSource(memberSource{status: status}, strconv.FormatUint(clusterID, 16))
 	}
 	if err == nil {
-		_, err = feed.Revision(ctx) // needs the quorum, and the right to read
+		_, err = feed.Revision(ctx) // needs quorum and read permission
 	}
 	if err != nil {
 		_ = feed.Close()
@@ -134,7 +135,7 @@ func openFeed(ctx context.Context, target etcd.Target, clusterID uint64) (archiv
 	return archiver.Member{Feed: feed, Status: status}, nil
 }
 
-// obstacleReason returns the reason of an error that an archiver outlasts.
+// obstacleReason returns the reason for an error that the archiver retries.
 func obstacleReason(ctx context.Context, err error) task.Reason {
 	switch reason := reasonOf(ctx, err); {
 	case errors.Is(err, archiver.ErrTooOld):

@@ -30,8 +30,8 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Delete:             "Delete a stored snapshot",
 		task.Fetch:              "Download a stored snapshot to a file, and check it",
 		task.Inspect:            "Report the IDs and the last write in the data directory of a member, and change nothing",
-		task.Send:               "Offer a snapshot or the data directory of a member to the first new member of a recovery",
-		task.Reach:              "Wait until the Pod that offers the data answers",
+		task.Send:               "Serve a snapshot or a member's data directory to the first new member of a recovery",
+		task.Reach:              "Wait until the Pod that serves the data responds",
 		task.Archive:            "Store every change of a cluster in an archive, until the process is stopped",
 		task.SplitBrainDetector: "Report whether another cluster writes to an archive, until the process is stopped",
 		task.Prune:              "Delete the parts of an archive that have expired",
@@ -51,7 +51,7 @@ const (
 	// memoryTarget is the memory limit of the garbage collector. Buffers take 18 MiB, and data in transit 8 MiB. The program itself (34 MiB)
 	// and the mapped part of a database (up to 10 MiB) do not count here.
 	memoryTarget = 48 << 20
-	// savingTarget has room for the larger parts of a large snapshot. Near its limit, the collector would run all the time.
+	// savingTarget allows for the larger upload parts of a large snapshot. Near its limit, the collector would run all the time.
 	savingTarget = 72 << 20
 	// gcPercent is low, so that little garbage accumulates between two collections.
 	gcPercent = 30
@@ -73,10 +73,10 @@ func tuneRuntime(kind task.Kind) {
 
 func tuneForTask(t task.Task) {
 	switch {
-	case t.Until != nil: // a merge remembers each key, and has the memory of the etcd that will hold them all
+	case t.Until != nil: // a merge tracks every key, and runs with the etcd container's memory limit
 		debug.SetMemoryLimit(math.MaxInt64)
 		debug.SetGCPercent(100)
-	case t.MemberData: // each entry of a log is garbage at once, so gcPercent would mean a collection for every megabyte
+	case t.MemberData: // each WAL entry becomes garbage immediately, so gcPercent would mean a collection for every megabyte
 		debug.SetGCPercent(-1)
 	}
 }
@@ -116,7 +116,7 @@ func (a *Agent) runText(cmd *cobra.Command, kind task.Kind, text string) task.Re
 	return a.Run(cmd.Context(), kind, t)
 }
 
-// errReported makes the process end with an exit code. The details are in the report.
+// errReported makes the process exit with a nonzero code. The details are in the report.
 var errReported = errors.New("the task failed")
 
 // writeReport prints the report, and writes it to the termination log for the kubelet. Outside a Pod there is no termination log.

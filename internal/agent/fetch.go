@@ -19,14 +19,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// source is where a snapshot is read from: a place in a store, or an upload.
+// source is where a snapshot is read from: a store, an upload, a member or a sender Pod.
 type source interface {
 	URI() string
 	Read(ctx context.Context) (io.ReadCloser, error)
 }
 
 // fetch downloads the stored snapshot to the file that etcdutl will restore, unless etcd has data already. The file gets its final name
-// only after it was verified completely. notice is that of notePlain.
+// only after it was verified completely. notice warns of unencrypted data.
 func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice string, _ error) {
 	if hasData(t.DataDir) {
 		a.Log.Info("the snapshot is not fetched, because etcd has data already", "dataDir", t.DataDir)
@@ -58,16 +58,16 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice st
 	return a.notePlain(t, facts.plain), nil
 }
 
-// notePlain returns the notice for a report, or "". Plain objects are remarkable only at a location with keys.
+// notePlain returns a warning if a restore from an encrypted location used unencrypted objects, or "".
 func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
 	if t.Location.EncryptionSecretRef == nil || plain.Count == 0 {
 		return ""
 	}
-	a.Log.Info(plain.Notice())
+	a.Log.Info("the restore uses data that is not encrypted", "objects", plain.Count, "first", plain.First)
 	return plain.Notice()
 }
 
-// originOf returns the cluster and the revision of a fetched snapshot, or nil. It is only for the record, so no failure stops the start.
+// originOf returns the cluster and the revision of a fetched snapshot, or nil. It is informational, so errors are ignored.
 func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.ArchivePoint {
 	if t.Expect.ClusterID != "" {
 		return &v1alpha2.ArchivePoint{Timeline: t.Expect.ClusterID, Revision: t.Expect.Revision}
@@ -87,7 +87,7 @@ func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.Arc
 	return &v1alpha2.ArchivePoint{Timeline: strconv.FormatUint(id, 16), Revision: facts.Revision}
 }
 
-// checkQuota refuses a file with which etcd would be full. name says where it came from.
+// checkQuota rejects a database that already reaches etcd's quota. name describes its source.
 func checkQuota(t task.Task, name, file string) error {
 	if info, err := os.Stat(file); err == nil && t.Quota > 0 && info.Size() >= t.Quota {
 		return quotaError(t, name, fmt.Sprintf("%d MiB", info.Size()>>20))
@@ -96,7 +96,7 @@ func checkQuota(t task.Task, name, file string) error {
 }
 
 func quotaError(t task.Task, name, size string) error {
-	return withReason(task.BadTask, fmt.Errorf("%s has a database of %s, and would take no writes with a quota of %d MiB: raise "+
+	return withReason(task.BadTask, fmt.Errorf("%s has a database of %s, and would reject writes with a quota of %d MiB: raise "+
 		"options.quotaBackendBytes", name, size, t.Quota>>20))
 }
 
@@ -198,7 +198,7 @@ func checkVersion(facts database.Facts, etcdVersion string) error {
 	}
 	own, ok := etcdversion.ParseReported(etcdVersion)
 	if !ok {
-		return withReason(task.BadTask, fmt.Errorf("%w: %q is no version of etcd", errTask, etcdVersion))
+		return withReason(task.BadTask, fmt.Errorf("%w: %q is not an etcd version", errTask, etcdVersion))
 	}
 	for _, of := range []string{facts.ClusterVersion, facts.StorageVersion} {
 		if of == "" {
@@ -206,7 +206,7 @@ func checkVersion(facts database.Facts, etcdVersion string) error {
 		}
 		found, ok := etcdversion.ParseReported(of)
 		if !ok {
-			return withReason(task.SnapshotDamaged, fmt.Errorf("read the etcd version in the snapshot: %q is no version", of))
+			return withReason(task.SnapshotDamaged, fmt.Errorf("read the etcd version in the snapshot: %q is not a version", of))
 		}
 		if own.LessMinor(found) {
 			return withReason(task.SnapshotTooNew, fmt.Errorf("%w: it is from etcd %s, but will be used by etcd %s", errTooNew,

@@ -67,14 +67,14 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	return task.Report{Point: new(point.API()), Ancestors: ancestors, Message: f.notePlain(f.task, point.plain)}, nil
 }
 
-// restored is a point, and the plain objects that its data came from.
+// restored is a restored point, with the unencrypted objects that were used for it.
 type restored struct {
 	archive.Point
 	plain encryption.PlainObjects
 }
 
-// isFirstDay reports whether the cluster may start without data. Only an answer of the store allows that, and never after an earlier
-// attempt has found data.
+// isFirstDay reports whether the cluster may start without data. The store must confirm that the prefix is empty, and no earlier attempt
+// may have found data.
 func (f pointFetch) isFirstDay(ctx context.Context) (bool, error) {
 	if !f.task.Until.OrEmpty {
 		return false, nil
@@ -85,9 +85,9 @@ func (f pointFetch) isFirstDay(ctx context.Context) (bool, error) {
 	return archive.Archive{Folder: f.bucket}.IsEmpty(ctx)
 }
 
-// startEmpty hands a snapshot without keys over. So the first day takes the same steps as the day after a disaster.
+// startEmpty writes an empty snapshot, so that a first installation takes the same code path as a restore.
 func (f pointFetch) startEmpty() error {
-	f.Log.Info("starting without data, because nothing lies under the prefix", "uri", f.bucket.URI())
+	f.Log.Info("starting without data, because the prefix is empty", "uri", f.bucket.URI())
 	if err := database.WriteEmpty(f.temporary()); err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 		return restored{}, nil, err
 	}
 	target := archive.TargetOf(f.task.Until.Target)
-	if !target.IsEnd() { // a cluster that was created again empty must not hide the old end
+	if !target.IsEnd() { // for the latest point, a recreated, empty cluster must not be preferred to its predecessor
 		target.Own = f.task.Until.Own
 	}
 	switch pin, err := f.pinned(); {
@@ -152,7 +152,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 		return restored{}, nil, err
 	}
 	for _, end := range p.PassedOver {
-		f.Log.Info("the archive has other data, which this restore leaves behind", "end", end.String())
+		f.Log.Info("the archive has another timeline, which this restore ignores", "end", end.String())
 	}
 	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
 		return restored{}, nil, err
@@ -161,11 +161,11 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 	return restored{p.Point, from.PlainIn(p)}, timelines, err
 }
 
-// quietPeriod is longer than the pause of an archiver between two attempts to upload.
+// quietPeriod is longer than an archiver's longest upload backoff.
 const quietPeriod = 5 * time.Second
 
-// awaitQuiet waits while the archive grows. A cluster can be created again before the archiver of its earlier life has stored all, most
-// of all after an outage of the store.
+// awaitQuiet waits until the archive stops growing. A cluster may be recreated while its predecessor's archiver is still uploading,
+// especially after a store outage.
 func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) {
 	ctx, end := context.WithTimeout(ctx, limit)
 	defer end()
@@ -182,7 +182,7 @@ func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) 
 	}
 }
 
-// loadAtLeast is like load. If the target cannot be restored and least is not 0, any revision from that one on will do.
+// loadAtLeast is like load. If the target is not restorable and minRevision is set, it falls back to a point at or after minRevision.
 func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
 	p, err := f.load(ctx, from, target, least)
 	if nearest, ok := newestNearby(err, target.Timeline); ok && least > 0 && nearest.Revision >= least {
@@ -192,7 +192,7 @@ func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, targe
 	return p, err
 }
 
-// newestNearby returns the newest point of a timeline among those that an error offers instead of its target.
+// newestNearby returns the newest point of a timeline that a TargetError suggests.
 func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
 	if bad := (*archive.TargetError)(nil); errors.As(err, &bad) {
 		for _, p := range bad.Nearest {
@@ -205,7 +205,7 @@ func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
 	return newest, ok
 }
 
-// load downloads a snapshot, and merges it with the changes up to the target. If that snapshot is damaged, an older one takes its place.
+// load downloads a snapshot, and merges it with the changes up to the target. If that snapshot is damaged, it uses an older one.
 func (f pointFetch) load(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
 	var damage error
 	for {
@@ -227,7 +227,7 @@ func (f pointFetch) load(ctx context.Context, from archive.Archive, target archi
 		damage = err
 		target.Avoid = append(target.Avoid, p.Base.Snapshot.Name)
 		target.Timeline = p.Timeline
-		target.Revision = p.Revision // an older snapshot must not lead to older data
+		target.Revision = p.Revision // the older snapshot must still reach the same revision
 	}
 }
 
@@ -240,7 +240,7 @@ func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.P
 	return err
 }
 
-// handOver gives the temporary file its final name, after all that the launcher and later attempts need is written.
+// handOver records the restored point and the first revision for the launcher, and then renames the snapshot to its final name.
 func (f pointFetch) handOver(point archive.Point, timelines []archive.Outline) error {
 	if err := checkQuota(f.task, point.String(), f.temporary()); err != nil {
 		return err
@@ -253,22 +253,23 @@ func (f pointFetch) handOver(point archive.Point, timelines []archive.Outline) e
 	return os.Rename(f.temporary(), f.task.File)
 }
 
-// firstRevision returns a revision that no client has seen in any timeline. With the clock, two restores of one point differ too.
+// firstRevision returns a revision that no client has seen in any timeline. With ClockFloor, two restores of one point also differ.
 func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 	until := f.task.Until
 	if until.RevisionBump == 0 {
 		return 0
 	}
-	if until.ClockFloor { // the operator's floor is as old as the member
+	if until.ClockFloor { // the operator computed its floor when it created the member, maybe long ago
 		first = revision.Floor(f.Now())
 	}
 	for _, o := range timelines {
 		bumped := o.HighestRevision() + until.RevisionBump
-		if first = max(first, bumped); until.ClockFloor && !o.Start.IsZero() {
+		first = max(first, bumped)
+		if until.ClockFloor && !o.Start.IsZero() {
 			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}
 	}
-	return min(first, revision.Ceiling(f.Now())+until.RevisionBump) // a stray object can name any revision
+	return min(first, revision.Ceiling(f.Now())+until.RevisionBump) // capped, because an object name can claim any revision
 }
 
 // pointError adds the reasons that only archives have.

@@ -10,17 +10,17 @@ import (
 )
 
 // enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password, except in data
-// from an archive: users cannot be expected to know the password of any past second.
+// from an archive: users cannot be expected to know the password at an arbitrary point in time.
 func enableAuth(db string, t task.Task, password string) error {
 	if t.InitialAuth == v1alpha2.RootWithCertificate {
-		password = rand.Text() // it stays unknown, but unlike none it can be changed later
+		password = rand.Text() // never used, but etcd cannot add a password later to a user without one
 	}
 	if password == "" {
 		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
 	}
 	enabled, err := database.IsAuthEnabled(db)
 	setsRoot := !enabled || t.Until != nil
-	if t.MemberData { // root's password went with its cluster; database.ReplaceRoot says why authentication is not turned on here
+	if t.MemberData { // the old password was deleted with its cluster; see database.ReplaceRoot for why auth is not enabled here
 		setsRoot = enabled
 	}
 	if err == nil && setsRoot {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// lastingFolder is the store.Folder of an archiver or a standby. They run for months, so it connects again once the trusted CAs change.
+// lastingFolder is a store.Folder that reconnects when the mounted CA bundle changes. Archivers and standbys run for months.
 type lastingFolder struct {
 	agent *Agent
 	at    v1alpha2.SnapshotLocation

@@ -29,9 +29,9 @@ type memberSource struct {
 const (
 	// statusTimeout limits the requests for the status of all members.
 	statusTimeout = 5 * time.Second
-	// statusInterval is the pause before the agent asks again.
+	// statusInterval is the pause between retries.
 	statusInterval = 250 * time.Millisecond
-	// maxLag is how many log entries a follower may be behind the leader and still be preferred to it.
+	// maxLag is how many Raft entries a follower may be behind the leader and still be preferred to it.
 	maxLag = 1000
 )
 
@@ -108,7 +108,7 @@ type answer struct {
 	err error
 }
 
-// readStatuses asks all members, and again while it reaches none, until its patience ends.
+// readStatuses queries all members. While none is reachable, it retries for up to RetryTimeout.
 func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config) []answer {
 	patient, end := context.WithTimeout(ctx, a.Patience)
 	defer end()
@@ -176,7 +176,7 @@ func checkSource(s memberSource, cluster string) error {
 	case s.status.Learner:
 		return errors.New("the member is a learner")
 	case s.status.Leader == 0:
-		return errors.New("the member has no leader, so its data may be old")
+		return errors.New("the member has no leader, so its data may be stale")
 	case slices.Contains(s.status.Alarms, etcd.Alarm{MemberID: s.status.MemberID, Type: etcd.AlarmCorrupt}):
 		return errors.New("the member's data is corrupt")
 	}
@@ -224,7 +224,7 @@ func closeAll(all []memberSource) {
 	}
 }
 
-// readTLS returns TLS settings with the CAs and the certificate in a directory, as far as it has them.
+// readTLS returns a TLS configuration from the files in dir. The CA bundle and the certificate are optional.
 func readTLS(dir, serverName string) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: serverName}
 	cas, err := readOptional(filepath.Join(dir, "ca.crt"))

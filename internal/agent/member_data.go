@@ -41,7 +41,7 @@ func (a *Agent) inspectMember(t task.Task) (*task.MemberData, error) {
 			return nil, err
 		}
 	}
-	a.Log.Info("read the member's data directory", "claim", t.Location.PVC.ClaimName,
+	a.Log.Info("read the member's data directory", "pvc", t.Location.PVC.ClaimName,
 		"term", found.Term, "index", found.Index, "revision", found.Revision)
 	return &found, nil
 }
@@ -81,7 +81,7 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 }
 
 func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
-	if !t.FromSender { // an earlier operator has created the member
+	if !t.FromSender { // members created by an older operator mount the source volume directly
 		from, err := a.memberDir(t)
 		if err != nil {
 			return err

@@ -14,41 +14,47 @@ import (
 
 const (
 	keySearchTimeout = 30 * time.Second
-	// maxOldKeys leaves room in the report.
+	// maxOldKeys keeps the report within its size limit.
 	maxOldKeys = 32
 )
 
-// prefixKeys returns the present key, and the old ones that snapshots in the prefix need. No EtcdSnapshot names those that an earlier
-// life of the cluster has left. If the search fails, all old keys count as needed.
+// prefixKeys returns the current encryption key, and the old keys that snapshots under the prefix still need. It searches the bucket,
+// because snapshots from before the cluster was recreated have no EtcdSnapshot. If the search fails, it assumes that all keys are needed.
 func (a *Agent) prefixKeys(ctx context.Context, t task.Task) []string {
 	keys, err := a.keys()
 	if err != nil || len(keys.Names()) == 0 {
 		return nil
 	}
-	present, needed := keys.Names()[:1], keys.Names()[1:]
-	if len(needed) == 0 || !task.InBucket(t.Location) {
-		return present
+	current := keys.Names()[:1]
+	old := keys.Names()[1:]
+	if len(old) == 0 || !task.InBucket(t.Location) {
+		return current
 	}
+	needed := old
 	folder, err := a.folder(task.FolderOf(t.Location))
 	if err == nil {
 		needed, err = oldKeysInUse(ctx, folder, keys)
 	}
 	if err != nil {
-		a.Log.Info("cannot find out which keys the earlier snapshots need", "error", err.Error())
+		a.Log.Info("cannot determine which keys older snapshots need", "error", err.Error())
 	}
-	return slices.Concat(present, needed[max(len(needed)-maxOldKeys, 0):]) // the oldest matter most
+	excess := max(len(needed)-maxOldKeys, 0)
+	return slices.Concat(current, needed[excess:]) // keep the oldest keys, which matter most
 }
 
-// oldKeysInUse returns the old keys that open a snapshot. With an error, it returns all old keys. The times of objects are of no help:
-// a copied bucket has new ones.
+// oldKeysInUse returns the old keys that decrypt at least one snapshot. On an error, it returns all old keys. It tries each object, because
+// timestamps do not survive a copy of the bucket.
 func oldKeysInUse(ctx context.Context, in store.Folder, keys encryption.Keys) ([]string, error) {
 	ctx, end := context.WithTimeout(ctx, keySearchTimeout)
 	defer end()
 	old := keys.Names()[1:]
 	unused := slices.Clone(old)
 	for o, err := range in.List(ctx, store.Listing{Shallow: true}) {
-		if err != nil || len(unused) == 0 {
+		if err != nil {
 			return old, err
+		}
+		if len(unused) == 0 {
+			break // every key is in use
 		}
 		if !strings.HasSuffix(o.Name, encryption.Suffix) {
 			continue

@@ -27,7 +27,7 @@ const (
 type Progress struct {
 	mu      sync.Mutex
 	now     v1alpha2.SnapshotProgress
-	standby func() *task.StandbyState // nil unless the agent is one
+	standby func() *task.StandbyState // nil unless the agent is a standby
 	lookout *task.SplitBrainDetectorState
 }
 
@@ -43,7 +43,7 @@ func (p *Progress) add(n int) {
 	p.now.Bytes += int64(n)
 }
 
-// merge counts each step of a merge as a third of it.
+// merge reports the progress of a merge. Each of its three steps counts as one third.
 func (p *Progress) merge(step archive.Step, done, total int64) {
 	steps := []archive.Step{archive.StepSegments, archive.StepBase, archive.StepWrite}
 	total = max(total, done, 1)

@@ -90,7 +90,8 @@ func (a *Agent) saveFromFirst(
 			refusals = append(refusals, fmt.Errorf("%s: %w", from.Member, err))
 			continue
 		}
-		sources[0], sources[i] = sources[i], sources[0] // countKeys begins with the member that provided the snapshot
+		sources[i] = sources[0]
+		sources[0] = from // countKeys begins with the member that provided the snapshot
 		sources[0].streamedAt = a.Now()
 		mark := store.Mark{
 			UID: t.UID, Snapshot: t.Snapshot, Member: from.Member, EtcdVersion: from.status.Version,

@@ -20,7 +20,7 @@ import (
 // This file moves data from a volume to the first new member of a recovery. It goes over the network, because no node may be able to mount
 // both volumes. Both Pods have the same certificate, and accept no other.
 
-// send offers a snapshot or the data directory of a member until ctx ends.
+// send serves a snapshot or a member's data directory until ctx is canceled.
 func (a *Agent) send(ctx context.Context, t task.Task) error {
 	config, err := readTLS(a.Roots.TransferTLS, "")
 	if err != nil || config.RootCAs == nil {
@@ -49,7 +49,7 @@ func (a *Agent) sendData(ctx context.Context, t task.Task, w http.ResponseWriter
 	}
 	defer data.Close()
 	if _, err := io.Copy(w, data); err != nil {
-		a.Log.Error(err, "the transfer broke off")
+		a.Log.Error(err, "the transfer was interrupted")
 		panic(http.ErrAbortHandler) // otherwise the answer would end as if it were complete
 	}
 }
@@ -71,7 +71,7 @@ func (a *Agent) openData(ctx context.Context, t task.Task) (io.ReadCloser, error
 
 const (
 	senderInterval = 50 * time.Millisecond
-	// senderTimeout is how long a sender may not answer. It may just be starting, or not be admitted yet.
+	// senderTimeout is how long a sender may be unreachable. It may still be starting, or waiting for NetworkPolicies to apply.
 	senderTimeout = admissionDelay
 )
 
@@ -89,7 +89,7 @@ func (s sender) Read(ctx context.Context) (io.ReadCloser, error) {
 	return s.request(ctx, http.MethodGet)
 }
 
-// reach returns as soon as the sender answers, so that a NetworkPolicy in the way shows before any member stops.
+// reach waits until the sender responds, so that a blocking NetworkPolicy is detected before any member is stopped.
 func (a *Agent) reach(ctx context.Context, t task.Task) error {
 	if !t.FromSender || hasData(t.DataDir) {
 		return nil
@@ -101,7 +101,7 @@ func (a *Agent) reach(ctx context.Context, t task.Task) error {
 	return body.Close()
 }
 
-// request waits until the operator names the sender, and asks it. It gets no data to which a member may still write.
+// request waits until the operator publishes the sender's address, and sends the request. A GET also waits until no member uses the data.
 func (s sender) request(ctx context.Context, method string) (io.ReadCloser, error) {
 	config, err := readTLS(s.agent.Roots.TransferTLS, task.SenderHost)
 	if err != nil {
@@ -115,7 +115,9 @@ func (s sender) request(ctx context.Context, method string) (io.ReadCloser, erro
 	for since := s.agent.Now(); ctx.Err() == nil; <-tick.C {
 		var at task.Sender
 		text, _ := os.ReadFile(s.agent.Roots.Sender) // the kubelet may just be replacing it
-		if json.Unmarshal(text, &at) != nil || at.InUse && method == http.MethodGet {
+		isPublished := json.Unmarshal(text, &at) == nil
+		isBlocked := at.InUse && method == http.MethodGet
+		if !isPublished || isBlocked {
 			since = s.agent.Now()
 			continue
 		}
@@ -134,7 +136,7 @@ func askSender(ctx context.Context, client *http.Client, method string, at task.
 	}
 	answer, err := client.Do(request)
 	if err != nil {
-		return nil, withReason(task.StoreUnreachable, fmt.Errorf("the Pod %s does not answer; a NetworkPolicy has to allow port 2380 "+
+		return nil, withReason(task.StoreUnreachable, fmt.Errorf("the Pod %s is unreachable; a NetworkPolicy must allow port 2380 "+
 			"between Pods with the label app.kubernetes.io/managed-by=etcd-operator: %w", at.Name, err))
 	}
 	if answer.StatusCode == http.StatusOK {

@@ -9,10 +9,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// lookoutInterval is the time between two segments of an idle cluster.
+// lookoutInterval matches the heartbeat of an idle archiver.
 const lookoutInterval = 30 * time.Second
 
-// lookOut reports whether the former primary of a promoted cluster still writes to its archive. It reads only names, and needs no key.
+// lookOut reports whether the former primary of a promoted cluster still writes to its archive. It only lists objects, and needs no
+// decryption key.
 func (a *Agent) lookOut(ctx context.Context, t task.Task) error {
 	if t.Archive == nil {
 		return withReason(task.BadTask, fmt.Errorf("%w: the UID of the promoted cluster is missing", errTask))
@@ -35,12 +36,15 @@ func (a *Agent) lookOut(ctx context.Context, t task.Task) error {
 	return nil
 }
 
-// lastSign returns the latest end of another cluster. One that writes comes first, because a paused one renews its end record.
+// lastSign returns the latest activity of any other cluster. A writing cluster wins over a paused one, which keeps renewing its end record.
 func lastSign(all []archive.Outline, ownUID string, now time.Time) (state task.SplitBrainDetectorState) {
 	for _, o := range all {
 		isWriting := o.IsWriting(now)
-		isLater := state.End == nil || o.End.Time.After(state.End.Time.Time)
-		if o.UID != ownUID && (isWriting && !state.Writing || isWriting == state.Writing && isLater) {
+		wins := isWriting
+		if isWriting == state.Writing {
+			wins = state.End == nil || o.End.Time.After(state.End.Time.Time)
+		}
+		if o.UID != ownUID && wins {
 			state = task.SplitBrainDetectorState{End: new(o.End.API()), Writing: isWriting}
 		}
 	}

@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	// followInterval applies while polls bring changes, and idleInterval otherwise. Both are below the unit of the lag in the status.
+	// followInterval applies while polls find changes, and idleInterval otherwise. Both are below the resolution of the lag in the status.
 	followInterval    = 2 * time.Second
 	idleInterval      = 4 * time.Second
 	promotionInterval = 100 * time.Millisecond
-	// reloadInterval follows a failed download or merge of the whole database.
+	// reloadInterval is the backoff after a failed download or merge of the whole database.
 	reloadInterval = time.Minute
 	listTimeout    = 20 * time.Second
 )
 
-// standby is a fetch that follows its archive until the cluster is promoted. No etcd runs meanwhile: it would expire leases, and so use
-// revisions of its own.
+// standby is a Fetch that keeps a local copy of an archive up to date until the cluster is promoted. No etcd runs meanwhile: it would
+// expire leases, and so create revisions of its own.
 type standby struct {
 	pointFetch
 	kept    standbyCopy
@@ -35,9 +35,9 @@ type standby struct {
 	merging *mergeJob // nil unless the copy is being merged
 
 	ended      bool
-	isListed   bool      // the store has answered the last listing
+	isListed   bool      // the last listing succeeded
 	changedAt  time.Time // when a poll last brought a revision
-	currentAt  time.Time // when the copy last had all that the archive had
+	currentAt  time.Time // when the copy was last caught up with the archive
 	nextSearch time.Time // for a snapshot that the standby's version can read
 	nextReload time.Time
 	failure    error // of the last reload
@@ -85,7 +85,7 @@ func (s *standby) promotion() string {
 
 func (s *standby) isPromoted() bool { return s.promotion() != "" }
 
-// followOnce returns the time until the next poll, which follows the pace of the primary.
+// followOnce polls once, and returns the delay until the next poll. The delay is longer while the primary is idle.
 func (s *standby) followOnce(ctx context.Context) time.Duration {
 	before := s.kept.Reached.Revision
 	err := s.follow(ctx)
@@ -117,7 +117,7 @@ func (s *standby) follow(ctx context.Context) error {
 		state.Problem = errorMessage(task.Fetch, s.task.Location, "", err)
 	case began.Sub(reached.Time) > archive.SilenceLimit:
 		s.currentAt = reached.Time
-		state.Problem = "nothing is archived any more: the primary or its archiver is down"
+		state.Problem = "the archive is no longer updated: the primary or its archiver is down"
 	default:
 		s.currentAt = began.Add(-reached.Behind)
 	}
@@ -171,7 +171,7 @@ func (s *standby) checkUsable(file string) error {
 		return err
 	}
 	if err := checkVersion(facts, s.task.EtcdVersion); err != nil {
-		return fmt.Errorf("%w: give the standby the version of its primary", err)
+		return fmt.Errorf("%w: set the standby's spec.version to match the primary", err)
 	}
 	return checkQuota(s.task, "the standby", file)
 }
@@ -197,7 +197,8 @@ func (s *standby) catchUp(ctx context.Context) error {
 
 // needsFirstLoad reports whether the copy is empty, or has plain data from before requireEncryption was set.
 func (s *standby) needsFirstLoad() bool {
-	return !s.kept.hasData() || s.task.Location.RequireEncryption && s.kept.Plain.Count > 0
+	hasForbiddenData := s.task.Location.RequireEncryption && s.kept.Plain.Count > 0
+	return !s.kept.hasData() || hasForbiddenData
 }
 
 // poll adds the newest segments to the copy.
@@ -207,7 +208,7 @@ func (s *standby) poll(ctx context.Context, from archive.Archive) error {
 	})
 }
 
-// extend adds the segments of a plan to the copy, also those before a gap.
+// extend adds the segments of a plan to the copy. If the plan stops at a gap, it still adds the segments before the gap.
 func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(context.Context, archive.Point) (archive.Plan, error)) error {
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
@@ -217,9 +218,9 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 	return cmp.Or(s.kept.extend(ctx, from, p), err)
 }
 
-// loadEnd replaces the copy by the newest point of a timeline that can be restored, if that has at least this revision.
+// loadEnd replaces the copy with the newest restorable point of a timeline, which must be at or after minRevision.
 func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, least int64) error {
-	anyVersion := s.pointFetch // after an upgrade of the primary, the copy goes on, and checkUsable asks for the new version
+	anyVersion := s.pointFetch // keep following an upgraded primary; checkUsable reports the version mismatch
 	anyVersion.task.EtcdVersion = ""
 	s.ended = false
 	return s.reload(func() (restored, error) {
@@ -228,7 +229,7 @@ func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline st
 	})
 }
 
-// reload replaces the copy by the temporary file that write leaves.
+// reload replaces the copy with the temporary file that write creates. After a failure, it backs off for reloadInterval.
 func (s *standby) reload(write func() (restored, error)) error {
 	if s.Now().Before(s.nextReload) {
 		return s.failure
@@ -239,13 +240,14 @@ func (s *standby) reload(write func() (restored, error)) error {
 		err = s.kept.replace(s.temporary(), point)
 	}
 	if err != nil {
-		s.failure, s.nextReload = err, s.Now().Add(reloadInterval)
+		s.failure = err
+		s.nextReload = s.Now().Add(reloadInterval)
 	}
 	return err
 }
 
-// promote catches up once more, and writes the data to the temporary file. If the archive stays out of reach, the copy has to do: it
-// has the point that the status showed to the person who promoted it.
+// promote catches up a last time, and writes the data to the temporary file. If the archive stays unreachable, it uses the local copy,
+// which contains the point that the user saw in the status before promoting.
 func (s *standby) promote(ctx context.Context) (err error) {
 	for deadline := s.Now().Add(s.Patience); ctx.Err() == nil; rest(ctx, followInterval) {
 		s.surveys = surveys{isFinal: true}
@@ -258,7 +260,7 @@ func (s *standby) promote(ctx context.Context) (err error) {
 		return cmp.Or(ctx.Err(), err)
 	}
 	if err != nil {
-		s.Log.Info("going on without the end of the archive", "point", s.kept.Reached.String(), "cause", err.Error())
+		s.Log.Info("cannot read the end of the archive, promoting the local copy", "point", s.kept.Reached.String(), "cause", err.Error())
 	}
 	s.stopMerge()
 	merged, err := s.mergeCopy(ctx)

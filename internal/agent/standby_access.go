@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"golang.org/x/crypto/bcrypt"
@@ -17,16 +18,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// The standby itself compares the declared passwords with those of its primary, so that no hash leaves its Pod.
+// This file compares the standby's spec.auth with the primary's users and roles. The agent does that itself, so that no password hash
+// leaves its Pod.
 
-// maxListed keeps the answer of a standby short.
+// maxListed limits the lists in a standby's state.
 const maxListed = 8
 
-// accessCheck is the last comparison of the declared access with that in the copy.
+// accessCheck caches the last comparison of spec.auth with the users and roles in the local copy.
 type accessCheck struct {
-	inputs  string
+	version *authVersion // nil before the first comparison
 	want    auth.Want
-	matches map[login]bool // each takes bcrypt a twentieth of a second
+	matches map[login]bool // cached, because each bcrypt comparison takes about 50 ms
 
 	isEnabled, acceptsRoot bool
 	differences            []string
@@ -34,20 +36,30 @@ type accessCheck struct {
 
 type login struct{ hash, password string }
 
+// authVersion changes whenever the users and roles in the local copy may have changed.
+type authVersion struct {
+	merged       archive.Point
+	authSegments int
+}
+
+func (c accessCheck) isCurrent(version authVersion, want auth.Want) bool {
+	return c.version != nil && *c.version == version && reflect.DeepEqual(c.want, want)
+}
+
 func (s *standby) declaredAccess() (want auth.Want, err error) {
 	err = readRecord(filepath.Join(filepath.Dir(s.Roots.Promoted), task.DeclaredAccessFile), &want)
 	return want, err
 }
 
-// checkAccess compares again if the declaration or the primary's users have changed.
+// checkAccess compares again if spec.auth or the primary's users have changed.
 func (s *standby) checkAccess(ctx context.Context) error {
 	want, err := s.declaredAccess()
 	if err != nil {
 		return err
 	}
 	samples := slices.DeleteFunc(slices.Clone(s.kept.segments), func(segment archive.Segment) bool { return !segment.HasAuth })
-	inputs := fmt.Sprintln(s.kept.Merged, len(samples), want)
-	if inputs == s.access.inputs {
+	version := authVersion{merged: s.kept.Merged, authSegments: len(samples)}
+	if s.access.isCurrent(version, want) {
 		return nil
 	}
 	from, err := s.open(&s.kept)
@@ -60,7 +72,7 @@ func (s *standby) checkAccess(ctx context.Context) error {
 	}
 	if err == nil {
 		s.access = s.access.compare(want, have)
-		s.access.inputs = inputs
+		s.access.version = &version
 	}
 	return err
 }
@@ -87,7 +99,7 @@ func (c accessCheck) compare(want auth.Want, have archive.Auth) accessCheck {
 	return next
 }
 
-// describe adds what only the primary declares, and keeps the list short. primary may be nil.
+// describe lists the differences, plus the users and roles that only the primary's spec declares. primary may be nil.
 func (c accessCheck) describe(primary *v1alpha2.EtcdClusterSpec) []string {
 	all := slices.Clone(c.differences)
 	if primary != nil && primary.Auth != nil {
@@ -108,21 +120,22 @@ func (c accessCheck) describe(primary *v1alpha2.EtcdClusterSpec) []string {
 	return all
 }
 
-// admitOperator makes sure that the operator can log in to a merged file. Root keeps the primary's password unless a person has asked.
-// The operator checks the same before a promotion, but the last segments may have changed it.
+// admitOperator ensures that the operator can authenticate once etcd runs on file. Root keeps the primary's password, unless the user asked
+// to overwrite it. The operator checks this before a promotion too, but the last segments may have changed the password.
 func (s *standby) admitOperator(file string) error {
 	want, errWant := s.declaredAccess()
 	have, errHave := archive.ReadAuth(file)
 	if err := errors.Join(errWant, errHave); err != nil {
 		return err
 	}
-	found, login := s.access.compare(auth.Want{Root: want.Root}, have), s.task.InitialAuth
+	found := s.access.compare(auth.Want{Root: want.Root}, have)
+	login := s.task.InitialAuth
 	keepsPassword := found.isEnabled && login == v1alpha2.RootWithPassword && s.promotion() != task.PromotedWithNewRoot
 	switch {
 	case found.isEnabled && s.task.Until.Plain:
-		return withReason(task.AccessRefused, errors.New("the primary has authentication on: set spec.tls.client and spec.auth as there"))
+		return withReason(task.AccessRefused, errors.New("the primary has authentication enabled: set spec.tls.client and spec.auth to match"))
 	case keepsPassword && !found.acceptsRoot:
-		return withReason(task.AccessRefused, errors.New("root has another password on the primary: put it into root's Secret"))
+		return withReason(task.AccessRefused, errors.New("root's password differs on the primary: copy it into the root Secret"))
 	case keepsPassword, login == "":
 		return nil
 	}
@@ -131,7 +144,7 @@ func (s *standby) admitOperator(file string) error {
 
 // describePrimary returns nil until the access was compared.
 func (s *standby) describePrimary() *task.Primary {
-	if s.access.inputs == "" {
+	if s.access.version == nil {
 		return nil
 	}
 	spec, _ := archive.BaseRecord{Spec: s.surveys.spec.Spec}.ClusterSpec() // a spec that cannot be decoded is not compared
@@ -155,7 +168,7 @@ func apiPoints(points []archive.Point) (all []v1alpha2.ArchivePoint) {
 	return all
 }
 
-// comparedPart leaves out the rest of a spec, because every Pod that reaches the standby can read its answer.
+// comparedPart returns only the fields that the operator compares, because any Pod that can reach the standby can read its state.
 func comparedPart(spec *v1alpha2.EtcdClusterSpec) *v1alpha2.EtcdClusterSpec {
 	if spec == nil {
 		return nil

@@ -30,14 +30,14 @@ type standbyRecord struct {
 	Merged    archive.Point     `json:"merged"`
 	Reached   archive.Point     `json:"reached"`
 	Timelines []archive.Outline `json:"timelines"`
-	// Plain are the objects without encryption that have led to Reached.
+	// Plain are the unencrypted objects that were used up to Reached.
 	Plain encryption.PlainObjects `json:"plain,omitzero"`
 }
 
 const (
 	standbyRecordName = "record.json"
 
-	// A copy is merged again when it has so many segments, or so many bytes in them. Both limit the time of a promotion.
+	// The copy is merged again when its segments reach either limit. That bounds the duration of a promotion.
 	maxKeptSegments = 2000
 	maxKeptBytes    = 64 << 20
 )
@@ -50,7 +50,7 @@ func (c *standbyCopy) snapshotOf(p archive.Point) string {
 	return c.path(fmt.Sprintf("%s-%d.db", p.Timeline, p.Revision))
 }
 
-// resume reads what an earlier process has left.
+// resume loads the copy from the volume after a restart.
 func (c *standbyCopy) resume() error {
 	if err := errors.Join(os.MkdirAll(c.dir, 0o700), readRecord(c.path(standbyRecordName), &c.standbyRecord)); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (c *standbyCopy) resume() error {
 	return c.sweep()
 }
 
-// sweep finds the segments that the record needs, and deletes all files that it does not need.
+// sweep rebuilds c.segments from the directory, and deletes all files that the record does not need.
 func (c *standbyCopy) sweep() error {
 	entries, err := os.ReadDir(c.dir)
 	if err != nil {
@@ -83,11 +83,16 @@ func (c *standbyCopy) neededSegment(entry fs.DirEntry) (archive.Segment, bool) {
 	if info, err := entry.Info(); err == nil {
 		s.Bytes = info.Size()
 	}
-	isAfter := func(p archive.Point) bool { return s.Last > p.Revision || s.Last == p.Revision && s.Time.After(p.Time) }
+	isAfter := func(p archive.Point) bool {
+		if s.Last != p.Revision {
+			return s.Last > p.Revision
+		}
+		return s.Time.After(p.Time)
+	}
 	return s, ok && s.Timeline == c.Merged.Timeline && isAfter(c.Merged) && !isAfter(c.Reached)
 }
 
-// Get reads an object from the volume. It first copies one that is not there yet, or of which a certain version is wanted.
+// Get is a read-through cache on the volume. An overwritten object is always downloaded, because the cached version may be the wrong one.
 func (c *standbyCopy) Get(ctx context.Context, o store.Object) (io.ReadCloser, error) {
 	if _, err := os.Stat(c.path(o.Name)); err != nil || o.Overwritten {
 		from, err := c.Folder.Get(ctx, o)
@@ -95,7 +100,7 @@ func (c *standbyCopy) Get(ctx context.Context, o store.Object) (io.ReadCloser, e
 			return nil, err
 		}
 		defer from.Close()
-		// One more byte makes the reader refuse the segment.
+		// The extra byte lets the reader detect an oversized segment.
 		if err := copyDurably(c.path(o.Name), io.LimitReader(from, archive.MaxSegmentBytes+1)); err != nil {
 			return nil, err
 		}
@@ -103,7 +108,7 @@ func (c *standbyCopy) Get(ctx context.Context, o store.Object) (io.ReadCloser, e
 	return os.Open(c.path(o.Name))
 }
 
-// copyDurably writes a file completely or not at all. The next record makes its name durable.
+// copyDurably writes a file atomically. The directory is synced when the next record is written.
 func copyDurably(file string, from io.Reader) error {
 	to, err := os.CreateTemp(filepath.Dir(file), "partial")
 	if err != nil {
@@ -148,14 +153,14 @@ func (c *standbyCopy) extend(ctx context.Context, from archive.Archive, p archiv
 	return nil
 }
 
-// plan returns how the copy is merged.
+// plan returns the plan that merges the copy's snapshot and segments.
 func (c *standbyCopy) plan() archive.Plan {
 	return archive.Plan{Point: c.Reached, Base: archive.Base{Point: c.Merged}, Segments: slices.Clone(c.segments)}
 }
 
 // replace makes a merged file the whole copy. The previous copy stays until the new one is complete.
 func (c *standbyCopy) replace(file string, p restored) error {
-	if err := errors.Join(c.sweep(), c.store(file, p.Point)); err != nil { // a merge that was given up may have left a snapshot
+	if err := errors.Join(c.sweep(), c.store(file, p.Point)); err != nil { // a canceled merge may have left a snapshot
 		return err
 	}
 	return c.rebase(p.Point, p)
@@ -170,12 +175,12 @@ func (c *standbyCopy) store(file string, p archive.Point) error {
 	}
 	defer from.Close()
 	if err := copyDurably(c.snapshotOf(p), from); err != nil {
-		return fmt.Errorf("copy the data to the member's volume, which needs room for twice the database: %w", err)
+		return fmt.Errorf("copy the data to the member's volume, which needs space for twice the database: %w", err)
 	}
 	return nil
 }
 
-// rebase lets the copy begin with a stored snapshot.
+// rebase switches to the snapshot at merged, which must be on the volume, and deletes the files that it supersedes.
 func (c *standbyCopy) rebase(merged archive.Point, reached restored) error {
 	if err := c.record(merged, reached); err != nil {
 		return err

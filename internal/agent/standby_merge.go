@@ -8,15 +8,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// mergeJob merges the copy of a standby up to a point, while the standby goes on following. It writes the temporary file and a new
-// snapshot on the volume. The copy changes only when keepMerged finds it done.
+// mergeJob merges the local copy's segments into a new snapshot in the background, while the standby keeps polling. The copy switches to
+// that snapshot only when keepMerged sees the job finished.
 type mergeJob struct {
 	point archive.Point
 	stop  context.CancelFunc
 	done  chan error
 }
 
-// keepMerged begins or finishes a merge. If the copy cannot be merged, it lets the bucket help.
+// keepMerged starts or completes a background merge. If the local copy cannot be merged, it is reloaded from the bucket.
 func (s *standby) keepMerged(ctx context.Context) error {
 	from, err := s.open(&s.kept)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *standby) keepMerged(ctx context.Context) error {
 			return repair()
 		}
 		return s.kept.rebase(job.point, restored{s.kept.Reached, s.kept.Plain})
-	case job != nil, !s.kept.needsMerge():
+	case job != nil, !s.kept.needsMerge(): // still running, or not due
 	case s.Now().Before(s.nextReload):
 		return s.failure
 	default:
@@ -57,7 +57,7 @@ func (s *standby) startMerge(ctx context.Context, from archive.Archive) {
 	}()
 }
 
-// stopMerge gives a merge up. The next change of the copy deletes what it has left.
+// stopMerge cancels a running merge. The next rebase deletes its leftovers.
 func (s *standby) stopMerge() {
 	if job := s.merging; job != nil {
 		job.stop()
@@ -66,7 +66,7 @@ func (s *standby) stopMerge() {
 	}
 }
 
-// mergeCopy writes the data of the copy to the temporary file. If the copy is damaged, or its key is gone, the bucket may still help.
+// mergeCopy merges the local copy into the temporary file. If the copy is damaged, or its key is gone, it restores from the bucket instead.
 func (s *standby) mergeCopy(ctx context.Context) (restored, error) {
 	from, err := s.open(&s.kept)
 	if err != nil {

@@ -10,29 +10,29 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// A poll shows only the next segments of the followed timeline. A survey looks at the rest: other timelines, the primary's spec, and
-// snapshots behind a gap.
+// A poll lists only the next segments of the followed timeline. A survey is a less frequent check of everything else: other timelines, the
+// primary's spec, and snapshots after a gap.
 //
-//	State      Survey                                  Listing of everything
-//	flowing    each minute                             once a day
-//	stopped    every 10 s, since a promotion is near   once a day
-//	otherwise  after 10 s, later each minute           after 10 s, later every 10 minutes
+//	State           Survey                                    Full listing
+//	active          every minute                              once a day
+//	stopped         every 10 s, since a promotion is likely   once a day
+//	stale, blocked  after 10 s, backing off to 1 minute       after 10 s, backing off to 10 minutes
 const (
 	surveyInterval  = time.Minute
 	troubleInterval = 10 * time.Second
 	wholeInterval   = 24 * time.Hour
-	// missedHeartbeats is the silence after which something is wrong. An idle archiver stores a segment every 30 s.
+	// missedHeartbeats is the time without a segment after which the archive is stale. An idle archiver stores one every 30 s.
 	missedHeartbeats = 75 * time.Second
 )
 
-// followState is what the last poll says of the primary.
+// followState is the state of the primary according to the last poll.
 type followState int
 
 const (
 	flowing followState = iota
 	stopped             // it has written an end record
-	silent
-	blocked // its segments do not continue the copy
+	silent              // it has missed its heartbeats
+	blocked             // its segments do not continue the copy
 )
 
 func (f followState) isTroubled() bool { return f == silent || f == blocked }
@@ -41,7 +41,7 @@ func (f followState) isTroubled() bool { return f == silent || f == blocked }
 type surveys struct {
 	watch   archive.Watch
 	spec    archive.RecordedSpec
-	finding error // of the last one
+	finding error // the problem that the last survey found
 	isFinal bool  // the standby is promoted
 
 	state                             followState
@@ -60,7 +60,7 @@ func (s *standby) stateAfter(obstacle error) followState {
 	return flowing
 }
 
-// isDue takes note of the state, and reports whether it is time for a survey.
+// isDue records the state, and reports whether it is time for a survey.
 func (v *surveys) isDue(now time.Time, state followState) bool {
 	if state != v.state {
 		v.state = state
@@ -81,12 +81,14 @@ func (v *surveys) backOff(now time.Time) time.Duration {
 	return min(max(now.Sub(v.since)/10, troubleInterval), archive.WatchInterval)
 }
 
-// list returns all timelines, and whether it has listed everything.
+// list returns all timelines, and whether it did a full listing. Timelines that were idle for an hour are dormant, and refreshed less
+// often.
 func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.Outline, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	age := now.Sub(v.wholeAt)
-	isWhole := age >= wholeInterval || v.state.isTroubled() && age >= v.backOff(now)
+	isRetryDue := v.state.isTroubled() && age >= v.backOff(now)
+	isWhole := age >= wholeInterval || isRetryDue
 	if isWhole {
 		v.watch = archive.Watch{}
 		v.wholeAt = now
@@ -104,29 +106,31 @@ func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time,
 	return all, isWhole, err
 }
 
-// survey loads data to which no poll leads: in a new timeline, or behind a gap. obstacle is the result of the poll.
+// survey loads data that polling cannot reach: in a new timeline, or after a gap. obstacle is the error of the last poll.
 func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle error) error {
 	v, reached := &s.surveys, s.kept.Reached
 	v.lastAt = s.Now()
 	v.watch.Note(reached, s.ended)
 	all, isWhole, err := v.list(ctx, from, s.Now(), reached.Timeline)
 	var heir archive.Outline
-	if v.finding = err; err == nil {
+	v.finding = err
+	if err == nil {
 		heir, v.finding = s.findHeir(all)
 	}
 	if heir.ID != "" && heir.ID != reached.Timeline {
-		if v.finding = s.loadEnd(ctx, from, heir.ID, 1); v.finding == nil {
-			v.lastAt = time.Time{} // for the spec of the new timeline
+		v.finding = s.loadEnd(ctx, from, heir.ID, 1)
+		if v.finding == nil {
+			v.lastAt = time.Time{} // survey again soon, to read the new timeline's spec
 			return s.poll(ctx, from)
 		}
 	}
-	if isWhole && v.state.isTroubled() { // also beside a finding, so that a promotion gets all of the own timeline
+	if isWhole && v.state.isTroubled() { // even after a finding, so that a promotion gets the whole followed timeline
 		obstacle = s.overcome(ctx, from, all, obstacle)
 	}
 	return cmp.Or(v.finding, obstacle)
 }
 
-// findHeir returns the timeline to follow, unless there is none, and what is wrong with the others.
+// findHeir returns the timeline to follow, or the zero Outline. The error describes a conflict, and may accompany a valid timeline.
 func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
 	own := s.kept.Reached.Timeline
 	heir, found := lastHeir(slices.Concat(s.kept.Timelines, all), own)
@@ -136,17 +140,17 @@ func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
 	s.remember(all)
 	switch rival, isShared := archive.Rival(all, heir.ID, s.Now()); {
 	case isShared && heir.DescendsFrom(rival.ID):
-		return archive.Outline{}, fmt.Errorf("the timeline %s was restored from %s, and both take writes: stop one of these clusters",
+		return archive.Outline{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
 			heir.ID, rival.ID)
 	case heir.ID == own:
 		return heir, checkSuccessors(all, heir)
 	case len(heir.Bases) == 0:
-		return archive.Outline{}, fmt.Errorf("the primary has gone on in the timeline %s, which has no snapshot yet", heir.ID)
+		return archive.Outline{}, fmt.Errorf("the primary has moved to timeline %s, which has no snapshot yet", heir.ID)
 	}
 	return heir, nil
 }
 
-// overcome gets past the obstacle of a poll. It tries a newer snapshot first, because the segments since the copy may be of weeks.
+// overcome recovers from a failed poll. It tries a newer snapshot first, because the copy may be weeks of segments behind.
 func (s *standby) overcome(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
 	own := archive.Outline{Timeline: archive.Timeline{ID: s.kept.Reached.Timeline}}
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own.ID }); i >= 0 {
@@ -168,7 +172,8 @@ func (s *standby) overcome(ctx context.Context, from archive.Archive, all []arch
 	return err
 }
 
-// remember keeps the timelines for a promotion without the bucket. The own one stays even if it has expired, because it leads to its heir.
+// remember saves the timelines for a promotion without the bucket. The followed timeline stays even if it was pruned, because
+// latestContinuation starts from it.
 func (s *standby) remember(all []archive.Outline) {
 	all = slices.Clone(all)
 	isOwn := func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }
@@ -181,14 +186,16 @@ func (s *standby) remember(all []archive.Outline) {
 	s.kept.Timelines = all
 }
 
-// lastHeir returns the timeline in which the cluster of another one lives now. That is a later one of the same EtcdCluster, or a child that
-// began with all its data after it had stopped. A copy beside a running primary is no heir, nor is a cluster that began empty or with old
-// data. Later entries count.
+// lastHeir returns the newest timeline that continues id: a later timeline of the same EtcdCluster, or of a cluster restored with all
+// data after the primary stopped. A clone of a running primary does not qualify, nor does a cluster that started empty or from older data.
+// If all lists a timeline twice, the later entry wins.
 func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
 	for _, o := range all {
 		isSameCluster := o.UID != "" && o.UID == heir.UID
 		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
-		if o.ID == id || found && (o.ID == heir.ID || o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)) {
+		isUpdate := found && o.ID == heir.ID
+		continues := found && o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)
+		if o.ID == id || isUpdate || continues {
 			heir = o
 			found = true
 		}
@@ -205,12 +212,12 @@ func outlives(o, earlier archive.Outline) bool {
 	return o.End.Time.Sub(earlier.End.Time) > archive.SilenceLimit
 }
 
-// checkSuccessors returns an error if another cluster has taken the place of a silent primary, but lacks its newest data.
+// checkSuccessors returns an error if another cluster has replaced an inactive primary, but lacks its newest data.
 func checkSuccessors(all []archive.Outline, own archive.Outline) error {
 	for _, o := range all {
 		if comesAfter(o, own) && outlives(o, own) {
-			return fmt.Errorf("the timeline %s goes on from older data than that of %s, which the standby keeps: to follow it, create the "+
-				"standby again with it in until.timeline", o.ID, own.ID)
+			return fmt.Errorf("timeline %s was restored from older data than the standby has from timeline %s; to follow it anyway, "+
+				"recreate the standby with it in until.timeline", o.ID, own.ID)
 		}
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// survivor is a member that still runs after a loss of quorum. etcd sends its database without asking the others. It implements source.
+// survivor is a member that still runs after quorum loss. etcd serves snapshots without quorum. It implements source.
 type survivor struct{ memberSource }
 
 // URI implements source.
@@ -39,9 +39,9 @@ func (a *Agent) fetchFromSurvivor(ctx context.Context, t task.Task) error {
 	}
 	switch {
 	case got.err != nil:
-		return withReason(reasonOfEtcd(got.err), fmt.Errorf("ask %s: %w", got.Member, got.err))
+		return withReason(reasonOfEtcd(got.err), fmt.Errorf("query %s: %w", got.Member, got.err))
 	case strconv.FormatUint(got.status.ClusterID, 16) != t.ClusterID:
-		return withReason(task.NoHealthyMember, fmt.Errorf("%w: another etcd answers at the address of %s", errNoSource, got.Member))
+		return withReason(task.NoHealthyMember, fmt.Errorf("%w: another etcd cluster responds at the address of %s", errNoSource, got.Member))
 	}
 	_, err = a.fetch(ctx, t, survivor{got.memberSource})
 	return err

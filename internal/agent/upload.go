@@ -14,7 +14,7 @@ import (
 // Uploads receives a snapshot that a user sends from their machine (see package upload). Such requests come through the port
 // forwarding of the API server, and so from the Pod's loopback address. Requests from other addresses are rejected.
 type Uploads struct {
-	// IdleTimeout is how long an upload may stand still. After that, another one can begin.
+	// IdleTimeout is how long an upload may stall. After that, another one can begin.
 	IdleTimeout time.Duration
 
 	now     func() time.Time
@@ -38,7 +38,7 @@ type upload struct {
 	answered    chan struct{}       // is closed when the sender knows the result
 }
 
-// ServeHTTP implements http.Handler. It answers when the snapshot is verified.
+// ServeHTTP implements http.Handler. It responds when the snapshot is verified.
 func (u *Uploads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if host, _, err := net.SplitHostPort(r.RemoteAddr); err != nil || !net.ParseIP(host).IsLoopback() {
 		http.Error(w, "snapshots are only accepted through the port forwarding of the API server", http.StatusForbidden)
@@ -63,7 +63,7 @@ func (u *Uploads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Length", "0")
 		w.WriteHeader(http.StatusOK)
 	}
-	_ = http.NewResponseController(w).Flush() // the process ends soon
+	_ = http.NewResponseController(w).Flush() // the process exits soon
 }
 
 // URI implements source.
@@ -79,7 +79,9 @@ type uploadReader struct{ *upload }
 func (r uploadReader) Read(p []byte) (int, error) {
 	_ = r.setDeadline(true)
 	n, err := r.body.Read(p)
-	r.broken = r.broken || err != nil && !errors.Is(err, io.EOF)
+	if err != nil && !errors.Is(err, io.EOF) {
+		r.broken = true
+	}
 	if !r.broken {
 		_ = r.setDeadline(false) // the verification may take longer
 	}

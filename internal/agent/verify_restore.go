@@ -32,11 +32,11 @@ const (
 // slow, gets killed or does not answer, a later attempt may succeed (errUnanswered).
 var (
 	errVerification = errors.New("the restored data differs from the saved data")
-	errUnanswered   = errors.New("the temporary etcd member that verifies the snapshot did not answer")
+	errUnanswered   = errors.New("the temporary etcd member that verifies the snapshot did not respond")
 )
 
 // verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
-// facts. It also proves the archive, if the task has one.
+// facts. It also verifies the archive, if the task has one.
 func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Place) (*task.ArchiveProof, error) {
 	if t.Expect.Revision == 0 {
 		return nil, withReason(task.BadTask,
@@ -111,7 +111,7 @@ func (d *temporaryMember) command(name string, args ...string) *exec.Cmd {
 }
 
 // restore runs etcdutl, which checks and restores the snapshot. It also disables authentication in the restored data, because the agent
-// does not log in.
+// does not authenticate.
 func (d *temporaryMember) restore(ctx context.Context, file string) error {
 	cmd := d.command("etcdutl", "snapshot", "restore", file, "--data-dir="+d.data, "--name="+temporaryName,
 		"--initial-cluster="+temporaryName+"="+d.peerURL, "--initial-cluster-token="+temporaryName, "--initial-advertise-peer-urls="+d.peerURL)

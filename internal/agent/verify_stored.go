@@ -183,7 +183,7 @@ func sizeLimit(t task.Task, uri string) (most int64, refusal error) {
 	case 0 < t.Quota && t.Quota <= most:
 		return t.Quota, quotaError(t, uri, fmt.Sprintf("more than %d MiB", t.Quota>>20))
 	}
-	return most, withReason(task.BadTask, fmt.Errorf("%s has more than the limit of %s, which rises with options.quotaBackendBytes",
+	return most, withReason(task.BadTask, fmt.Errorf("%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
 		uri, bytesize.Format(most)))
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// downloadSaved is like downloadVerified, but also finds a snapshot that was overwritten or deleted in a bucket with versions. Only a
-// known checksum tells the right version: a later EtcdSnapshot may use a name again, and an attempt replaces what an earlier one damaged.
+// downloadSaved is like downloadVerified, but falls back to noncurrent versions in a versioned bucket. That requires a known checksum,
+// because versions may be different snapshots: an EtcdSnapshot may reuse a name, and a retry overwrites a damaged upload.
 func (a *Agent) downloadSaved(ctx context.Context, t task.Task, place source, file string) (verified, error) {
 	facts, failure := a.downloadVerified(ctx, t, place, file)
 	if t.Expect.Checksum == "" || !mayBeOtherVersion(ctx, failure) {
@@ -26,13 +26,13 @@ func (a *Agent) downloadSaved(ctx context.Context, t task.Task, place source, fi
 	return facts, failure
 }
 
-// mayBeOtherVersion reports whether the content of an object can have caused an error. Other content can have any format and key.
+// mayBeOtherVersion reports whether err could be caused by an overwritten or deleted object. The new content may have any format or key.
 func mayBeOtherVersion(ctx context.Context, err error) bool {
 	reasons := []task.Reason{task.SnapshotDamaged, task.SnapshotMissing, task.KeyMissing, task.BadTask}
 	return err != nil && slices.Contains(reasons, reasonOf(ctx, err))
 }
 
-// hiddenVersions returns those that have the expected size. It only logs a failure, because that of the present version matters more.
+// hiddenVersions returns the noncurrent versions with the expected size. It only logs a failure: the current version's error matters more.
 func (a *Agent) hiddenVersions(ctx context.Context, t task.Task, place source) (hidden []inFolder) {
 	in, isInFolder := place.(inFolder)
 	var versions []store.Object

@@ -11,7 +11,7 @@ import (
 const gibibyte = int64(1) << 30
 
 // MakeRoom sizes a new cluster for a database of this size. Each volume is three times as large as the database, rounded up to whole
-// GiB, so that etcd's log fits too. If the default quota would not let the database double, it sets spec.options to a quota that does.
+// GiB, so that the WAL fits too. If the default quota would not let the database double, it sets spec.options to a quota that does.
 func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	need := 2 * databaseBytes
 	spec.Storage.Size = *apiresource.NewQuantity(max((need*3/2+gibibyte-1)/gibibyte, 1)*gibibyte, apiresource.BinarySI)
@@ -20,15 +20,17 @@ func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	}
 }
 
-// oldestRestored is the minor version of etcd that gets snapshots from before the oldest supported version.
+// oldestRestored is the etcd minor version used to restore snapshots of versions that are no longer supported.
 var oldestRestored = etcdversion.Version{Major: 3, Minor: 6}
 
 // VersionFor returns the version of etcd for a new cluster that gets the data of clusterVersion, such as 3.5. If the operator supports that
 // minor version, it returns its newest patch. Older data gets the newest patch of oldestRestored, and any other the newest known version.
 func VersionFor(clusterVersion string) string {
 	taken, _ := etcdversion.Parse(clusterVersion)
+	isTooOld := taken.LessMinor(etcdversion.Minors[0].Of)
 	for _, minor := range etcdversion.Minors {
-		if minor.Of.MinorString() == taken.MinorString() || taken.LessMinor(etcdversion.Minors[0].Of) && minor.Of == oldestRestored {
+		isFallback := isTooOld && minor.Of == oldestRestored
+		if minor.Of.MinorString() == taken.MinorString() || isFallback {
 			return minor.Newest().String()
 		}
 	}

@@ -1,3 +1,3 @@
 // Package upload sends a snapshot from a user's machine to the first member of a new cluster, through the API
-// server. Package snapshot receives it there.
+// server. Package agent receives it there.
 package upload

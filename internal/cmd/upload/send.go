@@ -35,7 +35,7 @@ type Sender struct {
 	Report func(activity string, sent, total int64)
 }
 
-// pollInterval is how often the sender looks at the cluster.
+// pollInterval is how often the sender reads the cluster.
 const pollInterval = time.Second
 
 // errRefused: the member refuses the snapshot, or the file cannot be read. Sending it again does not help.

@@ -1,7 +1,11 @@
 // Package archive writes and reads the archive of a continuous backup: snapshots as bases, and segments with all changes between them.
 // It needs neither etcd nor Kubernetes. docs/reference/archive.md describes the format.
 //
-// Objects never change and may overlap, so there is no lock and no index. Their names tell which points can be restored. Resolve
+//	timeline  the history of one cluster ID; every restore starts a new timeline
+//	base      a snapshot, plus a JSON record that describes it
+//	segment   one object with consecutive revisions, and with samples of leases and users
+//
+// Objects are immutable and may overlap, so there is no lock and no index. Their names alone show which points are restorable. Resolve
 // turns a Target into a Plan, and Merge turns the Plan into an ordinary snapshot.
 package archive
 
@@ -24,7 +28,7 @@ import (
 // Format is the version of records and segments.
 const Format = 1
 
-// Archive is the archive in the folder that has the snapshots of a schedule.
+// Archive gives access to the archive under a schedule's prefix.
 type Archive struct {
 	Folder store.Folder
 	// Keys are needed only to read encrypted segments and snapshots.
@@ -33,13 +37,13 @@ type Archive struct {
 	Reader task.Reader
 	// MaxBytes is as in task.Task.
 	MaxBytes int64
-	// Progress may be nil. It gets bytes, in the goroutine of the caller. total is 0 if it is unknown.
+	// Progress is optional. It is called with byte counts, in the caller's goroutine. total is 0 if unknown.
 	Progress func(step Step, done, total int64)
 }
 
 func (a Archive) maxBytes() int64 { return cmp.Or(a.MaxBytes, unpack.MaxBytes) }
 
-// Step is a part of long work.
+// Step is a phase of a restore, for progress reports.
 type Step string
 
 // The steps.
@@ -56,12 +60,12 @@ func (a Archive) report(step Step, done, total int64) {
 	}
 }
 
-// Point is a revision of a timeline, with a time at which it was the newest known one.
+// Point is a revision of a timeline, with a time at which it was the latest known revision.
 type Point struct {
 	Timeline string    `json:"timeline"`
 	Revision int64     `json:"revision"`
 	Time     time.Time `json:"time,omitzero"`
-	// Behind is set while an archiver catches up: writes of so long before Time may still be missing.
+	// Behind is the archiver's lag while it catches up: writes between Time-Behind and Time may be missing.
 	Behind time.Duration `json:"behind,omitempty"`
 }
 
@@ -73,7 +77,7 @@ func (p Point) String() string {
 	return fmt.Sprintf("revision %d of timeline %s (%s)", p.Revision, p.Timeline, formatTime(p.Time))
 }
 
-// WholeAt returns the time before which the point has every write.
+// WholeAt returns the time up to which the point contains every write.
 func (p Point) WholeAt() time.Time { return p.Time.Add(-p.Behind) }
 
 // API returns the point for a status.
@@ -103,7 +107,7 @@ var (
 	ErrNewerFormat = errors.New("a newer version of the operator has written the archive")
 )
 
-// TargetError says why the archive cannot give a point. Unlike after an error of the store, another attempt will not help.
+// TargetError explains why a point cannot be restored. Unlike a store error, it is not worth a retry.
 type TargetError struct {
 	Cause  error
 	Detail string

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// Auth has the buckets in which etcd keeps users and roles, by name. They cause no events, so only a snapshot shows them.
+// Auth holds etcd's bbolt buckets for users and roles, by bucket name. Their changes emit no watch events, so they come from snapshots.
 type Auth map[string][]database.Entry
 
 var authBuckets = []string{"auth", "authUsers", "authRoles"}
@@ -26,7 +26,7 @@ func ReadAuth(file string) (a Auth, err error) {
 	return a, err
 }
 
-// AuthAfter returns the users and roles after some segments. base has those before them.
+// AuthAfter returns the users and roles that result from applying segments to base.
 func (a Archive) AuthAfter(ctx context.Context, base Auth, segments []Segment) (Auth, error) {
 	withAuth := slices.DeleteFunc(slices.Clone(segments), func(s Segment) bool { return !s.HasAuth })
 	for l, err := range a.load(ctx, withAuth) {
@@ -70,12 +70,15 @@ func (a Auth) Revision() uint64 {
 	return 0
 }
 
-// IsEnabled reports whether clients must log in.
+// IsEnabled reports whether clients must authenticate.
 func (a Auth) IsEnabled() bool { return bytes.Equal(a.setting("authEnabled"), []byte{1}) }
 
-// isNewerThan needs no clock: enabling authentication is the only change that leaves the revision alone.
+// isNewerThan compares auth revisions. Enabling authentication is the only change that does not increment the revision.
 func (a Auth) isNewerThan(other Auth) bool {
-	return a.Revision() > other.Revision() || a.Revision() == other.Revision() && a.IsEnabled() && !other.IsEnabled()
+	if a.Revision() != other.Revision() {
+		return a.Revision() > other.Revision()
+	}
+	return a.IsEnabled() && !other.IsEnabled()
 }
 
 // The fields of an entry of Auth in a segment.

@@ -13,14 +13,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// The limits of listings, whose results stay in memory.
+// Listings are held in memory, so their size is limited.
 const (
 	maxTimelines = 10_000
 	maxListed    = 1_000_000  // of one folder: a base for each minute of almost two years
 	maxSegments  = 10_000_000 // of one request: more than seven months at the default period
 )
 
-// list returns the objects that parse accepts. Hidden ones count: under Object Lock, they are what an intruder leaves.
+// list returns the objects that parse accepts. It includes deleted objects that still have a version, so that an archive under Object
+// Lock survives a malicious deletion.
 func list[T any](ctx context.Context, in store.Folder, l store.Listing, parse func(store.Object) (T, bool)) ([]T, error) {
 	l.Hidden = true
 	return listVisible(ctx, in, l, parse)
@@ -93,7 +94,8 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 		return nil, err
 	}
 	hours = slices.DeleteFunc(hours, func(hour time.Time) bool {
-		return hour.Before(since.Truncate(time.Hour)) || !until.IsZero() && hour.After(until)
+		isTooLate := !until.IsZero() && hour.After(until)
+		return hour.Before(since.Truncate(time.Hour)) || isTooLate
 	})
 	var count atomic.Int64
 	byHour, err := inParallel(ctx, hours, func(ctx context.Context, hour time.Time) ([]Segment, error) {
@@ -103,7 +105,7 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 		}
 		found, err := list(ctx, a.Folder, l, ParseSegment)
 		if count.Add(int64(len(found))) > maxSegments {
-			return nil, refusal(ErrOverLimit, "timeline %s has more than %d segments in the wanted period", timeline, maxSegments)
+			return nil, refusal(ErrOverLimit, "timeline %s has more than %d segments in the requested period", timeline, maxSegments)
 		}
 		return found, err
 	})
@@ -115,8 +117,8 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 	return all, nil
 }
 
-// LastSegment returns the segment at the end of a timeline. It lists only the last hour that has segments, and the one before:
-// a slower archiver may have begun the last one. Some stores still list thousands of emptied hours before those.
+// LastSegment returns the newest segment of a timeline. It lists the last non-empty hour and the hour before, because a lagging archiver
+// may have written the last one. It stops there, because some stores keep listing thousands of emptied hour folders.
 func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, found bool, err error) {
 	hours, err := a.hours(ctx, timeline)
 	if err != nil {
@@ -145,7 +147,7 @@ func (a Archive) Bases(ctx context.Context, timeline string) ([]Base, error) {
 }
 
 func (a Archive) listBases(ctx context.Context, timeline string) (recorded, existing []Base, err error) {
-	// Records are listed first: they are written last, so a record without a snapshot is never a new one.
+	// List the records first. A record is written after its snapshot, so a missing snapshot then means deleted, not still uploading.
 	recorded, err = list(ctx, a.Folder, store.Listing{Prefix: baseFolder(timeline)}, parseBase)
 	if err != nil || len(recorded) == 0 {
 		return nil, nil, err
@@ -182,7 +184,7 @@ func (a Archive) snapshotsOf(ctx context.Context, bases []Base) (map[string]stor
 	return snapshots, nil
 }
 
-// Outline is what a few requests tell about a timeline.
+// Outline summarizes a timeline. Unlike a History, it takes only a few requests.
 type Outline struct {
 	Timeline
 	Bases []Base
@@ -195,7 +197,7 @@ type Outline struct {
 // Outlines returns all timelines, oldest first.
 func (a Archive) Outlines(ctx context.Context) ([]Outline, error) { return a.OutlinesFor(ctx, "") }
 
-// OutlinesFor is like Outlines. If a timeline is named, it does without those records of the others that this program cannot read.
+// OutlinesFor is like Outlines. If named is set, it tolerates unreadable records of all other timelines.
 func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, error) {
 	ids, err := a.timelineIDs(ctx)
 	if err != nil {
@@ -219,7 +221,8 @@ func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, erro
 	return all, nil
 }
 
-// endAtTakeover ignores the renewals of an end record after another cluster has gone on from there. The two did not run side by side.
+// endAtTakeover caps End.Time at the start of a timeline restored from End. A stopped cluster keeps renewing its end record, which would
+// otherwise look as if both clusters had run concurrently.
 func (o *Outline) endAtTakeover(newer []Outline) {
 	for _, child := range newer {
 		if o.Ended && child.Parent == o.ID && child.ParentRevision == o.End.Revision && child.Start.Before(o.End.Time) {
@@ -258,6 +261,6 @@ func (o *Outline) include(p Point) {
 	}
 }
 
-// HighestRevision returns the highest revision that the timeline is known to have had. A restored cluster must begin above it, or its
-// clients would take new revisions for those that they have seen.
+// HighestRevision returns the highest known revision of the timeline. A restored cluster must start above it, or clients would mistake
+// new revisions for ones they have already seen.
 func (o Outline) HighestRevision() int64 { return max(o.End.Revision, o.ParentRevision) }

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// KeyValue is a key as etcd describes it.
+// KeyValue mirrors etcd's mvccpb.KeyValue.
 type KeyValue struct {
 	Key, Value                                  []byte
 	CreateRevision, ModRevision, Version, Lease int64
@@ -47,7 +47,7 @@ func Put(kv KeyValue) Row {
 // Delete returns the row of a deleted key.
 func Delete(key []byte) Row { return Row{Deleted: true, Data: appendText(nil, fieldKey, key)} }
 
-// Decode returns the key of a row, without copying it. A deleted key has only its name.
+// Decode parses the row without copying its data. For a deletion, only Key is set.
 func (r Row) Decode() (kv KeyValue, err error) {
 	m := message{rest: r.Data}
 	for m.scan() {
@@ -79,7 +79,7 @@ type Change struct {
 	Rows []Row
 }
 
-// check refuses what etcd cannot have written.
+// check rejects a change that etcd could not have produced.
 func (c Change) check() error {
 	if len(c.Rows) == 0 {
 		return fmt.Errorf("revision %d has no event", c.Revision)
@@ -102,7 +102,7 @@ func (c Change) hasRowsOf(other Change) bool {
 	return slices.EqualFunc(c.Rows, other.Rows, func(a, b Row) bool { return a.Deleted == b.Deleted && bytes.Equal(a.Data, b.Data) })
 }
 
-// maxEvents is the most that one revision may have in an archiver's memory.
+// maxEvents limits the events of one revision, to bound the archiver's memory.
 const maxEvents = 2_000_000
 
 // ErrCompacted: a snapshot no longer has all events of the wanted revisions.
@@ -112,7 +112,8 @@ var ErrCompacted = errors.New("etcd has compacted the revisions")
 // during the visit. It returns the revision of the file, also with ErrCompacted.
 func ReadChanges(file string, after int64, visit func(Change) error) (revision int64, err error) {
 	err = database.Read(file, func(db *database.Reader) error {
-		if revision = db.Revision; after < db.Compacted {
+		revision = db.Revision
+		if after < db.Compacted {
 			return fmt.Errorf("read the changes after revision %d: %w up to %d", after, ErrCompacted, db.Compacted)
 		}
 		rows := db.After(after)

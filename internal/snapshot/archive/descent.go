@@ -5,7 +5,12 @@ import (
 	"time"
 )
 
-// This file says how the timelines of a prefix belong together. Only their records count: equal names and fitting times prove nothing.
+// This file works out the lineage of the timelines under one prefix. It relies on their records, never on matching names or times alone.
+// For example, if timeline A stopped at revision 100:
+//
+//	B, restored from A at 100                         continues A
+//	C, restored in place (same EtcdCluster) at 80     continues A
+//	D, another EtcdCluster restored from A at 80      descends from A, but does not continue it
 
 // ClockSlack is how much the clocks of two nodes may differ.
 const ClockSlack = time.Minute
@@ -26,7 +31,7 @@ func (t Timeline) DescendsFrom(id string) bool {
 	return slices.ContainsFunc(t.origins(), func(p Point) bool { return p.Timeline == id })
 }
 
-// Ancestors returns the points from which a timeline and those before it began, the newest first.
+// Ancestors returns the restore points of a timeline and of its ancestors, newest first.
 func Ancestors(all []Outline, id string) (found []Point) {
 	for _, o := range slices.Backward(all) {
 		isAncestor := slices.ContainsFunc(found, func(p Point) bool { return p.Timeline == o.ID })
@@ -48,8 +53,8 @@ func (t Timeline) hasNameOf(other Timeline) bool {
 	return t.Namespace == other.Namespace && t.Name == other.Name
 }
 
-// goesOnFrom reports whether o takes the place of an earlier timeline. A later one of the same EtcdCluster does, whatever point its
-// users have chosen. Another EtcdCluster must have begun with all data of the earlier one, after that had stopped.
+// goesOnFrom reports whether o supersedes an earlier timeline. A later timeline of the same EtcdCluster always does, whatever its restore
+// point. Another EtcdCluster must have started with all of the earlier data, after the earlier cluster stopped.
 func (o Outline) goesOnFrom(earlier Outline) bool {
 	if o.isSameCluster(earlier.Timeline) {
 		return !earlier.DescendsFrom(o.ID) // only a wrong clock puts a child first
@@ -65,7 +70,7 @@ func (t Timeline) HasAllOf(earlier Outline) bool {
 	})
 }
 
-// lineOf returns a timeline, and all that it continues. all must be in the order of Outlines.
+// lineOf returns a timeline and all timelines that it continues. all must be sorted oldest first.
 func lineOf(all []Outline, id string) (line []Outline) {
 	for _, o := range slices.Backward(all) {
 		if o.ID == id || slices.ContainsFunc(line, func(heir Outline) bool { return heir.goesOnFrom(o) }) {
@@ -86,7 +91,7 @@ func (o Outline) isNeighborOf(other Outline) bool {
 	return isOther && overlaps && !o.goesOnFrom(other) && !other.goesOnFrom(o)
 }
 
-// passedOver returns the ends of the timelines with data that a restore from one of them leaves behind.
+// passedOver returns the ends of the restorable timelines outside the lineage of id. A restore from id ignores their data.
 func passedOver(all []Outline, id string) (ends []Point) {
 	line := lineOf(all, id)
 	for _, o := range all {
@@ -97,26 +102,28 @@ func passedOver(all []Outline, id string) (ends []Point) {
 	return ends
 }
 
-// Newer returns the ends of the timelines that went on after own began, and that it does not continue. They may be of any prefix.
+// Newer returns the ends of the timelines that descend from own, or that were active after own started and are outside its lineage. The
+// timelines may come from different prefixes.
 func Newer(all []Outline, own Outline) (ends []Point) {
 	all = append(slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID == own.ID }), own)
 	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
 	line := lineOf(all, own.ID)
 	for _, o := range all {
-		if o.DescendsFrom(own.ID) || !o.isAmong(line) && o.End.Time.After(own.Start) {
+		hasDiverged := !o.isAmong(line) && o.End.Time.After(own.Start)
+		if o.DescendsFrom(own.ID) || hasDiverged {
 			ends = append(ends, o.End)
 		}
 	}
 	return ends
 }
 
-// SilenceLimit is longer than the time between two segments of a cluster that runs.
+// SilenceLimit is the time without a new segment after which a cluster counts as down.
 const SilenceLimit = 7 * time.Minute
 
 // IsWriting reports whether the cluster of a timeline seems to run.
 func (o Outline) IsWriting(now time.Time) bool { return !o.Ended && now.Sub(o.End.Time) < SilenceLimit }
 
-// Rival returns the timeline of another cluster that writes to the prefix beside this one.
+// Rival returns the timeline of another cluster that is writing to the same prefix as id.
 func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
 	own := slices.IndexFunc(all, func(o Outline) bool { return o.ID == id })
 	if own < 0 {
@@ -131,14 +138,14 @@ func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
 	return Outline{}, false
 }
 
-// Owner is a cluster that may delete from its timelines.
+// Owner identifies the cluster whose timelines may be pruned.
 type Owner struct {
 	Namespace, Name, UID string
-	// Timelines are known to be its own, also from before it was created again.
+	// Timelines are known to belong to the cluster, including those from before it was recreated.
 	Timelines []string
 }
 
-// Among returns a function that tells the owner's timelines from those of a cluster with the same name in another Kubernetes.
+// Among returns a predicate for the owner's timelines. It excludes an EtcdCluster of the same name in another Kubernetes cluster.
 func (w Owner) Among(all []Outline) func(Outline) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.Namespace != w.Namespace || o.Name != w.Name })
 	uids := []string{w.UID}
@@ -154,8 +161,8 @@ func (w Owner) Among(all []Outline) func(Outline) bool {
 		}
 	}
 	return func(o Outline) bool {
-		// An earlier life whose last snapshot is gone has left nothing that can be restored.
+		// A predecessor of the same name whose snapshots are all deleted is no longer restorable, so it may be pruned too.
 		isRemnant := len(visible(o.Bases)) == 0 && slices.ContainsFunc(own, func(next Outline) bool { return o.End.Time.Before(next.Start) })
-		return o.isAmong(own) || o.isAmong(all) && isRemnant
+		return o.isAmong(own) || (o.isAmong(all) && isRemnant)
 	}
 }

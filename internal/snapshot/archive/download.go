@@ -21,7 +21,7 @@ func (a Archive) DownloadFile(ctx context.Context, p Plan, name string) error {
 	download := func(version store.Object) error {
 		file, err := os.Create(name)
 		if err != nil {
-			return fmt.Errorf("make room for the snapshot: %w", err)
+			return fmt.Errorf("create the snapshot file: %w", err)
 		}
 		p.Base.Snapshot = version
 		return errors.Join(a.Download(ctx, p, file), file.Close())
@@ -40,7 +40,7 @@ func (a Archive) DownloadFile(ctx context.Context, p Plan, name string) error {
 	return cmp.Or(err, failure)
 }
 
-// Download writes the plain snapshot of a plan's base, and compares the stored one with its recorded size and checksum.
+// Download writes a plan's base snapshot, decrypted and decompressed. It verifies the recorded size and checksum.
 func (a Archive) Download(ctx context.Context, p Plan, to io.Writer) error {
 	snapshot, recorded := p.Base.Snapshot, p.Record.Artifact
 	if recorded.SizeBytes > a.maxBytes() {
@@ -53,20 +53,21 @@ func (a Archive) Download(ctx context.Context, p Plan, to io.Writer) error {
 	defer from.Close()
 	sum := sha256.New()
 	stored := bufio.NewReader(io.TeeReader(from, io.MultiWriter(sum, &downloadMeter{archive: a, total: snapshot.Bytes})))
-	failed := a.unpackBase(p, stored, to)
+	unpackErr := a.unpackBase(p, stored, to)
 	switch {
-	case errors.Is(failed, encryption.ErrNoKey):
-		return refusal(failed, "%s is encrypted for %s", snapshot.Name, recorded.EncryptedFor)
-	case errors.Is(failed, encryption.ErrPlain):
-		return refusal(failed, "%s", snapshot.Name)
-	case errors.Is(failed, unpack.ErrTooLarge), errors.Is(failed, encryption.ErrMisnamed):
-		return refusal(ErrDamaged, "%s differs from its record: %v", snapshot.Name, failed)
+	case errors.Is(unpackErr, encryption.ErrNoKey):
+		return refusal(unpackErr, "%s is encrypted for %s", snapshot.Name, recorded.EncryptedFor)
+	case errors.Is(unpackErr, encryption.ErrPlain):
+		return refusal(unpackErr, "%s", snapshot.Name)
+	case errors.Is(unpackErr, unpack.ErrTooLarge), errors.Is(unpackErr, encryption.ErrMisnamed):
+		return refusal(ErrDamaged, "%s differs from its record: %v", snapshot.Name, unpackErr)
 	}
-	// Only the checksum tells damage from a cut connection or a full disk.
-	if _, err = io.Copy(io.Discard, stored); err == nil && fmt.Sprintf("sha256:%x", sum.Sum(nil)) != recorded.Checksum {
+	// Any other unpackErr may mean corruption, a broken connection or a full disk. Read the rest, and let the checksum decide.
+	_, readErr := io.Copy(io.Discard, stored)
+	if readErr == nil && fmt.Sprintf("sha256:%x", sum.Sum(nil)) != recorded.Checksum {
 		return refusal(ErrDamaged, "%s differs from its recorded checksum", snapshot.Name)
 	}
-	if err = cmp.Or(err, failed); err != nil {
+	if err := cmp.Or(readErr, unpackErr); err != nil {
 		return fmt.Errorf("download %s/%s: %w", a.Folder.URI(), snapshot.Name, err)
 	}
 	return nil
@@ -87,7 +88,7 @@ func (a Archive) unpackBase(p Plan, stored *bufio.Reader, to io.Writer) error {
 }
 
 func (a Archive) overLimit(what string) error {
-	return refusal(ErrOverLimit, "%s has more than the limit of %s, which rises with options.quotaBackendBytes",
+	return refusal(ErrOverLimit, "%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
 		what, bytesize.Format(a.maxBytes()))
 }
 

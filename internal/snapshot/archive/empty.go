@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// IsEmpty reports whether the store answers that nothing lies under the prefix: no archive, no snapshot, and no deleted version of either.
+// IsEmpty reports whether the store confirms that the prefix is empty: no archive, no snapshot, and no deleted version of either.
 func (a Archive) IsEmpty(ctx context.Context) (bool, error) {
 	for o, err := range a.Folder.List(ctx, store.Listing{Hidden: true, NeedsHidden: true}) {
 		if err != nil || !strings.HasSuffix(o.Name, "/") {
@@ -23,7 +23,7 @@ func (a Archive) IsEmpty(ctx context.Context) (bool, error) {
 // plainName matches the names that are safe in a message.
 var plainName = regexp.MustCompile(`^[\w.:+=@-]{1,200}/?$`)
 
-// explainEmpty says what a prefix has instead of an archive.
+// explainEmpty returns ErrEmpty, with suggestions based on what the prefix does contain.
 func (a Archive) explainEmpty(ctx context.Context) error {
 	const shown = 3
 	var objects, folders []store.Object

@@ -8,10 +8,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 )
 
-// isPlain can go by the name, because no reader accepts plain data under the name of encrypted data.
+// isPlain reports whether an object is unencrypted. The suffix is reliable, because readers reject unencrypted data named *.age.
 func isPlain(name string) bool { return name != "" && !strings.HasSuffix(name, encryption.Suffix) }
 
-// PlainIn returns the objects of a plan that the reader uses although they are not encrypted.
+// PlainIn returns the unencrypted objects that a restore of p would use.
 func (a Archive) PlainIn(p Plan) (plain encryption.PlainObjects) {
 	add := func(name string, last int64) {
 		switch {
@@ -28,14 +28,17 @@ func (a Archive) PlainIn(p Plan) (plain encryption.PlainObjects) {
 	return plain
 }
 
-// CheckEncryption returns an error if a plan needs plain objects that the reader refuses. It reads segments only if one is plain.
+// CheckEncryption returns an error if the location requires encryption, but p depends on an unencrypted object.
 func (a Archive) CheckEncryption(ctx context.Context, p Plan) error {
-	switch {
-	case !a.Reader.RefusesPlain:
-	case isPlain(p.Base.Snapshot.Name):
+	if !a.Reader.RefusesPlain {
+		return nil
+	}
+	if isPlain(p.Base.Snapshot.Name) {
 		return refusal(encryption.ErrPlain, "%s", p.Base.Snapshot.Name)
-	case slices.ContainsFunc(p.Segments, func(s Segment) bool { return isPlain(s.Name) }):
-		return a.Check(ctx, p) // another archiver may have stored the same revisions
+	}
+	if slices.ContainsFunc(p.Segments, func(s Segment) bool { return isPlain(s.Name) }) {
+		// Another archiver may have stored the same revisions encrypted. Only reading the segments shows that.
+		return a.Check(ctx, p)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func (a Archive) Erase(ctx context.Context, isChosen func(Outline) bool) error {
 	return err
 }
 
-// erase deletes the timeline's record last, so that a second attempt still knows its cluster.
+// erase deletes the timeline's record last, so that a retry can still tell which cluster owns the timeline.
 func (a Archive) erase(ctx context.Context, id string) error {
 	hours, err := a.hours(ctx, id)
 	if err != nil {

@@ -8,16 +8,16 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// This file is for readers that stay for months. Their requests must not grow with the age of the archive.
+// This file serves standbys and split-brain detectors, which poll for months. The polling cost must not grow with the archive.
 
-// Poll returns the plan from a merged file to the end of its timeline. It has no segments if nothing is new. At a gap, Poll returns the
-// plan up to there, and an error.
+// Poll returns the plan from an already restored point to the end of its timeline. The plan has no segments if nothing is new. At a gap,
+// Poll returns both the plan up to the gap and an error.
 //
 // It usually takes one short listing. So it misses deleted segments, and a timeline that has ended over an hour ago; Continue finds those.
 func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, error) {
 	oldest := now.Add(-time.Hour)
 	p, err := continueWith(from, []time.Duration{0, handover}, func(since time.Time) ([]Segment, error) {
-		if since.After(now) { // a clock was ahead, and the next archiver may not have inherited its time
+		if since.After(now) { // from came from a fast clock; the next archiver may use earlier timestamps
 			since = now.Add(-handover)
 		}
 		return a.recentSegments(ctx, from.Timeline, later(since, oldest), later(from.Time, now))
@@ -35,14 +35,15 @@ func (a Archive) Continue(ctx context.Context, from Point) (Plan, error) {
 	})
 }
 
-// continueWith looks further back while revisions are missing. A slower archiver may have stored them under an earlier time.
+// continueWith retries with a longer look-back while revisions are missing. A lagging archiver may have stored them under an earlier time.
 func continueWith(from Point, overlaps []time.Duration, list func(since time.Time) ([]Segment, error)) (p Plan, gap error) {
 	for _, overlap := range overlaps {
 		segments, err := list(from.Time.Add(-overlap))
 		if err != nil {
 			return Plan{}, err
 		}
-		if p, gap = planAfter(from, segments); gap == nil {
+		p, gap = planAfter(from, segments)
+		if gap == nil {
 			break
 		}
 	}
@@ -81,17 +82,17 @@ func (a Archive) recentSegments(ctx context.Context, timeline string, since, unt
 	return all, nil
 }
 
-// WatchInterval is the longest time after which a Watch still finds the end of a timeline that has stopped.
+// WatchInterval is the longest allowed time between two refreshes of a timeline. Later, a Watch may miss its last segments.
 const WatchInterval = 10 * time.Minute
 
-// Watch keeps the outlines of an archive current. Its zero value is ready to use, and lists everything at the next Update.
+// Watch caches the outlines of an archive, and updates them incrementally. The zero value does a full listing at the next Update.
 type Watch struct {
 	ids []string
 	all []Outline
 }
 
-// Update returns all timelines, oldest first. Once it knows them, it only looks for new ones, and for new segments of those that pass
-// looksAt. Their bases stay as they were, unless they have none.
+// Update returns all timelines, oldest first. After the first call, it only checks for new timelines, and for new segments of those that
+// needsRefresh selects. Bases are only reloaded for a timeline that has none.
 func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, looksAt func(Outline) bool) ([]Outline, error) {
 	ids, err := listVisible(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
 	slices.Sort(ids)
@@ -131,7 +132,7 @@ func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, looksAt f
 	return nil
 }
 
-// Note tells the watch of a point that its caller has read. That saves a listing.
+// Note records a point that the caller has already read, which saves a listing.
 func (w *Watch) Note(p Point, hasEnded bool) {
 	for i := range w.all {
 		if o := &w.all[i]; o.ID == p.Timeline && p.Revision >= o.End.Revision {

@@ -14,7 +14,7 @@ type Window struct {
 	To   Point `json:"to"`
 }
 
-// Gap is a range of revisions that no segment has: those after After, up to ResumedAt.
+// Gap is a range of revisions that no segment contains: from After, exclusive, to ResumedAt, inclusive.
 type Gap struct {
 	After     Point `json:"after"`
 	ResumedAt int64 `json:"resumedAt"`
@@ -42,7 +42,7 @@ func GapAfter(gaps []Gap, p Point) (Gap, bool) {
 	return Gap{}, false
 }
 
-// History is what the names of all objects, and the records of snapshots, tell about a timeline.
+// History describes what is restorable from a timeline, based on the object names and the base records.
 type History struct {
 	Windows  []Window `json:"windows"`
 	Gaps     []Gap    `json:"gaps,omitempty"`
@@ -76,7 +76,7 @@ func addKey(sorted []encryption.KeyName, key encryption.KeyName) []encryption.Ke
 	return sorted
 }
 
-// run is a range of revisions without a gap.
+// run is a contiguous range of archived revisions, from after+1 to end.
 type run struct {
 	after    int64
 	end      Point
@@ -91,6 +91,7 @@ func runsOf(segments []Segment) []run {
 	return joinRuns(all)
 }
 
+// joinRuns merges adjacent and overlapping runs: 1-5, 4-8 and 12-15 become 1-8 and 12-15.
 func joinRuns(parts []run) (joined []run) {
 	slices.SortFunc(parts, func(x, y run) int { return cmp.Compare(x.after, y.after) })
 	for _, part := range parts {
@@ -98,7 +99,9 @@ func joinRuns(parts []run) (joined []run) {
 			joined = append(joined, part)
 		}
 		last := &joined[len(joined)-1]
-		last.afterGap = last.afterGap || part.afterGap && part.after == last.after
+		if part.afterGap && part.after == last.after {
+			last.afterGap = true
+		}
 		if comparePoints(part.end, last.end) > 0 {
 			last.end = part.end
 		}
@@ -106,7 +109,7 @@ func joinRuns(parts []run) (joined []run) {
 	return joined
 }
 
-// reach returns the last point to which the runs lead from a point.
+// reach returns the last point that can be replayed from a point without a gap.
 func reach(runs []run, from Point) Point {
 	for _, r := range runs {
 		if r.after <= from.Revision && comparePoints(r.end, from) > 0 {
@@ -140,7 +143,7 @@ func gapsOf(runs []run, bases []Base) (all []Gap) {
 	return all
 }
 
-// baseFrom returns the oldest base that has a revision.
+// baseFrom returns the oldest base at or after a revision.
 func baseFrom(bases []Base, revision int64) (Base, bool) {
 	if i := slices.IndexFunc(bases, func(b Base) bool { return b.Revision >= revision }); i >= 0 {
 		return bases[i], true

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// Lease is a lease with the seconds that it was granted for. TTL is not positive if the lease had expired before the archiver asked.
+// Lease is a lease with its granted TTL in seconds. TTL is not positive if the lease expired before the archiver could query it.
 type Lease struct{ ID, TTL int64 }
 
 const leaseBucket = "lease"
@@ -27,7 +27,7 @@ func (l Lease) encode() []byte {
 	return appendNumber(appendNumber(nil, leaseID, l.ID), leaseTTL, max(l.TTL, 0))
 }
 
-// Entry returns the lease as etcd stores it. etcd raises a missing TTL to its smallest one.
+// Entry returns the lease as etcd stores it. etcd raises a missing TTL to its minimum TTL.
 func (l Lease) Entry() database.Entry {
 	return database.Entry{Key: binary.BigEndian.AppendUint64(nil, uint64(l.ID)), Value: l.encode()}
 }
@@ -66,15 +66,15 @@ func leasesOf(db *database.Reader) (all []Lease, err error) {
 	return all, nil
 }
 
-// maxSpareLeases limits how many ended leases a merge remembers in case that an older event needs them.
+// maxSpareLeases limits how many expired leases a merge remembers in case an older event refers to them.
 const maxSpareLeases = 100_000
 
-// leaseBook finds the leases at a target, from samples that come newest first.
+// leaseBook reconstructs the leases at the restore target. Samples must be added newest first.
 type leaseBook struct {
 	used    map[int64]bool     // by the keys at the target
 	sampled map[int64]sighting // between the base and the target
 	outside map[int64]int64    // TTLs from before the base and after the target
-	listed  time.Time          // time of the newest list: leases that were last seen before it have ended
+	listed  time.Time          // time of the newest full list; leases last seen earlier have expired
 }
 
 type sighting struct {
@@ -107,7 +107,7 @@ func (b *leaseBook) addOutside(s sample) {
 	}
 }
 
-// result returns the leases in the order of etcd's bucket. Each lease of a key is among them, or the key would never expire.
+// result returns the leases in bbolt key order. It includes every lease that a key refers to, or that key would never expire.
 func (b *leaseBook) result(ofBase []Lease) (all []Lease) {
 	ttls := map[int64]int64{}
 	for _, l := range ofBase {

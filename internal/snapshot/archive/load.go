@@ -20,7 +20,7 @@ import (
 const (
 	// parallelRequests hides the latency of the store, because most segments are small.
 	parallelRequests = 16
-	// aheadBytes limits the memory of the segments that are fetched ahead.
+	// aheadBytes limits the memory for prefetched segments.
 	aheadBytes = 16 << 20
 	// readAttempts keeps one cut connection from failing a restore of thousands of objects.
 	readAttempts = 3
@@ -52,8 +52,8 @@ func readAll(from io.Reader, expected int64) ([]byte, error) {
 	return data.Bytes(), err
 }
 
-// readOriginal returns the oldest version of an object that read accepts. Segments and records never change, so a later version is
-// a repetition, a repair, or the work of an intruder. If read accepts none, the error is that of the newest.
+// readOriginal returns the oldest version of an object that read accepts. Segments and records are immutable, so a later version is a
+// retry, a repair, or tampering. If read accepts none, the newest version's error is returned.
 func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, read func(store.Object) (T, error)) (got T, err error) {
 	versions, err := store.Versions(ctx, in, o.Name, 0)
 	if err != nil {
@@ -70,7 +70,8 @@ func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, r
 	return got, err
 }
 
-// concernsVersion reports whether another version of an object may be read after an error. Hidden ones need a permission of their own.
+// concernsVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because noncurrent
+// versions need a separate permission.
 func concernsVersion(err error) bool {
 	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNothing) || errors.Is(err, store.ErrDenied)
 }
@@ -115,7 +116,8 @@ type loaded struct {
 	unusable *TargetError
 }
 
-// load reads segments in their order. Its errors are those of the store. It decompresses one segment at a time, to limit the memory.
+// load yields segments in order, and prefetches the next ones. It yields only store errors; a bad segment sets loaded.unusable instead. It
+// decompresses one segment at a time, to limit memory.
 func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded, error] {
 	return func(yield func(loaded, error) bool) {
 		var running sync.WaitGroup
@@ -148,7 +150,8 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 	}
 }
 
-// decodeOriginal decodes the fetched version of a segment, unless an earlier one counts. Only some listings tell that there is one.
+// decodeOriginal decodes a segment, and prefers its oldest valid version if it was overwritten. Not every listing reports overwrites, so
+// it also looks for older versions of a segment that fails to decode.
 func (a Archive) decodeOriginal(ctx context.Context, s Segment, fetched func() ([]byte, error)) (content, error) {
 	decode := func(data []byte, err error) (content, error) {
 		if err != nil {
@@ -166,7 +169,7 @@ func (a Archive) decodeOriginal(ctx context.Context, s Segment, fetched func() (
 		return decode(a.fetch(ctx, other))
 	})
 	if failure != nil && !s.Overwritten {
-		return content{}, err // a merge may do without this segment, and a standby without its bucket
+		return content{}, err // not the store error: a merge may skip this segment, even with the bucket down
 	}
 	return original, failure
 }

@@ -16,16 +16,16 @@ type Merged struct {
 	Events int64 // taken from segments
 	Bytes  int64 // of the file
 	Leases int
-	// ExpiredLeases had ended before the archiver could ask for their TTL. etcd gives them its smallest one.
+	// ExpiredLeases expired before the archiver could query their TTL. etcd gives them its minimum TTL.
 	ExpiredLeases int
 	// Skipped names unreadable segments that no key depended on.
 	Skipped []string
 }
 
-// Merge writes the point of a plan to out, as a snapshot that is compacted at that point. base is the plain file of the plan's snapshot,
-// or the result of an earlier merge, and may be out itself. out is replaced completely or not at all.
+// Merge replays a plan, and writes a snapshot compacted at the plan's revision to out. base is the downloaded base snapshot, or the result
+// of an earlier merge, and may be the same file as out. out is replaced atomically.
 //
-// Memory grows with the number of keys, but not with that of events. The directory of out needs little more room than the result.
+// Memory grows with the number of keys, not events. The directory of out needs little more free space than the result.
 func (a Archive) Merge(ctx context.Context, p Plan, base, out string) (Merged, error) {
 	rows, err := newStack(out + ".rows")
 	if err != nil {

@@ -44,14 +44,16 @@ func hourFolder(id string, at time.Time) string {
 	return logFolder(id) + at.UTC().Format(hourLayout) + "/"
 }
 
-// timePrefix begins the names of the segments of a time.
+// timePrefix returns the common name prefix of the segments with this timestamp.
 func timePrefix(id string, at time.Time) string {
 	return hourFolder(id, at) + at.UTC().Format(timeLayout)
 }
 
 func roundUp(t time.Time, unit time.Duration) time.Time { return t.Add(unit - 1).Truncate(unit).UTC() }
 
-// Segment is a stored segment, with all that its name tells.
+// Segment is the metadata encoded in a segment's object name:
+//
+//	archive/<timeline>/log/<hour>/<time>-<after>-<last>-<writer>[-gap][-auth][-end][-behind<lag>][-<key>].seg.zst[.age]
 type Segment struct {
 	store.Object
 	Timeline string
@@ -72,7 +74,7 @@ func (s Segment) Point() Point {
 	return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time, Behind: s.Behind}
 }
 
-// PassedTime returns a time that has certainly passed. Two clocks have to agree on it: that of the archiver, and that of the store.
+// PassedTime returns a lower bound for the current time: the earlier of the archiver's and the store's timestamp.
 func (s Segment) PassedTime() time.Time {
 	if s.Modified.Before(s.Time) {
 		return s.Modified
@@ -106,7 +108,7 @@ func (s Segment) name() string {
 	return name + segmentSuffix
 }
 
-// ParseSegment reads the name of an object. It returns false if the object is no segment.
+// ParseSegment reads the name of an object. It returns false if the object is not a segment.
 func ParseSegment(o store.Object) (Segment, bool) {
 	stem, isSegment := strings.CutSuffix(strings.TrimSuffix(o.Name, encryption.Suffix), segmentSuffix)
 	folders := strings.Split(stem, "/")

@@ -11,14 +11,14 @@ import (
 // snapshotName matches the names that the operator gives to snapshots.
 var snapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`)
 
-// snapshotAfter returns the URI of the newest snapshot that is no base, if the store has got it after the objects of a plan. Otherwise it
-// returns "". Only the store's own times are compared, so no clock of a node matters.
+// snapshotAfter returns the URI of the newest snapshot that is not a base and was uploaded after all objects of p, or "". Such a snapshot
+// means that the archive is outdated. Only the store's timestamps are compared, so node clocks do not matter.
 func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []Outline) (string, error) {
 	end := p.Base.Snapshot.Modified
 	for _, s := range p.Segments {
 		end = later(end, s.Modified)
 	}
-	if isCopy := p.Base.Snapshot.Modified.Sub(p.Base.Time) > margin; isCopy { // objects are copied in any order
+	if isCopy := p.Base.Snapshot.Modified.Sub(p.Base.Time) > margin; isCopy { // a copied bucket has new timestamps, in any order
 		end = end.Add(margin)
 	}
 	newest := store.Object{Modified: end}

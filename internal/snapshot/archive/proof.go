@@ -12,13 +12,13 @@ import (
 
 var (
 	// ErrNothingToProve: the snapshot is the first of its timeline, or the first after a gap.
-	ErrNothingToProve = errors.New("no earlier snapshot leads to this one")
+	ErrNothingToProve = errors.New("there is no earlier snapshot to replay from")
 	// ErrMismatch: the archive would restore other data than the cluster had.
 	ErrMismatch = errors.New("the archive differs from the snapshot")
 )
 
-// PlanProof returns the plan that leads to the revision of a snapshot from the snapshot before it. It returns ErrAfterEnd while
-// the archiver has not stored this revision.
+// PlanProof returns the plan that replays the archive from the previous snapshot up to revision. It returns ErrAfterEnd until the
+// archiver has stored that revision.
 func (a Archive) PlanProof(ctx context.Context, timeline string, revision int64) (Plan, error) {
 	bases, err := a.Bases(ctx, timeline)
 	if err != nil {
@@ -42,8 +42,8 @@ func (a Archive) PlanProof(ctx context.Context, timeline string, revision int64)
 	return p, err
 }
 
-// Prove checks that the file base and the segments of a plan give exactly the keys in the file next, with their values, revisions,
-// versions and lease IDs. Its errors name revisions but no keys, because they appear in a status.
+// Prove checks that replaying p on the snapshot file base reproduces the snapshot file next: the same keys, values, revisions, versions
+// and lease IDs. Its errors name revisions but no keys, because they appear in a status.
 func (a Archive) Prove(ctx context.Context, p Plan, base, next string) error {
 	return database.Read(next, func(wanted *database.Reader) error {
 		if wanted.Revision != p.Revision {
@@ -62,11 +62,11 @@ func (a Archive) Prove(ctx context.Context, p Plan, base, next string) error {
 		if err != nil {
 			return err
 		}
-		return keys.expect(database.Row{})
+		return keys.expect(database.Row{}) // the snapshot must have no keys left
 	})
 }
 
-// keyScanner returns the rows of the keys in a snapshot, newest first, and then empty rows.
+// keyScanner yields the live keys of a snapshot, newest first. At the end, it yields the zero Row.
 type keyScanner struct {
 	rows  *database.Scanner
 	sieve *sieve
@@ -74,7 +74,9 @@ type keyScanner struct {
 
 func (k keyScanner) next() (database.Row, error) {
 	for k.rows.Scan() {
-		if kv, keep, err := k.sieve.sift(k.rows.Row); err != nil || keep && isKey(k.rows.Row, kv) {
+		kv, keep, err := k.sieve.sift(k.rows.Row)
+		isLive := keep && isKey(k.rows.Row, kv)
+		if err != nil || isLive {
 			return k.rows.Row, err
 		}
 	}

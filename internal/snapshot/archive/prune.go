@@ -26,16 +26,16 @@ func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, 
 		return Pruned{}, err
 	}
 	isOwn := Owner{Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Timelines: s.Timelines}.Among(all)
-	if s.Erase { // somebody may have kept a snapshot
+	if s.Erase { // spare the timelines of which a user has kept a snapshot
 		return Pruned{}, a.Erase(ctx, func(o Outline) bool { return isOwn(o) && len(visible(o.Bases)) == 0 })
 	}
 	return a.Prune(ctx, s.KeepSince, s.Avoid, isOwn)
 }
 
-// Prune deletes the segments that no point from a time on needs, oldest first, and the records of snapshots that are gone. With a
-// zero time, all points since the oldest snapshot stay. It does not rely on the snapshots in avoid, and deletes no snapshot.
+// Prune deletes the segments that are only needed for points earlier than before, oldest first, and the records of deleted snapshots. With
+// a zero time, everything since the oldest snapshot stays restorable. It never deletes a snapshot, and does not rely on those in avoid.
 //
-// It touches only the chosen timelines. Each keeps its last segment and record, because they tell the highest revision.
+// Only the chosen timelines are pruned. Each keeps its last segment and record, which preserve its highest revision.
 func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, isChosen func(Outline) bool) (Pruned, error) {
 	outlines, err := a.Outlines(ctx)
 	if err != nil {
@@ -59,7 +59,7 @@ func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, is
 	return p, nil
 }
 
-// anchorOf returns the base from which all segments stay: the newest good one before the window, or else the oldest.
+// anchorOf returns the base after which all segments are retained: the newest usable base before the window, or else the oldest base.
 func anchorOf(bases []Base, before time.Time, avoid []string) (Base, bool) {
 	// The store may drop a hidden version at any time.
 	good := visible(without(bases, avoid))

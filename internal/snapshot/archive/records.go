@@ -35,7 +35,7 @@ type Timeline struct {
 	// Parent is the timeline from which the cluster was restored, if it was.
 	Parent         string `json:"parent,omitempty"`
 	ParentRevision int64  `json:"parentRevision,omitempty"`
-	// Ancestors are the points from which the parent and those before it began. Their timelines may be in another prefix.
+	// Ancestors are the restore points of the parent and of its own ancestors. Their timelines may be under another prefix.
 	Ancestors []Point `json:"ancestors,omitempty"`
 }
 
@@ -86,7 +86,7 @@ func (a Archive) PutTimeline(ctx context.Context, t Timeline) error {
 	if !isTimelineID(t.ID) {
 		return fmt.Errorf("record the timeline: %q is not a cluster ID", t.ID)
 	}
-	// Some stores would replace the record. Listing needs no right to read.
+	// Return if the record exists, because some stores would overwrite it. A listing needs no read permission.
 	for _, err := range a.Folder.List(ctx, store.Listing{Prefix: timelineName(t.ID)}) {
 		return err
 	}
@@ -96,7 +96,7 @@ func (a Archive) PutTimeline(ctx context.Context, t Timeline) error {
 	}{versioned{Format}, t})
 }
 
-// PutBase records a stored snapshot as a base. It can be repeated.
+// PutBase records a stored snapshot as a base. It is idempotent.
 func (a Archive) PutBase(ctx context.Context, r BaseRecord) error {
 	r.Time = roundUp(r.Time, time.Millisecond)
 	point := Point{Timeline: r.Artifact.ClusterID, Revision: r.Artifact.Revision, Time: r.Time}
@@ -125,7 +125,7 @@ func (a Archive) putRecord(ctx context.Context, name string, record any) error {
 func (a Archive) ReadBase(ctx context.Context, b Base) (BaseRecord, error) {
 	return readRecord(ctx, a, b.name(), maxRecordBytes, func(r BaseRecord) error {
 		if r.Snapshot != b.Snapshot.Name || r.Artifact.Revision != b.Revision || r.Artifact.ClusterID != b.Timeline {
-			return errors.New("describes another snapshot than its name")
+			return errors.New("does not match the snapshot in its name")
 		}
 		if text, _ := json.Marshal(r.Artifact); len(text) > maxFactsBytes {
 			return fmt.Errorf("describes its snapshot with more than %d KiB", maxFactsBytes>>10)
@@ -134,7 +134,7 @@ func (a Archive) ReadBase(ctx context.Context, b Base) (BaseRecord, error) {
 	})
 }
 
-// readTimeline does without a missing or damaged record, because the data can still be restored.
+// readTimeline tolerates a missing or damaged record, because the data can still be restored.
 func (a Archive) readTimeline(ctx context.Context, id string) (Timeline, error) {
 	t, err := readRecord(ctx, a, timelineName(id), maxFactsBytes, Timeline.check)
 	if errors.Is(err, store.ErrNothing) || errors.Is(err, ErrDamaged) {
@@ -147,12 +147,12 @@ func (a Archive) readTimeline(ctx context.Context, id string) (Timeline, error) 
 func (t Timeline) check() error {
 	isAbsurd := func(p Point) bool { return !isRevision(p.Revision) }
 	if len(t.Ancestors) > maxAncestors || !isRevision(t.ParentRevision) || slices.ContainsFunc(t.Ancestors, isAbsurd) {
-		return errors.New("names origins that no cluster can have")
+		return errors.New("has too many ancestors, or an invalid revision")
 	}
 	return nil
 }
 
-// readRecord returns the first version of a record that passes check. The errors of check follow the name.
+// readRecord returns the oldest version of a record that passes check. An error of check is printed after the record's name.
 func readRecord[R any](ctx context.Context, a Archive, name string, limit int64, check func(R) error) (R, error) {
 	return readOriginal(ctx, a.Folder, store.Object{Name: name}, func(version store.Object) (none R, _ error) {
 		text, err := a.get(ctx, version, limit)

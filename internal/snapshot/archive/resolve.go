@@ -9,11 +9,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 )
 
-// margin is how far a first listing reaches beyond the times of a plan. It covers slow snapshots and clocks that differ. If
-// revisions are missing then, the whole timeline is listed.
+// margin widens the time range of the first listing, to allow for slow snapshots and clock skew. If revisions are still missing, the
+// whole timeline is listed.
 const margin = time.Hour
 
-// Plan names the objects that give a point.
+// Plan lists the objects needed to restore a point.
 type Plan struct {
 	Point
 	Base     Base
@@ -21,10 +21,10 @@ type Plan struct {
 	Segments []Segment
 	// Ended means that the cluster has stopped at this point.
 	Ended bool
-	// UncertainUntil is set if no archiver with a right clock was watching at the wanted time. The changes with this later time are left
-	// out, although some may be older than the wanted time.
+	// UncertainUntil is set if the archiver was down at the target time, or its clock was wrong. Changes with this later timestamp are
+	// excluded, although some may have happened before the target time.
 	UncertainUntil time.Time
-	// SampledUntil leaves out later leases and users, unless it is zero.
+	// SampledUntil, if set, excludes later samples of leases and users.
 	SampledUntil time.Time
 	// PassedOver are the ends of other timelines with data that this one does not continue.
 	PassedOver []Point
@@ -35,7 +35,7 @@ type Plan struct {
 // errNoWindow is replaced by an explanation before it leaves the package.
 var errNoWindow = errors.New("no window has the target")
 
-// Resolve finds the point that a target means. It reads at most a few segments, so only Check and Merge find all damage.
+// Resolve turns a target into a plan. It reads at most a few segments, so only Check and Merge detect all damage.
 func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 	stored, err := a.allOutlines(ctx, t.Timeline)
 	if err != nil {
@@ -70,7 +70,7 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 	return p, err
 }
 
-// explainNoBase offers the ends of the other timelines.
+// explainNoBase returns the error for a timeline without a snapshot. It suggests the ends of the other timelines.
 func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outline) error {
 	e := refusal(ErrBeforeStart, "timeline %s has no snapshot", wanted.ID)
 	for _, o := range all {
@@ -106,8 +106,8 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 	return p, nil
 }
 
-// planReadable goes back to an older base if the reader cannot use the newest, as after a downgrade. If none helps, it returns the plan
-// with the newest, whose download names the obstacle.
+// planReadable falls back to an older base if the reader cannot use the newest, for example after a downgrade. If none is usable, it
+// returns the plan with the newest base, whose download then reports the problem.
 func (a Archive) planReadable(ctx context.Context, o *Outline, t Target) (Plan, error) {
 	first, err := a.plan(ctx, o, t)
 	if err != nil {
@@ -165,7 +165,7 @@ func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, Ba
 	}
 }
 
-// segmentsFor lists enough segments to lead from a base to a target.
+// segmentsFor lists the segments needed to replay from a base to a target: first in the expected time range, then in the whole timeline.
 func (a Archive) segmentsFor(ctx context.Context, o Outline, from Base, t Target) ([]Segment, error) {
 	var until time.Time
 	if t.Revision == 0 {
@@ -178,7 +178,8 @@ func (a Archive) segmentsFor(ctx context.Context, o Outline, from Base, t Target
 		if err != nil {
 			return nil, err
 		}
-		if t.isIn(windowsOf(runsOf(segments), o.Bases[slices.Index(o.Bases, from):])[0]) {
+		window := windowsOf(runsOf(segments), o.Bases[slices.Index(o.Bases, from):])[0]
+		if t.isIn(window) {
 			return segments, nil
 		}
 	}
@@ -194,9 +195,10 @@ func segmentsWith(all []Segment, revision int64) (found []Segment) {
 	return found
 }
 
-// findTime sets the point of a plan to a revision. Without the keys, its time is that of the segment.
+// findTime sets p.Point to revision, and looks up its time. If the segment cannot be decrypted, the segment's own time is used.
 func (a Archive) findTime(ctx context.Context, p *Plan, segments []Segment, revision int64) error {
-	if p.Point = p.Base.Point; revision == p.Revision {
+	p.Point = p.Base.Point
+	if revision == p.Revision {
 		return nil
 	}
 	var times []time.Time
@@ -204,7 +206,8 @@ func (a Archive) findTime(ctx context.Context, p *Plan, segments []Segment, revi
 		if err != nil {
 			return err
 		}
-		if times = append(times, l.Time); l.unusable == nil {
+		times = append(times, l.Time)
+		if l.unusable == nil {
 			times = append(times, l.changes[revision-l.After-1].Time)
 		}
 	}
@@ -229,7 +232,7 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 	case next.isAhead:
 		p.UncertainUntil = next.foundAt
 		return nil
-	case isConfirmed || next.wasWatched:
+	case isConfirmed || next.wasWatched: // the revision was certainly current at the target time
 	case next.foundAt.IsZero() && next.unusable != nil:
 		return a.addNearest(ctx, next.unusable, p.Point, next.unusableUntil)
 	case !next.foundAt.IsZero():
@@ -241,16 +244,16 @@ func (a Archive) findRevision(ctx context.Context, p *Plan, segments []Segment, 
 	return nil
 }
 
-// nextChange is what the segments tell about the first change after a time.
+// nextChange describes the first change after the target time.
 type nextChange struct {
 	foundAt       time.Time
 	wasWatched    bool // an archiver saw it when it happened
-	isAhead       bool // the store has got it long before its time, so a clock was wrong
+	isAhead       bool // it was uploaded long before its timestamp, so a clock was wrong
 	unusable      *TargetError
 	unusableUntil int64
 }
 
-// advance moves a point over the changes that were seen by a time.
+// advance moves p forward over all changes with a timestamp up to at.
 func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at time.Time) (next nextChange, err error) {
 	from := p.Revision
 	for l, err := range a.load(ctx, segmentsWith(segments, from+1)) {
@@ -279,26 +282,28 @@ func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at t
 	return next, nil
 }
 
-// addNearest names the last point before unusable revisions, and the first base that does not need them.
+// addNearest suggests alternatives in e: the last point before the unusable revisions, and the first base after them.
 func (a Archive) addNearest(ctx context.Context, e *TargetError, good Point, lastUnusable int64) error {
 	if errors.Is(e, encryption.ErrNoKey) || errors.Is(e, ErrNewerFormat) {
 		return e // the points nearby have the same obstacle
 	}
 	e.Nearest = []Point{good}
-	bases, _ := a.Bases(ctx, good.Timeline) // the refusal matters more than a failure of this listing
+	bases, _ := a.Bases(ctx, good.Timeline) // e matters more than a failure of this listing
 	if b, found := baseFrom(bases, lastUnusable); found {
 		e.Nearest = append(e.Nearest, b.WholeSecond())
 	}
 	return e
 }
 
-// selectSegments takes the segments from the base to the point, and the next one of each writer, which may have leases of the last keys.
+// selectSegments picks the segments from the base to the point. It adds each writer's next segment, which may hold leases of the last keys.
 func (p *Plan) selectSegments(sorted []Segment) {
 	wantsNext := map[string]bool{}
 	for _, s := range sorted {
-		isInBase := s.Last < p.Base.Revision || s.Last == p.Base.Revision && !s.Time.After(p.Base.Time) && !s.HasAuth
+		addsNothing := s.Last == p.Base.Revision && !s.Time.After(p.Base.Time) && !s.HasAuth
+		isInBase := s.Last < p.Base.Revision || addsNothing
 		isNeeded := !isInBase && s.After <= p.Revision
-		if isNeeded || !isInBase && wantsNext[s.Writer] {
+		mayHaveLeases := !isInBase && wantsNext[s.Writer]
+		if isNeeded || mayHaveLeases {
 			p.Segments = append(p.Segments, s)
 		}
 		wantsNext[s.Writer] = isNeeded && s.has(p.Revision)

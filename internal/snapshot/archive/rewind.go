@@ -8,16 +8,18 @@ import (
 	"slices"
 )
 
-// rewind goes back through the segments of a plan, and passes on each revision once. After a fault it only looks for older faults,
-// so that the point that its error offers can really be restored.
+// rewind reads the segments of a plan from newest to oldest, and emits each revision once. Overlapping segments must agree: given 5-9 and
+// 3-7, it emits 9 to 5, compares the second copies of 7 to 5, then emits 4 and 3.
+//
+// After a fault it stops emitting, but scans on for older faults, so that the point suggested in its error is really restorable.
 type rewind struct {
 	base     Point
 	target   int64
 	onChange func(Change) error
 	onSample func(sample)
 
-	next     int64        // the highest revision that is still to come
-	passed   []Change     // newest first, as far as another segment may have them too
+	next     int64        // the next revision to emit
+	passed   []Change     // emitted changes that a remaining segment may repeat, newest first
 	unusable []loaded     // no fault yet, because another archiver may have stored the same revisions
 	fault    *TargetError // the oldest so far
 	good     Point        // the last point before it
@@ -42,7 +44,8 @@ func (r *rewind) run(ctx context.Context, a Archive, segments []Segment) error {
 			}
 		}
 	}
-	if r.skipTo(r.base.Revision); r.fault == nil {
+	r.skipTo(r.base.Revision)
+	if r.fault == nil {
 		return nil
 	}
 	if r.good.Revision <= r.base.Revision {
@@ -67,7 +70,7 @@ func (r *rewind) fail(fault *TargetError, good, lastBad int64) {
 	r.lastBad = max(r.lastBad, lastBad)
 }
 
-// skipTo records a fault if later revisions are still to come: no remaining segment has them.
+// skipTo moves down to revision. Skipping any revision is a fault, because no remaining segment contains it.
 func (r *rewind) skipTo(revision int64) {
 	if revision >= r.next {
 		return
@@ -111,7 +114,8 @@ func (r *rewind) takeChange(c Change, segment string) error {
 		}
 		return nil
 	}
-	r.next, r.passed = r.next-1, append(r.passed, c)
+	r.next--
+	r.passed = append(r.passed, c)
 	if r.fault != nil {
 		return nil //nolint:nilerr // r.fault keeps it
 	}
@@ -124,7 +128,7 @@ func (a Archive) Check(ctx context.Context, p Plan) error {
 	return r.run(ctx, a, p.Segments)
 }
 
-// Changes returns each change in the segments once, newest first. After a TargetError, it can go on with the next segment.
+// Changes yields each change in the segments once, newest first. After a TargetError, the caller may continue with the next segment.
 func (a Archive) Changes(ctx context.Context, segments []Segment) iter.Seq2[Change, error] {
 	segments = slices.DeleteFunc(newestFirst(segments), func(s Segment) bool { return s.After == s.Last })
 	return func(yield func(Change, error) bool) {

@@ -43,7 +43,7 @@ const (
 
 const formatLine = "etcd-archive %d\n"
 
-// headerOf repeats the name, so that the checksum covers all that a listing tells.
+// headerOf includes the object name, so that the checksum also covers the metadata in the name.
 func headerOf(s Segment) string { return fmt.Sprintf(formatLine, Format) + s.Name + "\n" }
 
 // content is a decoded segment.
@@ -52,7 +52,7 @@ type content struct {
 	samples []sample
 }
 
-// sample is what the archiver has asked etcd for, because no event tells it.
+// sample holds leases or users. They emit no watch events, so the archiver polls them.
 type sample struct {
 	revision int64 // the last one before the sample
 	time     time.Time
@@ -106,7 +106,7 @@ func decodeRecords(s Segment, records []byte) (content, error) {
 	case d.revision != s.Last:
 		return content{}, fmt.Errorf("it ends at revision %d", d.revision)
 	case d.time.After(s.Time):
-		return content{}, errors.New("it has a change from after its own time")
+		return content{}, errors.New("a change is newer than the segment's timestamp")
 	}
 	return d.content, nil
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// specRecord is the spec of the EtcdCluster from a point on.
+// specRecord stores a change of the EtcdCluster's spec.
 type specRecord struct {
 	versioned
 	Spec json.RawMessage `json:"spec"`
 }
 
-// storedSpec is what the name of a specRecord tells.
+// storedSpec is the metadata encoded in a specRecord's object name.
 type storedSpec struct {
 	store.Object
 	from   Point
@@ -47,7 +47,7 @@ func (a Archive) specs(ctx context.Context, timeline string) ([]storedSpec, erro
 	return all, err
 }
 
-// PutSpec records the spec that the cluster has from a point on, unless that is the last recorded one.
+// PutSpec records the spec that applies from a point on. It does nothing if the spec is unchanged.
 func (a Archive) PutSpec(ctx context.Context, from Point, spec json.RawMessage) error {
 	all, err := a.specs(ctx, from.Timeline)
 	if err != nil {
@@ -72,7 +72,8 @@ func (a Archive) SpecAt(ctx context.Context, p Plan) (json.RawMessage, error) {
 		return nil, err
 	}
 	for _, s := range slices.Backward(all) {
-		isLater := s.from.Revision > p.Revision || !p.SampledUntil.IsZero() && s.from.Time.After(p.SampledUntil)
+		isAfterTime := !p.SampledUntil.IsZero() && s.from.Time.After(p.SampledUntil)
+		isLater := s.from.Revision > p.Revision || isAfterTime
 		if isLater || comparePoints(s.from, p.Base.Point) < 0 {
 			continue
 		}
@@ -94,8 +95,8 @@ type RecordedSpec struct {
 	Spec   json.RawMessage
 }
 
-// NewestSpec returns the last spec of a timeline. It reads no object if that is still the known one. Older operators record their spec
-// only with each base.
+// NewestSpec returns the latest spec of a timeline, and skips the download if known is still current. It also considers base records,
+// because older operators store the spec only there.
 func (a Archive) NewestSpec(ctx context.Context, o Outline, known RecordedSpec) (RecordedSpec, error) {
 	all, err := listVisible(ctx, a.Folder, store.Listing{Prefix: specFolder(o.ID)}, parseSpec)
 	if err != nil {

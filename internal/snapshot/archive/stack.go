@@ -13,7 +13,7 @@ import (
 // batchBytes is how much of the rows is in memory at once.
 const batchBytes = 2 << 20
 
-// stack reverses the order of rows, in a file. A merge finds them newest first, but bbolt fills its pages only in ascending order.
+// stack is a file-backed LIFO of rows. A merge produces rows newest first, but bbolt only fills its pages when keys arrive in order.
 type stack struct {
 	file    *os.File
 	written int64
@@ -49,11 +49,12 @@ func (s *stack) push(row database.Row) error {
 	for _, number := range [...]int64{row.Revision, row.Index, deleted, int64(len(row.Data))} {
 		s.top = binary.AppendVarint(s.top, number)
 	}
-	if s.top = append(s.top, row.Data...); len(s.top) < batchBytes {
+	s.top = append(s.top, row.Data...)
+	if len(s.top) < batchBytes {
 		return nil
 	}
 	if _, err := s.file.WriteAt(s.top, s.written); err != nil {
-		return fmt.Errorf("set merged keys aside: %w", err)
+		return fmt.Errorf("write merged keys to a temporary file: %w", err)
 	}
 	s.batches = append(s.batches, batch{len(s.top), crc32.ChecksumIEEE(s.top)})
 	s.written = s.size()
@@ -75,7 +76,8 @@ func (s *stack) pop() (rows []database.Row, err error) {
 		return value
 	}
 	for len(rest) > 0 {
-		row, size := database.Row{Revision: number(), Index: number(), Deleted: number() == 1}, number()
+		row := database.Row{Revision: number(), Index: number(), Deleted: number() == 1}
+		size := number()
 		row.Data = rest[:size]
 		rest = rest[size:]
 		rows = append(rows, row)
@@ -85,7 +87,7 @@ func (s *stack) pop() (rows []database.Row, err error) {
 	return rows, nil
 }
 
-// readBatch shortens the file, which makes room for the growing database.
+// readBatch loads the last batch, and truncates the file to free space for the growing database.
 func (s *stack) readBatch() error {
 	last := s.batches[len(s.batches)-1]
 	s.batches = s.batches[:len(s.batches)-1]

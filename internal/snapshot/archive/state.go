@@ -10,11 +10,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// sieve gets rows newest first, and keeps those that a compaction at the target would keep.
+// sieve receives rows newest first, and keeps those that would survive a compaction at target: the newest row of each live key.
 type sieve struct {
 	target int64
 	seeds  [2]maphash.Seed
-	seen   map[[2]uint64]struct{} // 128 bits of each key, so two keys are never mixed up
+	seen   map[[2]uint64]struct{} // 128-bit key hashes, so collisions are negligible
 }
 
 func newSieve(target int64) *sieve {
@@ -29,7 +29,7 @@ func (s *sieve) sift(row database.Row) (kv KeyValue, keep bool, err error) {
 	_, isReplaced := s.seen[hash]
 	switch {
 	case kv.Version == 1 && row.Revision != s.target:
-		// The key is created here, so its previous row can only be a deletion. The sieve thus holds only keys that existed together.
+		// This row creates the key, so the previous row can only be a deletion. Forgetting the key bounds seen to keys that coexisted.
 		delete(s.seen, hash)
 	case !isReplaced:
 		s.seen[hash] = struct{}{}
@@ -41,7 +41,7 @@ func (s *sieve) sift(row database.Row) (kv KeyValue, keep bool, err error) {
 // isKey reports whether clients see a kept row. etcdutl raises the revision with a row that has no key.
 func isKey(row database.Row, kv KeyValue) bool { return !row.Deleted && len(kv.Key) > 0 }
 
-// state is what a cluster had at a point, besides its rows.
+// state holds the leases, users and counters at the restore target.
 type state struct {
 	leases       []Lease
 	auth         Auth
@@ -49,7 +49,7 @@ type state struct {
 	skipped      []string
 }
 
-// stateReader works out a state.
+// stateReader accumulates a state from the segments and the base.
 type stateReader struct {
 	state
 	plan  Plan
@@ -59,11 +59,12 @@ type stateReader struct {
 	visit func(database.Row, KeyValue) error
 }
 
-// limitRows stops visit when the rows would make too large a database. Small segments can hold much data.
+// limitRows wraps visit, and fails once the rows exceed the size limit. Small segments can decompress to a lot of data.
 func (a Archive) limitRows(p Plan, visit func(database.Row, KeyValue) error) func(database.Row, KeyValue) error {
 	var sum int64
 	return func(row database.Row, kv KeyValue) error {
-		if sum += int64(len(row.Data)); sum > a.maxBytes() {
+		sum += int64(len(row.Data))
+		if sum > a.maxBytes() {
 			return a.overLimit(p.String())
 		}
 		return visit(row, kv)
@@ -108,7 +109,8 @@ func (s *stateReader) addBase(ctx context.Context, a Archive, db *database.Reade
 	var done, nextReport int64
 	rows := db.NewestFirst()
 	for rows.Scan() {
-		if done += int64(len(rows.Row.Data)); done >= nextReport {
+		done += int64(len(rows.Row.Data))
+		if done >= nextReport {
 			nextReport = done + batchBytes
 			a.report(StepBase, done, 0)
 			if err := ctx.Err(); err != nil {
@@ -138,7 +140,8 @@ func (s *stateReader) addRow(row database.Row) error {
 
 func (s *stateReader) addSample(found sample) {
 	until := s.plan.SampledUntil
-	isTooNew := found.revision > s.plan.Revision || !until.IsZero() && found.time.After(until)
+	isAfterTime := !until.IsZero() && found.time.After(until)
+	isTooNew := found.revision > s.plan.Revision || isAfterTime
 	if !isTooNew && found.auth.isNewerThan(s.auth) {
 		s.auth = found.auth
 	}
@@ -154,7 +157,8 @@ func (a Archive) ReadPrefix(ctx context.Context, p Plan, base string, prefix []b
 	err = database.Read(base, func(db *database.Reader) error {
 		s, err := a.readState(ctx, p, db, func(row database.Row, kv KeyValue) error {
 			if isKey(row, kv) && bytes.HasPrefix(kv.Key, prefix) {
-				kv.Key, kv.Value = bytes.Clone(kv.Key), bytes.Clone(kv.Value)
+				kv.Key = bytes.Clone(kv.Key)
+				kv.Value = bytes.Clone(kv.Value)
 				keys = append(keys, kv)
 			}
 			return nil

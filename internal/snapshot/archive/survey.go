@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// Survey answers what can be restored from a timeline: a base that the reader can use, and the segments from there on. It remembers a
-// summary of each hour, so that an update lists little. Set Timeline, and call Update first.
+// Survey is a cached listing of one timeline, from which it derives what is restorable. It keeps a summary for each hour, so that an
+// update needs few requests. Set Timeline, and call Update first.
 type Survey struct {
 	Timeline string
 
@@ -31,7 +31,7 @@ type hourSummary struct {
 	isStale          bool
 }
 
-// Update lists the snapshots, the newest known hour, and the hours that are new or forgotten.
+// Update lists the snapshots, the newest known hour, and the hours that are new or invalidated.
 func (s *Survey) Update(ctx context.Context, a Archive) error {
 	bases, err := a.Bases(ctx, s.Timeline)
 	if err != nil {
@@ -109,14 +109,14 @@ func summarize(segments []Segment) hourSummary {
 	return h
 }
 
-// ForgetRecent makes the next Update list all segments again that a restore of the end needs.
+// ForgetRecent makes the next Update relist the segments since the newest usable base.
 func (s *Survey) ForgetRecent() {
 	if bases := s.usableBases(); len(bases) > 0 {
 		s.forgetFrom(bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour))
 	}
 }
 
-// forgetFrom leaves the summaries in place, because the next Update may fail.
+// forgetFrom marks summaries as stale instead of deleting them, because the next Update may fail.
 func (s *Survey) forgetFrom(first time.Time) {
 	for hour, summary := range s.hours {
 		summary.isStale = summary.isStale || !hour.Before(first)
@@ -124,7 +124,7 @@ func (s *Survey) forgetFrom(first time.Time) {
 	}
 }
 
-// ChangeReader judges the last listing by another reader. It reports whether that differs from the last one.
+// ChangeReader evaluates the cached listing for another reader. It reports whether the reader has changed.
 func (s *Survey) ChangeReader(r task.Reader) bool {
 	differs := !reflect.DeepEqual(r, s.reader)
 	s.reader = r
@@ -139,7 +139,7 @@ func (s *Survey) Lists(snapshot string) bool {
 	return slices.ContainsFunc(s.bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
 }
 
-// obstacle returns why the reader cannot begin with a base, or "".
+// obstacle returns why the reader cannot restore from a base, or "".
 func (s *Survey) obstacle(b Base) string {
 	artifact, isIntact := s.artifacts[b.name()]
 	if !isIntact || slices.Contains(s.reader.Avoid, b.Snapshot.Name) {
@@ -209,24 +209,25 @@ func visible(bases []Base) []Base {
 	return slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
 }
 
-// Promise is what a status may say: each point from Since on can be restored, unless it lies in a gap.
+// Promise is the restorable range for a status: every point from Since on, except for the gaps.
 type Promise struct {
 	Since time.Time // zero if nothing can be restored
 	Gaps  []Gap
-	// Needs is set if the end cannot be restored. A snapshot of this revision or a later one mends that.
+	// Needs is set if the latest revision is not restorable. A snapshot at this revision or later fixes that.
 	Needs int64
 }
 
-// maxPromisedGaps limits a status. With more gaps, the promise begins later.
+// maxPromisedGaps limits the size of the status. With more gaps, Since moves forward.
 const maxPromisedGaps = 10
 
-// Promise returns the promise for a timeline whose archiver has stored the revisions up to end. It does not count on snapshots that are
-// deleted, because the store may drop their versions at any time.
+// Promise returns the restorable range of a timeline that is archived up to revision end. It ignores deleted snapshots, because the store
+// may expire their versions at any time.
 func (s *Survey) Promise(end int64) Promise {
 	runs := s.usableRuns()
 	windows := windowsOf(runs, visible(s.usableBases()))
-	// An old snapshot that somebody keeps without its segments is no beginning.
-	for len(windows) > maxPromisedGaps || len(windows) > 1 && windows[0].From == windows[0].To {
+	windows = windows[max(len(windows)-maxPromisedGaps, 0):]
+	// Skip old snapshots that were retained without their segments.
+	for len(windows) > 1 && windows[0].From == windows[0].To {
 		windows = windows[1:]
 	}
 	if len(windows) == 0 {
@@ -244,7 +245,7 @@ func (s *Survey) Promise(end int64) Promise {
 	return p
 }
 
-// startOfRun returns the earliest revision from which segments lead to this one.
+// startOfRun returns the earliest revision from which revision can be replayed without a gap.
 func startOfRun(runs []run, revision int64) int64 {
 	for _, r := range runs {
 		if r.after <= revision && revision <= r.end.Revision {

@@ -16,11 +16,11 @@ type Target struct {
 	// Time selects the last revision that an archiver had seen by then. With Revision, it only leaves out later leases and users.
 	Time     time.Time
 	Revision int64
-	// Timeline is needed if several fit.
+	// Timeline is required if several timelines match.
 	Timeline string
-	// Own is the present timeline of the cluster that the user has named, if there is one. That cluster's data comes first.
+	// Own is the current timeline of the cluster that the user named, if any. That cluster's timelines are preferred.
 	Own string
-	// Avoid names damaged snapshots. An older one and more segments take their place.
+	// Avoid names damaged snapshots. The restore replays from an older snapshot instead.
 	Avoid []string
 }
 
@@ -88,11 +88,11 @@ func narrow(all []Outline, timeline string) ([]Outline, error) {
 	return nil, chooseAmong(ErrNoTimeline, all)
 }
 
-// handover is how long a timeline may seem to go on after the start of the next one, because clocks differ.
+// handover is how long consecutive timelines may appear to overlap because of clock skew.
 const handover = time.Minute
 
-// candidates returns the timelines that a target may mean. It needs at least one outline. Without doubt, there is one: it is of the named
-// cluster, or it continues all that came before it.
+// candidates returns the timelines that may contain the target; all must not be empty. Several results mean that the target is ambiguous.
+// A single match is unambiguous if it belongs to the named cluster, or continues all earlier timelines.
 func (t Target) candidates(all []Outline) []Outline {
 	newest := all[len(all)-1]
 	if own := t.ownCandidates(all); len(own) == 1 {
@@ -105,7 +105,7 @@ func (t Target) candidates(all []Outline) []Outline {
 	chosen := fitting[0]
 	line := lineOf(all, chosen.ID)
 	for _, o := range all {
-		// After a disaster, a tool that applies manifests may create the cluster again: empty, or from an old snapshot.
+		// After a disaster, a GitOps tool may recreate the cluster empty, or from an old snapshot. Its timeline must not hide the earlier data.
 		isLeftBehind := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(line)
 		if isLeftBehind || o.isNeighborOf(chosen) {
 			fitting = append(fitting, o)
@@ -137,7 +137,7 @@ func (t Target) fits(o, newest Outline) bool {
 	return t.isIn(Window{Point{Time: o.Start}, o.End})
 }
 
-// chooseAmong asks the user for a timeline.
+// chooseAmong returns an error that lists the timelines for the user to choose from.
 func chooseAmong(cause error, outlines []Outline) error {
 	var texts []string
 	for _, o := range outlines {
@@ -188,7 +188,7 @@ func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) erro
 	return e
 }
 
-// refuseAfter describes what follows the end of a window.
+// refuseAfter returns the error for a target beyond last, which is the end of a restorable window.
 func (t Target) refuseAfter(last Point, gaps []Gap) *TargetError {
 	switch gap, found := GapAfter(gaps, last); {
 	case !found:

@@ -2,14 +2,14 @@ package archive
 
 import "google.golang.org/protobuf/encoding/protowire"
 
-// message scans the fields of a protocol buffer. Unlike generated code it copies nothing, which a merge of millions of events needs.
+// message is a zero-copy protobuf scanner. Generated code would copy each of the millions of events in a merge.
 type message struct {
 	rest []byte
 	err  error
 
 	field  protowire.Number
-	number int64  // if the field is a number
-	text   []byte // if it has a length
+	number int64  // if the field is a varint
+	text   []byte // if it is length-delimited
 }
 
 // scan moves to the next field. It returns false at the end, and once err is set.
@@ -22,7 +22,8 @@ func (m *message) scan() bool {
 		return false
 	}
 	var number uint64
-	switch m.text = nil; kind {
+	m.text = nil
+	switch kind {
 	case protowire.VarintType:
 		number, n = protowire.ConsumeVarint(m.rest)
 	case protowire.BytesType:

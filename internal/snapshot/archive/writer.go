@@ -21,7 +21,7 @@ var (
 	ErrTooLarge = errors.New("the data is too large for a segment")
 )
 
-// Writer makes the segments of one archiver, one after the other. Their times never go back. It is not safe for concurrent use.
+// Writer builds the consecutive segments of one archiver. Their timestamps never decrease. It is not safe for concurrent use.
 type Writer struct {
 	open    Segment   // its Time is that of the last change or segment
 	sealed  time.Time // of the previous segment
@@ -31,7 +31,7 @@ type Writer struct {
 	encoder *zstd.Encoder
 }
 
-// NewWriter returns a Writer that continues after a point. Its name has letters and digits, and differs from that of other writers.
+// NewWriter returns a Writer that continues after a point. name must be alphanumeric, and unique among writers.
 func NewWriter(from Point, name string) *Writer {
 	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
 		sealed: from.Time, whole: from.WholeAt()}
@@ -46,10 +46,10 @@ func (w *Writer) IsEmpty() bool { return len(w.records) == 0 }
 // IsFull reports whether the segment should be sealed now.
 func (w *Writer) IsFull() bool { return len(w.records) >= fullBytes }
 
-// EndLifetime is how long an end record proves that the cluster is still stopped. It spans a few heartbeats, and clocks that differ.
+// EndLifetime is how long an end record proves that the cluster is still stopped. It spans a few heartbeats, and clock skew.
 const EndLifetime = 2 * time.Minute
 
-// MarkEnd makes the next segment say that the cluster has stopped. A later segment without the mark withdraws that.
+// MarkEnd makes the next segment an end record, which says that the cluster has stopped. Any later unmarked segment withdraws it.
 func (w *Writer) MarkEnd() { w.open.End = true }
 
 // SkipTo records that the revisions up to this one were missed. The Writer must be empty.
@@ -84,7 +84,9 @@ func (w *Writer) Add(c Change) error {
 	if err := w.addChange(kind, at, c.Rows); err != nil {
 		return fmt.Errorf("add revision %d: %w", c.Revision, err)
 	}
-	if w.open.Last, w.open.Time = c.Revision, at; !c.Late {
+	w.open.Last = c.Revision
+	w.open.Time = at
+	if !c.Late {
 		w.whole = at
 	}
 	return nil
@@ -95,7 +97,7 @@ func (w *Writer) AddLease(at time.Time, l Lease) error {
 	return w.addRecord(recordLease, appendText(newRecord(at), partLease, l.encode()), 1)
 }
 
-// AddLeaseList adds all living leases. The others count as ended.
+// AddLeaseList adds the full list of active leases. All other leases count as expired.
 func (w *Writer) AddLeaseList(at time.Time, all []Lease) error {
 	record := newRecord(at)
 	for _, l := range all {
@@ -117,7 +119,7 @@ func (w *Writer) AddAuth(at time.Time, a Auth) error {
 	return nil
 }
 
-// newRecord never writes a time that the reader refuses.
+// newRecord starts a record with its timestamp, clamped to a positive value because readers reject others.
 func newRecord(at time.Time) []byte { return appendNumber(nil, partTime, max(at.UnixNano(), 1)) }
 
 func (w *Writer) addRecord(kind protowire.Number, record []byte, parts int) error {
@@ -149,7 +151,7 @@ func (w *Writer) addChange(kind protowire.Number, at time.Time, rows []Row) erro
 	return nil
 }
 
-// beginRecord makes room for a record, whose bytes have to follow.
+// beginRecord writes a record's header and reserves capacity. The caller must append exactly size bytes.
 func (w *Writer) beginRecord(kind protowire.Number, size, parts int) error {
 	const frameBytes = 1024 // more than the header and the checksum need
 	if len(w.records)+size > maxPlainBytes-frameBytes || w.items+1+parts > maxItems {
@@ -165,7 +167,10 @@ func (w *Writer) beginRecord(kind protowire.Number, size, parts int) error {
 // the newest revision. A segment without changes only records that.
 func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, error) {
 	s := w.open
-	s.Key, s.Time = key.Name(), roundUp(later(later(at, s.Time), w.sealed.Add(1)), time.Millisecond)
+	s.Key = key.Name()
+	s.Time = later(at, s.Time)
+	s.Time = later(s.Time, w.sealed.Add(time.Nanosecond)) // strictly after the previous segment
+	s.Time = roundUp(s.Time, time.Millisecond)
 	if behind := s.Time.Sub(later(at, w.whole)); behind > time.Second {
 		s.Behind = behind.Truncate(time.Second) + time.Second
 	}

@@ -1,9 +1,9 @@
-// Package archiver follows a cluster of etcd, and stores each change in an archive.
+// Package archiver watches an etcd cluster, and stores every change in an archive.
 //
 //	member ─► session ─► recorder ─► spool ─► store
 //
-// A session watches one member. The recorder cuts what sessions find into segments. The spool keeps these on the node until the store has
-// them, so the store never holds up a watch. docs/design/archive.md gives the reasons.
+// A session watches one member. The recorder batches the changes into segments. The spool queues segments on local disk until they are
+// uploaded, so a slow store never blocks the watch. docs/design/archive.md gives the reasons.
 package archiver
 
 import (
@@ -28,13 +28,13 @@ import (
 type Archiver struct {
 	Timeline archive.Timeline
 	Limits   Limits
-	// Scratch is a directory for waiting segments and one snapshot.
+	// Scratch is a directory for spooled segments and one snapshot.
 	Scratch string
-	// Open returns the archive. It is called for each piece of work.
+	// Open returns the archive. It is called for each store operation.
 	Open func() (archive.Archive, error)
-	// ReadOrders returns the present orders.
+	// ReadOrders returns the current dynamic configuration.
 	ReadOrders func() (task.Orders, error)
-	// Connect connects to a voter that answers a linearizable read, with the present credentials.
+	// Connect connects to a voter that serves a linearizable read, with the present credentials.
 	Connect func(context.Context, task.Endpoint) (Member, error)
 	// Download writes a member's snapshot to a file, and checks it.
 	Download func(ctx context.Context, from Member, file string) error
@@ -60,14 +60,14 @@ type Member struct {
 type Limits struct {
 	Period        time.Duration // between two segments with changes
 	Heartbeat     time.Duration // between two segments without any
-	Probe         time.Duration // between two linearizable reads, and two attempts at anything
-	Sample        time.Duration // between two looks at leases and users
+	Probe         time.Duration // between two linearizable reads, and the base interval for retries
+	Sample        time.Duration // between two polls of leases and users
 	SnapshotPause time.Duration // between two snapshots for the same purpose
-	Answer        time.Duration // for a linearizable read
-	Silence       time.Duration // for any other answer, and for the next revision of a watch that is behind
-	Flush         time.Duration // for the last segments
-	Backlog       int64         // revisions that a watch may have to catch up
-	MessageBytes  int           // of a watch
+	Answer        time.Duration // timeout of a linearizable read
+	Silence       time.Duration // timeout of other requests, and of a lagging watch that makes no progress
+	Flush         time.Duration // timeout for the last uploads at shutdown
+	Backlog       int64         // most revisions to catch up by watch; beyond that, a snapshot is used
+	MessageBytes  int           // largest watch response
 	SpoolBytes    int64
 }
 
@@ -80,24 +80,24 @@ func DefaultLimits() Limits {
 	}
 }
 
-// The obstacles that Explain gets, besides errors of the store and of the Archiver's functions.
+// The archiver's own errors. Explain also receives errors of the store and of the callbacks.
 var (
-	ErrMember    = errors.New("cannot follow etcd")
-	ErrTooOld    = errors.New("watches of this patch can lose or repeat changes")
+	ErrMember    = errors.New("cannot watch etcd")
+	ErrTooOld    = errors.New("watches in this patch release can lose or repeat changes")
 	ErrRewound   = errors.New("the cluster's history differs from the archive")
-	ErrEndMissed = errors.New("the archive gets no end record")
-	ErrSpoolFull = errors.New("no more segments fit on the node")
+	ErrEndMissed = errors.New("cannot mark the archive as complete")
+	ErrSpoolFull = errors.New("the local buffer for segments is full")
 )
 
 const (
 	// storeTimeout limits any work in the store. It is enough to list the segments of months.
 	storeTimeout = 10 * time.Minute
-	// A segment is sent again after putTimeout, and a further second for each slowestUpload bytes.
+	// An upload times out after putTimeout, plus one second for every slowestUpload bytes.
 	putTimeout    = 20 * time.Second
 	slowestUpload = 32 << 10
 )
 
-// Run archives until ctx ends, and then stores what it still has. It outlasts all failures of etcd and the store; State names them.
+// Run archives until ctx is canceled, then flushes the remaining segments. It retries all etcd and store failures; State reports them.
 func (a *Archiver) Run(ctx context.Context) (err error) {
 	a.board.change(func(f *facts) { f.safeUntil = a.Now() })
 	if a.spool, err = openSpool(filepath.Join(a.Scratch, "segments"), a.Limits.SpoolBytes); err != nil {
@@ -106,7 +106,7 @@ func (a *Archiver) Run(ctx context.Context) (err error) {
 	if !a.retry(ctx, ofOrders, a.loadOrders) || !a.retry(ctx, ofStore, func() error { return a.inStore(ctx, a.findPosition) }) {
 		return nil
 	}
-	// Uploads go on for a while after ctx has ended.
+	// Uploads continue for Limits.Flush after ctx is canceled.
 	uploading, stopUploads := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopUploads()
 	var uploader, others sync.WaitGroup
@@ -172,7 +172,7 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 	return nil
 }
 
-// keepTime closes segments and follows the orders until ctx ends.
+// keepTime periodically seals segments and reloads the orders, until ctx is canceled.
 func (a *Archiver) keepTime(ctx context.Context) {
 	period, probe := time.NewTicker(a.Limits.Period), time.NewTicker(a.Limits.Probe)
 	defer period.Stop()
@@ -190,7 +190,7 @@ func (a *Archiver) keepTime(ctx context.Context) {
 	}
 }
 
-// upload stores the segments in their order, so that the loss of the archiver leaves no hole. It ends with the spool.
+// upload stores the segments in order, so that a crash leaves no hole. It returns when the spool is closed and empty.
 func (a *Archiver) upload(ctx context.Context) {
 	for {
 		next, exists := a.spool.awaitOldest(ctx)
@@ -234,11 +234,12 @@ func (a *Archiver) inStore(ctx context.Context, work func(context.Context, archi
 	return work(ctx, in)
 }
 
-// retry repeats try until it succeeds, with growing pauses. It returns false if ctx ends first.
+// retry calls try with exponential backoff until it succeeds. It returns false if ctx is canceled first.
 func (a *Archiver) retry(ctx context.Context, of topic, try func() error) bool {
 	for pause := a.Limits.Probe / 4; ; pause = min(2*pause, 4*a.Limits.Probe) {
 		err := try()
-		if a.report(of, err); err == nil {
+		a.report(of, err)
+		if err == nil {
 			return true
 		}
 		if !wait(ctx, pause) {
@@ -247,7 +248,7 @@ func (a *Archiver) retry(ctx context.Context, of topic, try func() error) bool {
 	}
 }
 
-// wait returns false if ctx ends before the pause.
+// wait sleeps for pause. It returns false if ctx is canceled first.
 func wait(ctx context.Context, pause time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -6,11 +6,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// passedTime is a time that had certainly passed at a reading of the monotonic clock.
+// passedTime is a lower bound for the real time, and the monotonic clock reading at which it was learned.
 type passedTime struct{ time, seenAt time.Time }
 
-// Now returns the time of the node, unless that is known to be behind. Changes would then seem older than they are, and a restore to a
-// time before an accident would contain the accident.
+// Now returns the node's time, corrected if a stored segment proves that the clock is behind. A slow clock would backdate changes, and a
+// restore to just before an accident would then include the accident.
 func (a *Archiver) Now() time.Time {
 	now, passed := a.Clock(), a.passed.Load()
 	if passed == nil {
@@ -22,7 +22,7 @@ func (a *Archiver) Now() time.Time {
 	return now
 }
 
-// notePassed takes the time of a stored segment.
+// notePassed derives the lower bound from a stored segment.
 func (a *Archiver) notePassed(s archive.Segment) {
 	a.passed.Store(&passedTime{s.PassedTime(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
 }

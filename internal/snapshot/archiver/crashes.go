@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 )
 
-// maxCrashes is how often an archiver may be killed at one revision before it leaves a gap. A lower memory limit than the documented one
-// would otherwise end all archiving at the first large revision.
+// maxCrashes is how often an archiver may be killed at the same revision before it skips ahead and records a gap. With too low a memory
+// limit, one large revision would otherwise cause OOM kills forever.
 const maxCrashes = 2
 
 var errCrashed = errors.New("the archiver was killed twice at the same revision")
 
-// startsFile has the revision at which the last containers of this Pod began, and their number. An orderly end removes it.
+// startsFile holds the revision at which this container last started, and how often it started there. A clean exit removes the file.
 func (a *Archiver) startsFile() string { return filepath.Join(a.Scratch, "starts") }
 
 // noteStart records a start after a revision, and returns how many earlier containers were killed without getting further.

@@ -16,22 +16,22 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// slowLoginTimeout is for members that lack CPU. They go on checking the password of an abandoned login, so quick retries never succeed.
+// slowLoginTimeout is for CPU-starved members. They keep hashing the password of a canceled request, so quick retries never succeed.
 const slowLoginTimeout = time.Minute
 
-// follower runs one session after the other, and keeps what outlasts them.
+// follower runs one session at a time, and holds the state that survives a reconnect.
 type follower struct {
 	*Archiver
 	leases      leases
 	users       users
 	previous    string    // the member of the last session
-	synced      string    // the last order to sync that the recorder has got
+	synced      string    // the last Orders.Sync token passed to the recorder
 	wasRewound  bool      // a member was behind the archive, so the next revisions may be of another history
-	isLoginSlow bool      // the last attempt has failed because a login did not finish
+	isLoginSlow bool      // the last attempt timed out during authentication
 	caughtUpAt  time.Time // when the last snapshot for a backlog began
 
-	oversized     int64 // the last revision after a message was too large, or after crashes: it may be the cause
-	keepsCrashing bool  // earlier containers did not survive the next revisions
+	oversized     int64 // a revision that may be too large to watch again, after an oversized response or crashes
+	keepsCrashing bool  // earlier containers crashed on the next revisions
 }
 
 func newFollower(a *Archiver) *follower {
@@ -55,7 +55,8 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// awaitRoom lets a full spool run empty, because each new watch has a backlog that costs the member time. It returns false if ctx ends.
+// awaitRoom waits until a full spool has drained completely, because every new watch makes the member replay a backlog. It returns false
+// if ctx is canceled.
 func (f *follower) awaitRoom(ctx context.Context) bool {
 	for waits := f.spool.isFull(); waits; {
 		waits = wait(ctx, f.Limits.Probe) && f.spool.bytes() > 0
@@ -81,7 +82,7 @@ func (f *follower) followOne(ctx context.Context) error {
 	return fmt.Errorf("%s: %w", f.previous, cmp.Or(err, ctx.Err()))
 }
 
-// choose connects to a follower, or else to the leader. The member of the last session comes after both.
+// choose connects to a Raft follower, or else to the leader. The member of the last session is the last resort.
 func (f *follower) choose(ctx context.Context) (leader *session, err error) {
 	all := f.board.read().orders.Endpoints
 	next := slices.IndexFunc(all, func(e task.Endpoint) bool { return e.Member == f.previous }) + 1
@@ -138,9 +139,10 @@ func checkPatch(version string) error {
 	return nil
 }
 
-// follow watches the member, and takes another way where a watch cannot go on. It returns nil if the next watch can begin.
+// follow runs one watch. If a watch cannot deliver the next revisions, it catches up from a snapshot or records a gap. A nil result means
+// that the caller should watch again.
 func (s *session) follow(ctx context.Context) error {
-	now, err := s.readNow(ctx, s.Limits.Silence) // this read may have to log in
+	now, err := s.readNow(ctx, s.Limits.Silence) // this read may have to authenticate
 	if err != nil {
 		return err
 	}
@@ -187,7 +189,7 @@ func isAny(err error, kinds ...error) bool {
 }
 
 // catchUp takes the missing revisions from a snapshot. For a watch, etcd would read the whole backlog again for each 1,000 revisions,
-// and hold up writes meanwhile.
+// and block writes meanwhile.
 func (s *session) catchUp(ctx context.Context, why error) error {
 	if s.joinOther(ctx) {
 		return nil
@@ -219,14 +221,14 @@ func (s *session) catchUp(ctx context.Context, why error) error {
 	return err
 }
 
-// withSnapshot downloads the member's database for as long as read needs it.
+// withSnapshot downloads a snapshot to a temporary file, and calls read with it.
 func (s *session) withSnapshot(ctx context.Context, read func(file string) error) error {
 	file := filepath.Join(s.Scratch, "snapshot.db")
 	defer func() { _ = os.Remove(file) }()
 	if err := s.Download(ctx, s.member, file); err != nil {
 		return err
 	}
-	if _, err := s.readNow(ctx, s.Limits.Silence); err != nil { // a snapshot does not name its cluster
+	if _, err := s.readNow(ctx, s.Limits.Silence); err != nil { // checks the cluster ID, which a snapshot lacks
 		return err
 	}
 	return read(file)
@@ -247,7 +249,7 @@ func (s *session) leaveGap(ctx context.Context, why error) error {
 	return err
 }
 
-// joinOther continues at the end of the archive, if another archiver has come further.
+// joinOther skips to the end of the archive if another archiver is ahead, and reports whether it did.
 func (f *follower) joinOther(ctx context.Context) bool {
 	ctx, end := context.WithTimeout(ctx, f.Limits.Silence)
 	defer end()

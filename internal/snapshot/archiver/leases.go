@@ -14,19 +14,19 @@ import (
 const (
 	// maxLookups limits the open requests for TTLs, and the revisions that wait for them.
 	maxLookups = 32
-	// claimed stands for the TTL of a lease while it is being looked up.
+	// claimed is the placeholder TTL while a lookup is in flight.
 	claimed = -1
 )
 
-// leases are those that the archive has. A restored key whose lease is missing would never expire.
+// leases tracks the archived leases. A restored key whose lease is missing would never expire.
 type leases struct {
 	mu       sync.Mutex
-	known    map[int64]int64 // the TTL of each ID; 0 if the lease had ended
+	known    map[int64]int64 // the TTL of each ID; 0 if the lease had expired
 	failed   []int64         // the first IDs whose lookup has failed during the last watch
-	isListed bool            // the last archived list is still true
+	isListed bool            // the last archived list is still current
 }
 
-// pvc reports whether the lease is new. The caller then has to look it up.
+// pvc marks an unknown lease as pending, and returns true. The caller must then look up its TTL.
 func (l *leases) pvc(id int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -47,12 +47,13 @@ func (l *leases) forget(id int64) {
 func (l *leases) postpone(id int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if delete(l.known, id); len(l.failed) < 4*maxLookups { // the next list finds the others
+	delete(l.known, id)
+	if len(l.failed) < 4*maxLookups { // sampleLeases finds the rest
 		l.failed = append(l.failed, id)
 	}
 }
 
-// repeatLookups runs between two watches, because a restore looks for the lease of a key only one segment ahead.
+// repeatLookups retries failed lookups before the next watch, because a restore searches only one segment ahead for a key's lease.
 func (s *session) repeatLookups(ctx context.Context) {
 	ctx, end := context.WithTimeout(ctx, s.Limits.Answer)
 	defer end()
@@ -63,7 +64,7 @@ func (s *session) repeatLookups(ctx context.Context) {
 	}
 }
 
-// living returns the leases with a TTL. It forgets the ended ones, because a client may use an ID again.
+// living returns the leases with a TTL. It forgets expired leases, because a client may reuse an ID.
 func (l *leases) living() map[int64]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,7 +101,7 @@ func (f *follower) addLeasesOf(file string) error {
 	return err
 }
 
-// sampleLeases finds the leases without keys, and those that have ended. Afterwards the recorder has all earlier writes too.
+// sampleLeases lists all leases, to find those without keys and those that expired. On success, the recorder also has all earlier writes.
 func (s *session) sampleLeases(ctx context.Context) error {
 	gone := s.leases.living()
 	if _, err := s.readNow(ctx, s.Limits.Answer); err != nil { // a member lists only what it has applied
@@ -121,7 +122,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 	if err := lookups.Wait(); err != nil {
 		return err
 	}
-	if err := s.confirm(ctx); err != nil { // the list must follow the deletion of the keys whose leases it lacks
+	if err := s.confirm(ctx); err != nil { // record the key deletions of expired leases before the list that omits them
 		return err
 	}
 	for id := range gone {

@@ -14,17 +14,17 @@ import (
 // renewalLimit is how long an archiver renews an end record. Nothing prunes the renewals during a pause, and a restore reads them all.
 const renewalLimit = 24 * time.Hour
 
-// recorder collects changes, and closes segments into the spool.
+// recorder batches changes, and seals them as segments into the spool.
 type recorder struct {
 	*Archiver
 
 	mu        sync.Mutex
 	writer    *archive.Writer // nil until the first revision of the timeline is known
-	confirmed time.Time       // the writer has all writes that were acknowledged before; zero until a linearizable read says so
+	confirmed time.Time       // writer has all writes acknowledged before this time; zero until the first linearizable read
 	sealed    time.Time       // the time of the last segment
-	sealedAt  time.Time       // when it was closed
-	ended     bool            // it is an end record
-	endedAt   time.Time       // since when this archiver has kept it
+	sealedAt  time.Time       // when the last segment was sealed
+	ended     bool            // the last segment is an end record
+	endedAt   time.Time       // when this archiver first wrote or found the end record
 	advanced  chan struct{}   // closed by the next revision; nil if nobody waits
 }
 
@@ -51,7 +51,7 @@ func (r *recorder) lastLocked() int64 {
 	return r.writer.Last()
 }
 
-// add records the next revision. Without a recent confirmation, the time at which it arrives says little about when it was written.
+// add records the next revision. Without a recent confirm, the watch may be lagging, so the change is marked Late.
 func (r *recorder) add(c archive.Change) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -77,7 +77,8 @@ func (r *recorder) addSample(add func(*archive.Writer) error) error {
 	return r.sealIfFull()
 }
 
-// confirm takes the result of a linearizable read. If revisions up to it are missing, it returns a channel that the next one closes.
+// confirm takes the result of a linearizable read, and returns nil if that revision is recorded. Otherwise it returns a channel that is
+// closed when the next revision arrives.
 func (r *recorder) confirm(now archive.Point) <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,28 +111,32 @@ func (r *recorder) skipTo(now archive.Point) error {
 	return r.seal(r.confirmed, "")
 }
 
-// closePeriod closes a segment if it has changes. Heartbeats come less often, and so do segments while others wait for the store.
+// closePeriod seals a segment if there are changes and no upload is pending. If only one of the two holds, it seals once per Heartbeat.
 func (r *recorder) closePeriod() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.writer == nil {
 		return nil
 	}
-	hasChanges, isStoreFree := !r.writer.IsEmpty(), r.spool.bytes() == 0
-	if hasChanges && isStoreFree || (hasChanges || isStoreFree) && r.Now().Sub(r.sealedAt) >= r.Limits.Heartbeat {
+	hasChanges := !r.writer.IsEmpty()
+	isSpoolEmpty := r.spool.bytes() == 0
+	if hasChanges && isSpoolEmpty {
+		return r.sealNews()
+	}
+	if (hasChanges || isSpoolEmpty) && r.Now().Sub(r.sealedAt) >= r.Limits.Heartbeat {
 		return r.sealNews()
 	}
 	return nil
 }
 
-// flush closes a segment, unless it would say nothing new.
+// flush seals a segment if there are new changes, or a newer confirmation.
 func (r *recorder) flush() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.sealNews()
 }
 
-// completeSync closes a segment, whose arrival in the store completes an order to sync.
+// completeSync seals a segment whose upload acknowledges the Orders.Sync token.
 func (r *recorder) completeSync(order string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -139,7 +144,10 @@ func (r *recorder) completeSync(order string) error {
 }
 
 func (r *recorder) sealNews() error {
-	if r.writer == nil || r.writer.IsEmpty() && !r.confirmed.After(r.sealed) {
+	if r.writer == nil {
+		return nil
+	}
+	if r.writer.IsEmpty() && !r.confirmed.After(r.sealed) {
 		return nil
 	}
 	return r.seal(r.confirmed, "")
@@ -152,13 +160,15 @@ func (r *recorder) sealIfFull() error {
 	return r.seal(r.confirmed, "")
 }
 
-// seal closes a segment. The writer makes it later than the one before, so it withdraws an end record even if the clock is wrong.
+// seal spools the open segment. Its timestamp is always after the previous one, so it withdraws an end record even with a wrong clock.
 func (r *recorder) seal(at time.Time, order string) error {
 	segment, data, err := r.writer.Seal(at, encryption.PublicKey(r.board.read().orders.PublicKey))
 	if err != nil {
 		return fmt.Errorf("close a segment: %w", err)
 	}
-	r.sealed, r.sealedAt, r.ended = segment.Time, r.Now(), segment.End
+	r.sealed = segment.Time
+	r.sealedAt = r.Now()
+	r.ended = segment.End
 	r.spool.add(entry{Segment: segment, confirmed: r.confirmed, sync: order}, data)
 	r.board.change(func(f *facts) { f.SpooledBytes = r.spool.bytes() })
 	return nil
@@ -193,7 +203,7 @@ func (r *recorder) renewEnd() error {
 	return r.writeEnd()
 }
 
-// writeEnd first waits until all else is stored and can be restored. So the end record has no data, and can be dropped.
+// writeEnd writes the end record only once everything else is uploaded and restorable. So the record carries no data, and is safe to drop.
 func (r *recorder) writeEnd() error {
 	if err := r.sealNews(); err != nil || r.spool.bytes() > 0 {
 		return err
@@ -202,7 +212,7 @@ func (r *recorder) writeEnd() error {
 	case !f.isSurveyed:
 		return nil
 	case f.Stored < f.orders.EndAt || f.NeedsSnapshot != 0:
-		return fmt.Errorf("%w: no snapshot and segments lead to revision %d", ErrEndMissed, f.orders.EndAt)
+		return fmt.Errorf("%w: revision %d is not restorable from the stored snapshots and segments", ErrEndMissed, f.orders.EndAt)
 	}
 	r.board.change(func(f *facts) { f.endPending = true })
 	r.writer.MarkEnd()

@@ -16,16 +16,16 @@ import (
 // errBacklog: catching up by a watch would slow the member.
 var errBacklog = errors.New("the watch is too far behind")
 
-// session is the work on one connection to one member.
+// session is one connection to one member.
 type session struct {
 	*follower
 	member          Member
 	feed            etcd.Feed
-	isAfterSnapshot bool  // another snapshot would leave as large a backlog
+	isAfterSnapshot bool  // just caught up from a snapshot; another one would not shrink the backlog
 	maxBacklog      int64 // of the present watch
 }
 
-// watch records changes, leases and users until something fails. The revisions up to present were written before it began.
+// watch records changes, leases and users until something fails. present is the cluster's revision at the start.
 func (s *session) watch(ctx context.Context, present int64) error {
 	s.repeatLookups(ctx)
 	s.maxBacklog = s.Limits.Backlog + present - s.recorder.last()
@@ -48,8 +48,10 @@ func (s *session) watch(ctx context.Context, present int64) error {
 	}
 }
 
-// receive records what the watch delivers, and calls fail in the end. It asks for the last recorded revision again and drops it: at the
-// next one, etcd would silently deliver only a part if it has compacted just there.
+// receive records watch events, and calls fail when the watch stops.
+//
+// After revision N it watches from N, not N+1, and discards N. If etcd had compacted exactly at N+1, a watch from there would silently
+// deliver only a part of that revision.
 func (s *session) receive(ctx context.Context, fail func(error), present int64) {
 	var lookups errgroup.Group
 	lookups.SetLimit(maxLookups)
@@ -70,7 +72,7 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 			return nil
 		}))
 	}()
-	for next := range queue { // also after a failure: the cluster may be gone permanently
+	for next := range queue { // drain even after a failure: the cluster may be gone permanently
 		next.leases.Wait()
 		next.Late = next.Revision <= present
 		if err := s.recorder.add(next.Change); err != nil {
@@ -88,7 +90,8 @@ type arrival struct {
 func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *arrival {
 	a := &arrival{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
 	for i, e := range events {
-		if a.Rows[i] = rowOf(e); e.Lease == 0 || !s.leases.pvc(e.Lease) {
+		a.Rows[i] = rowOf(e)
+		if e.Lease == 0 || !s.leases.pvc(e.Lease) {
 			continue
 		}
 		a.leases.Add(1)
@@ -112,7 +115,7 @@ func rowOf(e etcd.Event) archive.Row {
 	})
 }
 
-// probe keeps confirming that the watch is complete. To the watch alone, a member that is cut off looks like an idle cluster.
+// probe periodically confirms that the watch is up to date. A watch alone cannot tell a partitioned member from an idle cluster.
 func (s *session) probe(ctx context.Context) error {
 	err := s.confirm(ctx)
 	if err == nil {
@@ -140,13 +143,13 @@ func (s *session) confirm(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(s.Limits.Silence):
-			return fmt.Errorf("the watch stands at revision %d, although the cluster has %d", s.recorder.last(), now.Revision)
+			return fmt.Errorf("the watch is stuck at revision %d, although the cluster is at %d", s.recorder.last(), now.Revision)
 		}
 	}
 	return nil
 }
 
-// readNow reads the revision linearizably. No write that was acknowledged before the returned time has a later one.
+// readNow reads the revision linearizably. It covers every write acknowledged before the returned time.
 func (s *session) readNow(ctx context.Context, limit time.Duration) (archive.Point, error) {
 	began, endAt := s.Now(), s.board.read().orders.EndAt
 	revision, err := within(ctx, limit, s.feed.Revision)
@@ -157,7 +160,7 @@ func (s *session) readNow(ctx context.Context, limit time.Duration) (archive.Poi
 	return archive.Point{Timeline: s.Timeline.ID, Revision: revision, Time: began}, nil
 }
 
-// sample looks at leases and users, which cause no events: regularly, and for each order to sync. A failure does not end the watch.
+// sample polls leases and users, which emit no watch events: periodically, and for each new Sync token. A failure does not stop the watch.
 func (s *session) sample(ctx context.Context) {
 	var sampledAt time.Time
 	for tried, again := s.synced, true; again; again = wait(ctx, s.Limits.Probe) {

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// recordSpecs stores each spec that the orders bring, until ctx ends.
+// recordSpecs archives each new EtcdCluster spec from Orders.Spec, until ctx is canceled.
 func (a *Archiver) recordSpecs(ctx context.Context) {
 	var stored []byte
 	for wait(ctx, a.Limits.Probe) {

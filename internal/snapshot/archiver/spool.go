@@ -18,10 +18,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// errSpoiled: the node has lost or changed a file of the spool. They are not synced, because a member may share the disk.
-var errSpoiled = errors.New("a waiting segment is damaged")
+// errSpoiled: a spool file is missing or corrupt. The files are not fsynced, because that could slow a member on the same disk.
+var errSpoiled = errors.New("a buffered segment is damaged")
 
-// spool is a queue of segments in a directory. Each file has a sha256 of its rest, the segment's name, a line break, and the segment.
+// spool is an on-disk upload queue. Each file contains a SHA-256 of the remainder, the segment's name, a newline, and the segment.
 type spool struct {
 	dir   string
 	limit int64
@@ -33,16 +33,16 @@ type spool struct {
 	number  int // of the newest file
 }
 
-// entry is a segment that waits for the store.
+// entry is a segment queued for upload.
 type entry struct {
 	archive.Segment
-	confirmed time.Time // with this segment, the archive has all writes that were acknowledged before
-	sync      string    // the order that this segment completes
+	confirmed time.Time // with this segment, the archive has all writes acknowledged before this time
+	sync      string    // the Orders.Sync token that this segment acknowledges
 	file      string
-	data      []byte // only if the disk has refused the file
+	data      []byte // set only if the file could not be written
 }
 
-// openSpool takes over the segments of an earlier container, up to the first damaged one. etcd has to provide the others again.
+// openSpool recovers the segments of the previous container, up to the first damaged one. Later revisions are read from etcd again.
 func openSpool(dir string, limit int64) (*spool, error) {
 	s := &spool{dir: dir, limit: limit, added: make(chan struct{}, 1)}
 	err := os.MkdirAll(dir, 0o700)
@@ -55,7 +55,8 @@ func openSpool(dir string, limit int64) (*spool, error) {
 		file := filepath.Join(dir, f.Name())
 		name, data, err := readSpooled(file)
 		segment, isSegment := archive.ParseSegment(store.Object{Name: name, Bytes: int64(len(data))})
-		if intact = intact && err == nil && isSegment; !intact || segment.End { // an end record needs a present order
+		intact = intact && err == nil && isSegment
+		if !intact || segment.End { // an end record may be stale: the cluster may have resumed
 			_ = os.Remove(file)
 			continue
 		}
@@ -69,7 +70,7 @@ func openSpool(dir string, limit int64) (*spool, error) {
 func readSpooled(file string) (name string, data []byte, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", nil, fmt.Errorf("read a waiting segment: %w", err)
+		return "", nil, fmt.Errorf("read a buffered segment: %w", err)
 	}
 	if len(text) < sha256.Size || [sha256.Size]byte(text) != sha256.Sum256(text[sha256.Size:]) {
 		return "", nil, errSpoiled
@@ -156,9 +157,10 @@ func (s *spool) bytes() int64 {
 	return s.size
 }
 
-// isFull is also true while a segment waits in memory, because the disk has refused it.
+// isFull is also true while the newest segment is held in memory after a failed disk write.
 func (s *spool) isFull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.size >= s.limit || len(s.entries) > 0 && s.entries[len(s.entries)-1].data != nil
+	hasWriteFailed := len(s.entries) > 0 && s.entries[len(s.entries)-1].data != nil
+	return s.size >= s.limit || hasWriteFailed
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// topic is a part of the work that can fail by itself. State names the obstacle of the first one that has any.
+// topic is a part of the archiver that can fail independently. State reports the first failing one, in this order.
 type topic int
 
 const (
@@ -27,22 +27,22 @@ const (
 	topics
 )
 
-// facts are what the parts of an archiver know of each other.
+// facts is the state that the archiver's goroutines share.
 type facts struct {
 	task.ArchiverState
 	orders     task.Orders
 	obstacles  [topics]error
-	failedAt   [topics]time.Time // when each topic began to fail
-	safeUntil  time.Time         // the store has all writes that were acknowledged before
-	lastBreak  int64             // the revision from which this archiver's segments follow each other, unless they also follow earlier ones
+	failedAt   [topics]time.Time // when each component began to fail
+	safeUntil  time.Time         // the store has all writes acknowledged before this time
+	lastBreak  int64             // the revision at which uploads last resumed after a discontinuity, or 0
 	isSurveyed bool              // Gaps and NeedsSnapshot consider lastBreak
 	storedAt   time.Time         // the time of the last segment
-	endRefuted bool              // the cluster has served since orders.EndAt was given
-	endPending bool              // an end record is in the spool, or has an unknown fate
+	endRefuted bool              // the cluster has served a read since orders.EndAt was set
+	endPending bool              // an end record is in the spool, or its upload is unconfirmed
 	endStored  bool
 }
 
-// isStopped reports whether the orders say that all members have stopped, and nothing speaks against that.
+// isStopped reports whether the operator says that all members have stopped, and no member has responded since.
 func (f facts) isStopped() bool { return f.orders.EndAt != 0 && !f.endRefuted && f.Member == "" }
 
 func (f *facts) noteStored(e entry) {
@@ -50,7 +50,8 @@ func (f *facts) noteStored(e entry) {
 		f.lastBreak = e.After
 		f.isSurveyed = false
 	}
-	f.Stored, f.Synced = max(f.Stored, e.Last), cmp.Or(e.sync, f.Synced)
+	f.Stored = max(f.Stored, e.Last)
+	f.Synced = cmp.Or(e.sync, f.Synced)
 	f.endStored = e.End
 	f.endPending = false
 	f.storedAt = e.Time
@@ -76,7 +77,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// board guards the facts.
+// board guards the status with a mutex.
 type board struct {
 	mu    sync.Mutex
 	facts facts
@@ -94,21 +95,23 @@ func (b *board) change(change func(*facts)) {
 	change(&b.facts)
 }
 
-// refuteEnd records that the cluster has served a read that began under this order. It says nothing about an order that came later.
+// refuteEnd records that the cluster is still serving. endAt is Orders.EndAt from before the read, so a newer value stays valid.
 func (b *board) refuteEnd(endAt int64) {
 	b.change(func(f *facts) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
 }
 
-// report records the obstacle of a topic, or with nil that it has none. It logs each new one.
+// report sets or clears the error of a component. It logs an error once, not on every retry.
 func (a *Archiver) report(of topic, err error) {
 	var before error
 	a.board.change(func(f *facts) {
-		if before, f.obstacles[of] = f.obstacles[of], err; before == nil && err != nil {
+		before = f.obstacles[of]
+		f.obstacles[of] = err
+		if before == nil && err != nil {
 			f.failedAt[of] = a.Now()
 		}
 	})
 	if err != nil && (before == nil || before.Error() != err.Error()) {
-		a.Log.Info("archiving has an obstacle", "error", err.Error())
+		a.Log.Info("archiving failed, retrying", "error", err.Error())
 	}
 }
 
@@ -142,7 +145,7 @@ func (a *Archiver) State() task.ArchiverState {
 	return state
 }
 
-// Handler answers requests for the state, and no others.
+// Handler serves the state, and nothing else.
 func (a *Archiver) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+task.StatePath, func(w http.ResponseWriter, _ *http.Request) {

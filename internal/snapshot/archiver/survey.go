@@ -20,19 +20,20 @@ const (
 	recentInterval = 10 * time.Minute
 	// wholeInterval is the longest time between two listings of all segments.
 	wholeInterval = 6 * time.Hour
-	// The other timelines of the prefix are listed often while the archiver is young, because a rival shows only after it has written.
+	// Other timelines are listed more often just after startup, because a concurrent writer only shows once it has written again.
 	leastOthersInterval = 2 * time.Minute
 	mostOthersInterval  = time.Hour
 )
 
-// surveyor finds out what can be restored. It asks the store, because objects can vanish, and gaps outlast the archiver that left them.
+// surveyor periodically works out what is restorable. It lists the store, because objects can vanish, and earlier archivers may have left
+// gaps.
 type surveyor struct {
 	*Archiver
 	own     archive.Survey
 	earlier map[string]*archive.Survey // the other timelines with the cluster's name
 	rival   string
 	orders  task.Orders // of the last survey
-	stored  int64       // the last revision before it
+	stored  int64       // the last uploaded revision at that time
 
 	startedAt, listedAt, recentAt, wholeAt, othersAt time.Time
 }
@@ -52,7 +53,7 @@ func (s *surveyor) run(ctx context.Context) {
 func (s *surveyor) isDue(f facts) bool {
 	now := s.Now()
 	hasNews := f.orders.Newest != s.orders.Newest || f.orders.Pruned != s.orders.Pruned || !reflect.DeepEqual(f.orders.Reader, s.orders.Reader)
-	// The longer a wanted snapshot takes, the less often it is looked for.
+	// Poll for a needed snapshot with a growing interval.
 	awaitsSnapshot := f.NeedsSnapshot != 0 && now.Sub(s.listedAt) >= min(now.Sub(s.recentAt)/10, s.Limits.Heartbeat)
 	return !f.isSurveyed || hasNews || awaitsSnapshot || now.Sub(s.recentAt) >= recentInterval || s.areOthersDue()
 }
@@ -78,7 +79,9 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 			return err
 		}
 	}
-	s.orders, s.stored, s.listedAt = before.orders, before.Stored, s.Now()
+	s.orders = before.orders
+	s.stored = before.Stored
+	s.listedAt = s.Now()
 	promise, keys := s.own.Promise(before.Stored), s.neededKeys()
 	s.board.change(func(f *facts) {
 		f.Surveyed = true
@@ -94,7 +97,7 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	return nil
 }
 
-// judgeAgain withdraws what a new reader cannot use, while the store does not answer.
+// judgeAgain applies a changed Reader, such as a removed key, to the cached listing while the store is unreachable.
 func (s *surveyor) judgeAgain(reader task.Reader) {
 	if s.stored == 0 || !s.own.ChangeReader(reader) {
 		return
@@ -132,14 +135,17 @@ func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
 		if o.ID == s.Timeline.ID || o.Namespace != s.Timeline.Namespace || o.Name != s.Timeline.Name || len(o.Bases) == 0 {
 			continue
 		}
-		if earlier[o.ID] = s.earlier[o.ID]; earlier[o.ID] == nil {
+		earlier[o.ID] = s.earlier[o.ID]
+		if earlier[o.ID] == nil {
 			earlier[o.ID] = &archive.Survey{Timeline: o.ID}
 		}
 		if err := earlier[o.ID].Update(ctx, in); err != nil {
 			return err
 		}
 	}
-	s.earlier, s.othersAt, s.rival = earlier, s.Now(), ""
+	s.earlier = earlier
+	s.othersAt = s.Now()
+	s.rival = ""
 	if o, found := archive.Rival(all, s.Timeline.ID, s.Now()); found {
 		s.rival = fmt.Sprintf("timeline %s of %.128q with the UID %.36q", o.ID, o.Namespace+"/"+o.Name, o.UID)
 	}

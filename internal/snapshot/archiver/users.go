@@ -8,14 +8,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// untouchedAuth is the version in a cluster that never had a user or a role. In any other, a new archiver takes one snapshot, because it
-// cannot read what the archive has.
+// untouchedAuth is the auth version of a cluster that never had users or roles. For any other version, a new archiver takes one snapshot,
+// because it cannot read back what is already archived.
 var untouchedAuth = etcd.AuthVersion{Revision: 1}
 
-// users is what the archive has of users and roles. Only a snapshot shows the hashes of passwords.
+// users tracks the archived users and roles. They come from snapshots, because etcd's API does not expose password hashes.
 type users struct {
 	archived   etcd.AuthVersion
-	quietIndex uint64    // up to this entry of etcd's log, nothing has changed them
+	quietIndex uint64    // Raft index up to which they are known to be unchanged
 	readAt     time.Time // when the last snapshot for them began
 }
 
@@ -37,7 +37,8 @@ func (s *session) sampleUsers(ctx context.Context, isUrgent bool) (bool, error) 
 	return err == nil, err
 }
 
-// hasSameUsers asks only if etcd's log has grown, because the question itself adds an entry. So an idle cluster writes nothing.
+// hasSameUsers queries the auth version only if the Raft log has grown, because the query itself adds an entry. So an idle cluster stays
+// idle.
 func (s *session) hasSameUsers(ctx context.Context) (bool, error) {
 	ctx, end := context.WithTimeout(ctx, s.Limits.Silence)
 	defer end()

@@ -19,7 +19,7 @@ var (
 	root            = []byte("root") // the user and the role that etcd requires for authentication
 )
 
-// DisableAuth disables authentication in a database, so that etcd answers every client.
+// DisableAuth disables authentication in a database, so that etcd serves every client.
 func DisableAuth(path string) error {
 	err := update(path, func(tx *bbolt.Tx) error {
 		auth := tx.Bucket(bucketAuth)
@@ -34,7 +34,7 @@ func DisableAuth(path string) error {
 	return nil
 }
 
-// SetRoot enables authentication in a database, and gives the user root a password and all rights. Other users stay as they are.
+// SetRoot enables authentication in a database, and gives the user root a password and the root role. Other users stay as they are.
 func SetRoot(path, password string) error {
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
 	if err != nil {
@@ -69,7 +69,7 @@ func SetRoot(path, password string) error {
 }
 
 // ReplaceRoot is like SetRoot, but changes nothing if authentication is disabled in the database. It is for the data
-// directory of a member, whose log may have writes that the database lacks. Writes from a time without authentication
+// directory of a member, whose WAL may have writes that the database lacks. Writes from a time without authentication
 // name no user, so etcd would reject them if authentication were enabled now.
 func ReplaceRoot(path, password string) error {
 	if enabled, err := IsAuthEnabled(path); !enabled {
@@ -96,7 +96,7 @@ func hasAuth(tx *bbolt.Tx) bool {
 	return auth != nil && bytes.Equal(auth.Get(authEnabled), []byte{1})
 }
 
-// DeleteUsers deletes those of the users that a database has.
+// DeleteUsers deletes the named users from a database. It ignores unknown names.
 func DeleteUsers(path string, names []string) error {
 	err := update(path, func(tx *bbolt.Tx) error {
 		users, err := tx.CreateBucketIfNotExists(bucketAuthUsers)

@@ -36,7 +36,7 @@ type Facts struct {
 	// ClusterVersion is the oldest minor version among the members. StorageVersion is the version of the format; it is empty on 3.5.
 	ClusterVersion string
 	StorageVersion string
-	// AppliedIndex and AppliedTerm are those of the last entry of the log that is in the database.
+	// AppliedIndex and AppliedTerm identify the last Raft entry applied to the database.
 	AppliedIndex, AppliedTerm uint64
 }
 
@@ -148,7 +148,7 @@ func readHeader(tx *bbolt.Tx) (Facts, error) {
 		f.Revision = max(f.Revision, newest)
 	}
 	if f.Revision > revision.Max {
-		return Facts{}, fmt.Errorf("no cluster can have reached its revision %d", f.Revision)
+		return Facts{}, fmt.Errorf("its revision %d is implausibly high", f.Revision)
 	}
 	return f, nil
 }

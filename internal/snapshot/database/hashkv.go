@@ -93,8 +93,10 @@ func (c *changedKeys) collect(keys *bbolt.Bucket, compacted int64, p *pages) (kn
 		if err != nil {
 			return false, err
 		}
-		if c.all = append(c.all, maphash.Bytes(c.seed, key)); len(c.all) == maxChanged {
-			if c.compact(); len(c.all) > maxChanged/2 {
+		c.all = append(c.all, maphash.Bytes(c.seed, key))
+		if len(c.all) == maxChanged {
+			c.compact()
+			if len(c.all) > maxChanged/2 {
 				return false, nil
 			}
 		}
@@ -150,7 +152,8 @@ func keyOf(value []byte) ([]byte, error) {
 			}
 			return key, nil
 		}
-		if n = protowire.ConsumeFieldValue(number, kind, value); n < 0 {
+		n = protowire.ConsumeFieldValue(number, kind, value)
+		if n < 0 {
 			return nil, errNoPair
 		}
 		value = value[n:]

@@ -10,10 +10,10 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Row is one change of one key.
+// Row is one entry of etcd's MVCC bucket "key": a put or a deletion of one key.
 type Row struct {
 	Revision int64
-	Index    int64 // position among the rows of the revision
+	Index    int64 // sub revision
 	Deleted  bool
 	Data     []byte // the key-value pair in etcd's encoding
 }
@@ -41,7 +41,7 @@ type Reader struct {
 	pages *pages
 }
 
-// Read opens the database at path for use, and returns its error unchanged. The data of rows is valid until use returns.
+// Read opens the database at path, calls use, and returns use's error. Row data is only valid until use returns.
 func Read(path string, use func(*Reader) error) error {
 	var failed error
 	_, err := openAndRead(func() (*os.File, error) { return os.Open(path) }, func(tx *bbolt.Tx) (Facts, error) {

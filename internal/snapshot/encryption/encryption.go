@@ -1,4 +1,4 @@
-// Package encryption encrypts snapshots and segments with age, so that the ordinary program age opens them.
+// Package encryption encrypts snapshots and segments with age, so that the standard age CLI can decrypt them.
 package encryption
 
 import (
@@ -22,10 +22,10 @@ var (
 	ErrNoKey = errors.New("the data is encrypted, and its private key is missing")
 	// ErrPlain: the data may be intact, but the location accepts only encrypted data.
 	ErrPlain = errors.New("the data is not encrypted, and the location has requireEncryption")
-	// ErrMisnamed: the name of plain data claims that it is encrypted.
+	// ErrMisnamed: the object has the suffix of encrypted data, but is not encrypted.
 	ErrMisnamed = errors.New("the name ends in " + Suffix + ", but the data is not encrypted")
-	// ErrBadKey: a text is not a key of age. The message never contains the text.
-	ErrBadKey = errors.New("invalid key of age")
+	// ErrBadKey: the text is not an age key. The message never contains the text.
+	ErrBadKey = errors.New("invalid age key")
 )
 
 // Keys are private keys. The first one is for new data. The zero value has none, and reads only plain data.
@@ -34,7 +34,7 @@ type Keys struct {
 	public  []PublicKey
 }
 
-// PublicKey is a public key of age, such as age1ql3z…. The empty one leaves data plain.
+// PublicKey is an age public key, such as age1ql3z…. The empty key disables encryption.
 type PublicKey string
 
 // ParseKeys reads the output of age-keygen, or several such outputs in a row. It also accepts them as editors on Windows save them.
@@ -45,14 +45,16 @@ func ParseKeys(file []byte) (Keys, error) {
 	}
 	var keys Keys
 	for i, line := range strings.Split(string(text), "\n") {
-		if line = strings.Trim(line, " \t\r\ufeff"); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.Trim(line, " \t\r\ufeff")
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		private, public, err := parseKey(line)
 		if err != nil {
 			return Keys{}, fmt.Errorf("%w: line %d %s", ErrBadKey, i+1, describeBadKey(line))
 		}
-		keys.private, keys.public = append(keys.private, private), append(keys.public, public)
+		keys.private = append(keys.private, private)
+		keys.public = append(keys.public, public)
 	}
 	if len(keys.private) == 0 {
 		return Keys{}, fmt.Errorf("%w: no line begins with %s; age-keygen makes a key", ErrBadKey, privatePrefix)
@@ -105,7 +107,7 @@ func (k Keys) Names() (names []string) {
 	return names
 }
 
-// KeyName stands for a key in names of objects and in a status: a classic public key, or as much of a post-quantum one.
+// KeyName identifies a key in object names and in a status. It is the public key, truncated to the length of an X25519 key.
 type KeyName string
 
 // Name returns the name of the key. A whole post-quantum key has almost 2,000 characters.
@@ -114,7 +116,7 @@ func (p PublicKey) Name() KeyName {
 	return KeyName(p[:min(len(p), classicLength)])
 }
 
-// Encrypt returns a writer that encrypts into to. Its Close writes the end of the data, and leaves to open.
+// Encrypt returns an encrypting writer. Close flushes the last chunk, but does not close the underlying writer.
 func (p PublicKey) Encrypt(to io.Writer) (io.WriteCloser, error) {
 	if p == "" {
 		return plainWriter{to}, nil
@@ -132,13 +134,13 @@ func (plainWriter) Close() error { return nil }
 
 const intro = "age-encryption.org/"
 
-// IsEncrypted reports whether the data begins as a file of age does.
+// IsEncrypted reports whether the data begins with the age header.
 func IsEncrypted(from *bufio.Reader) bool {
 	first, _ := from.Peek(len(intro))
 	return string(first) == intro
 }
 
-// Admit returns an error if stored data is plain although its name or its location says otherwise. It consumes nothing.
+// Admit returns an error if data is unencrypted although its name or isRequired demands encryption. It consumes nothing.
 func Admit(name string, stored *bufio.Reader, isRequired bool) error {
 	switch _, err := stored.Peek(len(intro)); {
 	case err != nil && !errors.Is(err, io.EOF): // a broken connection says nothing about the data
@@ -153,8 +155,8 @@ func Admit(name string, stored *bufio.Reader, isRequired bool) error {
 	return nil
 }
 
-// Decrypt returns the plain data, and the key that has opened it. Data that is not encrypted passes unchanged, because an archive
-// can be older than its first key. The reader returns an error if the data was cut or changed.
+// Decrypt returns the plaintext, and the key that matched. Unencrypted data passes through, because an archive may predate its first key.
+// The reader returns an error if the data was truncated or modified.
 func (k Keys) Decrypt(from io.Reader) (plain io.Reader, opener PublicKey, err error) {
 	stored := bufio.NewReader(from)
 	if !IsEncrypted(stored) {

@@ -9,18 +9,18 @@ import (
 // maxNamed keeps the notice short enough for an Event.
 const maxNamed = 3
 
-// PlainObjects are the objects without encryption that a restore has used. The zero value has none.
+// PlainObjects counts the unencrypted objects that a restore has used, and names the first few.
 type PlainObjects struct {
 	Count int      `json:"count"`
 	First []string `json:"first"`
-	// Encrypted is the last revision that came from an encrypted object instead.
+	// Encrypted is the highest revision that came from an encrypted object.
 	Encrypted int64 `json:"encrypted,omitempty"`
 }
 
-// Plain returns one object.
+// Plain returns the PlainObjects for a single object.
 func Plain(name string) PlainObjects { return PlainObjects{Count: 1, First: []string{name}} }
 
-// With returns the objects of both.
+// With returns the union of p and other.
 func (p PlainObjects) With(other PlainObjects) PlainObjects {
 	names := slices.Concat(p.First, other.First)
 	return PlainObjects{Count: p.Count + other.Count, First: names[:min(len(names), maxNamed)], Encrypted: max(p.Encrypted, other.Encrypted)}

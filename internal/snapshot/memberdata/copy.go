@@ -26,7 +26,7 @@ func Copy(ctx context.Context, from, to string) error {
 	return errors.Join(Unpack(data, to), context.Cause(ctx))
 }
 
-// neededFiles are the ends of the names of files that etcd needs. All others are left over from interrupted work.
+// neededFiles are the suffixes of the files that etcd needs. All other files are leftovers of interrupted operations.
 var neededFiles = []string{".wal", ".snap", "db"}
 
 // Pack returns the files of a data directory as a tar archive.
@@ -77,7 +77,7 @@ func packFile(archive *tar.Writer, dir, name string) error {
 	return err
 }
 
-// Unpack creates a data directory from the result of Pack. It marks the whole write-ahead log as committed, so that a cluster that forms
+// Unpack creates a data directory from the result of Pack. It marks the whole WAL as committed, so that a cluster that forms
 // from the copy drops no acknowledged write.
 func Unpack(data io.Reader, dir string) error {
 	archive := tar.NewReader(data)
@@ -95,13 +95,14 @@ func Unpack(data io.Reader, dir string) error {
 	}
 }
 
+// prepareReplay commits the whole WAL. If the database already has every WAL entry, it leaves a marker for the launcher instead.
 func prepareReplay(dir string) error {
 	end, err := readLog(dir)
 	if err != nil {
 		return err
 	}
 	facts, err := database.InspectHeader(DatabasePath(dir))
-	if err == nil && facts.AppliedIndex >= end.index { // etcd reports any damage
+	if err == nil && facts.AppliedIndex >= end.index { // a damaged database is left for etcd to report
 		return os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
 	}
 	return commitWholeLog(dir, end)

@@ -21,29 +21,29 @@ import (
 	"github.com/cozystack/etcd-operator/internal/launcher"
 )
 
-// ErrDamaged: the log or the database cannot be read.
+// ErrDamaged: the WAL or the database cannot be read.
 var ErrDamaged = errors.New("the data is damaged")
 
 // errNoLog: the volume is empty, or holds something else.
-var errNoLog = fmt.Errorf("%w: the data directory has no write-ahead log of etcd", ErrDamaged)
+var errNoLog = fmt.Errorf("%w: the data directory has no etcd WAL", ErrDamaged)
 
-// logEnd is what etcd's write-ahead log (in this file, the log) says about its member and its last entry.
+// logEnd summarizes a WAL: the member that wrote it, and its last entry.
 type logEnd struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
 	bytes                            int64
-	files                            int      // how many files of the log were read
+	files                            int      // how many files of the WAL were read
 	keyless                          []uint64 // the indexes of the entries that cannot change a key, in order
 
-	state *raftpb.HardState // the last one
-	// resumesAt is the index with which etcd would go on. It is below index after a crash between a snapshot's record and the state that
-	// commits it: etcd ignores such a snapshot.
+	state *raftpb.HardState // the last HardState record
+	// resumesAt is the last index that etcd would load. It usually equals index. It is lower after a crash between a snapshot record and
+	// the HardState that commits it, because etcd ignores an uncommitted snapshot.
 	resumesAt uint64
 }
 
 func logDir(dir string) string { return filepath.Join(dir, "member", "wal") }
 
-// readLog reads the whole log, and changes nothing. An incomplete last record is no error: its write was never acknowledged.
+// readLog reads the whole WAL without modifying it. A torn last record is not an error: its write was never acknowledged.
 func readLog(dir string) (end logEnd, err error) {
 	names, err := filepath.Glob(filepath.Join(logDir(dir), "*.wal"))
 	if err != nil {
@@ -71,17 +71,19 @@ func readLog(dir string) (end logEnd, err error) {
 	if err := checkLog(dir); err != nil {
 		return logEnd{}, err
 	}
-	switch err = end.read(wal.NewDecoder(parts...)); {
-	case err != nil:
-	case end.index == 0: // a learner that has not received anything yet, or a log that was cut off
-		err = fmt.Errorf("%w: the write-ahead log has no entries", ErrDamaged)
-	case end.files < len(names):
-		err = fmt.Errorf("%w: the write-ahead log breaks off in file %d of %d", ErrDamaged, end.files, len(names))
+	if err := end.read(wal.NewDecoder(parts...)); err != nil {
+		return end, err
 	}
-	return end, err
+	if end.index == 0 { // a learner that has not received anything yet, or a truncated WAL
+		return end, fmt.Errorf("%w: the WAL has no entries", ErrDamaged)
+	}
+	if end.files < len(names) {
+		return end, fmt.Errorf("%w: the WAL is truncated in file %d of %d", ErrDamaged, end.files, len(names))
+	}
+	return end, nil
 }
 
-// whyNoLog tells a missing log from one that this user may not see. filepath.Glob finds nothing in both cases.
+// whyNoLog distinguishes a missing WAL from a permission error. filepath.Glob finds nothing in both cases.
 func whyNoLog(dir string) error {
 	if _, err := os.ReadDir(logDir(dir)); errors.Is(err, os.ErrPermission) {
 		return err
@@ -89,7 +91,7 @@ func whyNoLog(dir string) error {
 	return errNoLog
 }
 
-// checkLog finds the damage that etcd's decoder takes for the end of the log. A recovery would otherwise count a part of a log as whole.
+// checkLog detects corruption that etcd's decoder mistakes for the end of the WAL. A recovery would otherwise use a partial WAL.
 func checkLog(dir string) error {
 	err := launcher.Volume{DataDir: dir}.CheckWAL()
 	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) && refusal.Reason == launcher.CorruptLog {
@@ -101,7 +103,7 @@ func checkLog(dir string) error {
 func (e *logEnd) read(log wal.Decoder) (err error) {
 	defer func() { // the library panics if a record has a valid checksum, but no valid content
 		if found := recover(); found != nil {
-			err = fmt.Errorf("%w: read the write-ahead log: %v", ErrDamaged, found)
+			err = fmt.Errorf("%w: read the WAL: %v", ErrDamaged, found)
 		}
 	}()
 	record := &walpb.Record{}
@@ -111,7 +113,7 @@ func (e *logEnd) read(log wal.Decoder) (err error) {
 		}
 	}
 	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: read the WAL: %w", ErrDamaged, err)
 	}
 	return nil
 }
@@ -123,7 +125,7 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.MetadataType:
 		var owner etcdserverpb.Metadata
 		if err := proto.Unmarshal(record.Data, &owner); err != nil {
-			return fmt.Errorf("%w: read the member ID in the write-ahead log: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: read the member ID in the WAL: %w", ErrDamaged, err)
 		}
 		e.clusterID = owner.GetClusterID()
 		e.memberID = owner.GetNodeID()
@@ -132,8 +134,10 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 		e.term = entry.GetTerm()
 		e.index = entry.GetIndex()
 		e.resumesAt = e.index
-		kept, _ := slices.BinarySearch(e.keyless, e.index)
-		if e.keyless = e.keyless[:kept]; !mayChangeKeys(entry) {
+		// An entry overwrites all entries from its index on: after 5, 6, 7, a new entry 6 discards the old 6 and 7.
+		firstOverwritten, _ := slices.BinarySearch(e.keyless, e.index)
+		e.keyless = e.keyless[:firstOverwritten]
+		if !mayChangeKeys(entry) {
 			e.keyless = append(e.keyless, e.index)
 		}
 	case wal.StateType:
@@ -145,7 +149,7 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	case wal.CrcType: // the first record of each file
 		e.files++
 		if sum := log.LastCRC(); sum != 0 && record.Validate(sum) != nil {
-			return fmt.Errorf("%w: a checksum in the write-ahead log is wrong", ErrDamaged)
+			return fmt.Errorf("%w: a checksum in the WAL is wrong", ErrDamaged)
 		}
 		log.UpdateCRC(record.GetCrc())
 	}
@@ -155,11 +159,11 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 	return nil
 }
 
-// addSnapshot moves the end if the member has received its data as a snapshot: the log continues there.
+// addSnapshot moves the end if the member has received its data as a snapshot: the WAL continues there.
 func (e *logEnd) addSnapshot(record []byte) error {
 	var at walpb.Snapshot
 	if err := proto.Unmarshal(record, &at); err != nil {
-		return fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: read the WAL: %w", ErrDamaged, err)
 	}
 	if at.GetIndex() > e.index {
 		e.term = at.GetTerm()
@@ -169,29 +173,35 @@ func (e *logEnd) addSnapshot(record []byte) error {
 	return nil
 }
 
-// mayChangeKeys is false for entries such as a query for alarms. The database of a killed member does not record them as applied.
+// mayChangeKeys reports whether an entry can create a revision. Other entries, such as alarm queries, must not count as pending
+// revisions: the database of a killed member does not record them as applied.
 func mayChangeKeys(entry *raftpb.Entry) bool {
+	if entry.GetType() != raftpb.EntryNormal {
+		return false
+	}
 	var r etcdserverpb.InternalRaftRequest
-	return entry.GetType() == raftpb.EntryNormal &&
-		(proto.Unmarshal(entry.Data, &r) != nil || r.Put != nil || r.DeleteRange != nil || r.Txn != nil || r.LeaseRevoke != nil)
+	isUnknown := proto.Unmarshal(entry.Data, &r) != nil
+	return isUnknown || r.Put != nil || r.DeleteRange != nil || r.Txn != nil || r.LeaseRevoke != nil
 }
 
-// revisionsAfter returns the most revisions that the entries after an index can add.
+// revisionsAfter returns an upper bound for the revisions that the entries after index create: one for each that may change keys.
 func (e *logEnd) revisionsAfter(index uint64) int64 {
-	before, _ := slices.BinarySearch(e.keyless, index+1)
-	return int64(max(e.index, index)-index) - int64(len(e.keyless)-before)
+	entries := max(e.index, index) - index
+	firstAfter, _ := slices.BinarySearch(e.keyless, index+1)
+	keyless := len(e.keyless) - firstAfter
+	return int64(entries) - int64(keyless)
 }
 
-// commitWholeLog marks all entries of a log as committed.
+// commitWholeLog marks all entries of a WAL as committed.
 //
 // A member learns with a delay which entries are committed, and stores that even later. A cluster that is formed from
-// this log would drop the last entries, although clients may have got an acknowledgement for them. Committing all
+// this WAL would drop the last entries, although clients may have got an acknowledgement for them. Committing all
 // entries may also keep unacknowledged writes. That is safe, because their clients cannot know the outcome.
 func commitWholeLog(dir string, end logEnd) error {
 	w, err := openAtEnd(dir)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		if !wal.Repair(zap.NewNop(), logDir(dir)) {
-			return fmt.Errorf("%w: the last record of the write-ahead log is incomplete and cannot be repaired", ErrDamaged)
+			return fmt.Errorf("%w: the last record of the WAL is incomplete and cannot be repaired", ErrDamaged)
 		}
 		w, err = openAtEnd(dir)
 	}
@@ -202,20 +212,20 @@ func commitWholeLog(dir string, end logEnd) error {
 	return errors.Join(savePromotion(w, end.memberID, state), w.Close())
 }
 
-// openAtEnd opens a log for appending. The library reads from a snapshot on, and keeps all later entries in memory. So it gets one that
-// lies after every entry, and reads only the last file.
+// openAtEnd opens a WAL for appending. wal.Open reads from a given snapshot on, and keeps all later entries in memory. A snapshot index
+// beyond every entry makes it read only the last file.
 func openAtEnd(dir string) (*wal.WAL, error) {
 	w, err := wal.Open(zap.NewNop(), logDir(dir), &walpb.Snapshot{Index: new(uint64(math.MaxUint64))})
 	if err != nil {
-		return nil, fmt.Errorf("open the write-ahead log: %w", err)
+		return nil, fmt.Errorf("open the WAL: %w", err)
 	}
 	if _, _, _, err := w.ReadAll(); err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) {
-		return nil, errors.Join(fmt.Errorf("%w: read the write-ahead log: %w", ErrDamaged, err), w.Close())
+		return nil, errors.Join(fmt.Errorf("%w: read the WAL: %w", ErrDamaged, err), w.Close())
 	}
 	return w, nil
 }
 
-// savePromotion appends the committed entry that makes the owner of a log a voter. etcd cannot form a cluster from the data of a learner
+// savePromotion appends the committed entry that makes the owner of a WAL a voter. etcd cannot form a cluster from the data of a learner
 // without it, and rejects it without harm if the owner votes already.
 func savePromotion(w *wal.WAL, owner uint64, state *raftpb.HardState) error {
 	change, err := proto.Marshal(&raftpb.ConfChange{

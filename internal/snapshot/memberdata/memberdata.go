@@ -13,8 +13,8 @@ import (
 // DatabasePath returns the path of the database in a data directory.
 func DatabasePath(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
 
-// Inspect reads the write-ahead log and the database in a data directory, and changes nothing. A running etcd locks the database;
-// then Inspect reads only the log, and Revision stays 0.
+// Inspect reads the WAL and the database in a data directory, and changes nothing. A running etcd locks the database;
+// then Inspect reads only the WAL, and Revision stays 0.
 func Inspect(dir string) (task.MemberData, error) {
 	end, err := readLog(dir)
 	if err != nil {
@@ -35,7 +35,7 @@ func Inspect(dir string) (task.MemberData, error) {
 		return task.MemberData{}, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	found.Revision = facts.Revision + end.revisionsAfter(facts.AppliedIndex)
-	if facts.AppliedIndex > found.Index { // after a crash, the database can be ahead of the log
+	if facts.AppliedIndex > found.Index { // after a crash, the database can be ahead of the WAL
 		found.Term = max(found.Term, facts.AppliedTerm)
 		found.Index = facts.AppliedIndex
 	}

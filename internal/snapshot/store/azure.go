@@ -28,7 +28,7 @@ import (
 // azure is the cloudClient for a container of Azure Blob Storage.
 type azure struct{ container *container.Client }
 
-// azureClouds are the clouds by the domains of their storage accounts.
+// azureClouds maps the domain of a storage account to its Azure cloud.
 var azureClouds = map[string]azcloud.Configuration{
 	"blob.core.windows.net": azcloud.AzurePublic, "blob.storage.azure.net": azcloud.AzurePublic,
 	"blob.core.usgovcloudapi.net": azcloud.AzureGovernment, "blob.core.chinacloudapi.cn": azcloud.AzureChina,
@@ -67,7 +67,7 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 	return a, err
 }
 
-// checkAzureEndpoint lets the owner of a Secret decide where it goes. Otherwise the author of a manifest does.
+// checkAzureEndpoint lets the Secret's owner pin the endpoint. Otherwise the author of a manifest could send the credentials anywhere.
 func checkAzureEndpoint(endpoint string, access Access) error {
 	allowed := access.value(task.AzureEndpoint)
 	if allowed != "" && !strings.EqualFold(strings.TrimSuffix(allowed, "/"), strings.TrimSuffix(endpoint, "/")) {
@@ -78,7 +78,7 @@ func checkAzureEndpoint(endpoint string, access Access) error {
 
 func azureWithToken(address, sas string, options *container.ClientOptions) (*container.Client, error) {
 	sas = sas[strings.Index(sas, "?")+1:] // the portal shows the token alone, after a question mark, and in a URL
-	fields, _ := url.ParseQuery(sas)      // Azure judges the rest
+	fields, _ := url.ParseQuery(sas)      // Azure validates the rest
 	if fields.Get("spr") == "https" && !strings.HasPrefix(address, "https://") {
 		return nil, fmt.Errorf("%w: the SAS token allows only an https:// endpoint", ErrDenied)
 	}
@@ -96,7 +96,8 @@ func azureIdentity(at *v1alpha2.AzureLocation, access Access, options azcore.Cli
 		return nil, err
 	}
 	for domain, cloud := range azureClouds {
-		if options.Cloud = cloud; isBelow(at.Endpoint, domain) {
+		if isBelow(at.Endpoint, domain) {
+			options.Cloud = cloud
 			return azidentity.NewClientAssertionCredential(at.WorkloadIdentity.TenantID, at.WorkloadIdentity.ClientID,
 				func(context.Context) (string, error) { return access.identityToken() },
 				&azidentity.ClientAssertionCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true})
@@ -105,7 +106,7 @@ func azureIdentity(at *v1alpha2.AzureLocation, access Access, options azcore.Cli
 	return nil, errForeignEndpoint
 }
 
-// entraCode matches the number under which Microsoft explains a failed login.
+// entraCode matches the error code of a failed Entra ID authentication.
 var entraCode = regexp.MustCompile(`AADSTS\d+`)
 
 func (azure) answerOf(err error) (int, string) {
@@ -143,7 +144,7 @@ func (a azure) write(ctx context.Context, o newObject) error {
 	return err
 }
 
-// ifStill returns the condition that a blob has this content, or does not exist.
+// ifStill returns the precondition that the blob still has this ETag, or for nil that it does not exist.
 func ifStill(stored *Stored) *blob.AccessConditions {
 	condition := &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}
 	if stored != nil {

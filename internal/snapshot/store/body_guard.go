@@ -6,10 +6,10 @@ import (
 	"sync"
 )
 
-// bodyGuard takes the body away from a request that has ended.
+// bodyGuard stops a finished request from reading its body.
 //
-// If a store answers early, net/http may go on reading the body. The libraries rewind that same body to repeat the request, so the old
-// request would take bytes from the new one.
+// If a store responds early, net/http may keep reading the body. The SDKs rewind the same body for a retry, so the old request would
+// consume bytes of the new one.
 type bodyGuard struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -29,7 +29,7 @@ func (g bodyGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// lentBody can be read until it is taken back.
+// lentBody is a request body that can be read until it is revoked.
 type lentBody struct {
 	io.ReadCloser
 	mu        sync.Mutex
@@ -52,7 +52,7 @@ func (b *lentBody) takeBack() {
 	b.takenBack = true
 }
 
-// answerBody takes the request's body back when it is closed. Any earlier, that would break the connection under the answer.
+// answerBody revokes the request body on Close. Revoking it earlier would break the connection while the response is being read.
 type answerBody struct {
 	io.ReadCloser
 	request *lentBody

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// cloudClient is the library of Azure or Google. Both repeat failed requests, and continue broken transfers.
+// cloudClient wraps the Azure or Google SDK. Both retry failed requests, and resume broken transfers.
 type cloudClient interface {
 	stat(ctx context.Context, key string) (*Stored, error)
 	write(ctx context.Context, o newObject) error
@@ -29,7 +29,7 @@ type cloudClient interface {
 	answerOf(err error) (status int, code string)
 }
 
-// newObject replaces the object over, or none if that is nil.
+// newObject is an upload. It may only replace the object over. If over is nil, the key must not exist.
 type newObject struct {
 	key       string
 	mark      Mark
@@ -91,8 +91,8 @@ func (c *cloud) do(ctx context.Context, action, key string, request func(cloudCl
 	return cmp.Or(ctx.Err(), fmt.Errorf("%s %s at %s: %w", action, c.uri(key), task.EndpointOf(c.location), err))
 }
 
-// explain converts an error of a library. It drops the URL, which may have a SAS token, and the text of the answer, which may come
-// from another server than a store.
+// explain converts an SDK error. It drops the URL, which may contain a SAS token. It also drops the response body, because the endpoint
+// may be an unrelated server with confidential content.
 func explain(client cloudClient, err error) error {
 	if request := new(url.Error); errors.As(err, &request) {
 		err = request.Err
@@ -104,7 +104,7 @@ func explain(client cloudClient, err error) error {
 	if status == 0 {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	answer := fmt.Errorf("the store answers with %d %.64s", status, cmp.Or(code, http.StatusText(status)))
+	answer := fmt.Errorf("the store responded with %d %.64s", status, cmp.Or(code, http.StatusText(status)))
 	if kind := cmp.Or(cloudCodes[code], cloudStatuses[status]); kind != nil {
 		return fmt.Errorf("%w: %w", kind, answer)
 	}
@@ -153,7 +153,7 @@ func (o cloudObject) Look(ctx context.Context) (stored *Stored, err error) {
 	return stored, err
 }
 
-// confirmBucket tells a missing object from a missing bucket, and from a server that answers every request with "not found".
+// confirmBucket distinguishes a missing object from a missing bucket, and from a server that returns 404 for everything.
 func (o cloudObject) confirmBucket(ctx context.Context) error {
 	return o.scan(ctx, Listing{Prefix: o.key, PageSize: 1}, func(Object) bool { return false })
 }
@@ -226,7 +226,7 @@ func (a Access) identityToken() (string, error) {
 	return "", fmt.Errorf("%w: a workload identity works only in a Pod of its ServiceAccount", ErrDenied)
 }
 
-// errForeignEndpoint keeps the author of a manifest from collecting the access token of an identity.
+// errForeignEndpoint stops the author of a manifest from sending an identity's access token to their own server.
 var errForeignEndpoint = fmt.Errorf("%w: a workload identity needs an https:// endpoint of its own cloud", ErrBadLocation)
 
 // isBelow reports whether an endpoint uses TLS, and has a host in the domain.

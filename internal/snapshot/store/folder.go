@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// ErrExists: an object with this name exists, and was left unchanged. An earlier request without an answer may have stored it.
+// ErrExists: an object with this name exists, and was left unchanged. An earlier request whose response was lost may have stored it.
 var ErrExists = errors.New("an object with this name exists")
 
 // Folder holds the objects under a prefix in a bucket. Names are relative to the prefix, and may contain slashes.
 type Folder interface {
 	// URI returns the folder for messages, without a slash at its end.
 	URI() string
-	// Put stores a small object completely or not at all. It returns ErrExists if the name is taken, but some stores replace the object.
+	// Put stores a small object atomically. It returns ErrExists if the name is taken, but some stores overwrite the object instead.
 	Put(ctx context.Context, name string, data []byte) error
-	// Get reads an object of any size, or returns ErrNothing. The name is enough; then Get also looks for a hidden version.
+	// Get reads an object of any size, or returns ErrNothing. If only Name is set, Get falls back to a hidden version.
 	Get(ctx context.Context, o Object) (io.ReadCloser, error)
 	// List returns each name once, unless Listing.EachVersion is set. Deep listings are in the order of the names.
 	// It ends after the first error.
@@ -32,7 +32,7 @@ type Object struct {
 	Name     string
 	Bytes    int64
 	Modified time.Time
-	// HiddenVersion is set if the object was deleted or replaced, but the bucket still has this version, as it does under Object Lock.
+	// HiddenVersion is the ID of a noncurrent version: the object was deleted or overwritten, but versioning or Object Lock retains it.
 	HiddenVersion string
 	// Overwritten is set in a listing with Hidden if the name has further versions. Versions returns them.
 	Overwritten bool
@@ -56,9 +56,9 @@ type Listing struct {
 
 // Access is what a program needs besides the location to reach a store.
 type Access struct {
-	// Secret returns the value of a key in the Secret with the credentials, or "". It is asked again for later requests.
+	// Secret returns a value of the credentials Secret, or "". It is called again for later requests, to pick up rotations.
 	Secret func(key string) string
-	// InPod permits the identity that the cloud gives to the Pod.
+	// InPod allows the use of the Pod's cloud identity.
 	InPod bool
 	// CAs are trusted instead of those of the system (PEM).
 	CAs []byte

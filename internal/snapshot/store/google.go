@@ -49,8 +49,8 @@ func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Acc
 	return google{client.Bucket(at.GCS.Bucket)}, nil
 }
 
-// googleTokens logs in at fixed addresses of Google, never at one from a key file. Another endpoint than Google's gets a token that is
-// valid only there.
+// googleTokens authenticates at Google's fixed token URL, never at a URL from the key file. A non-Google endpoint gets a self-signed JWT
+// that is valid only there.
 func googleTokens(ctx context.Context, endpoint string, id *v1alpha2.GoogleIdentity, access Access) (oauth2.TokenSource, error) {
 	isGoogle := isBelow(endpoint, "googleapis.com")
 	if id != nil && !isGoogle {
@@ -81,10 +81,11 @@ func (p podToken) SubjectToken(context.Context, externalaccount.SupplierOptions)
 	return p.identityToken()
 }
 
-// loginTimeout limits a login, because the library gets tokens without the context of the request that needs one.
+// loginTimeout limits a token request, because the SDK sends it without the caller's context.
 const loginTimeout = 15 * time.Second
 
-// googleLogin tells a refused login from one that has got no answer. The library's errors do not, so it also carries the requests.
+// googleLogin distinguishes rejected credentials from an unreachable token service. The SDK's errors do not, so googleLogin is also the
+// transport of the token requests.
 type googleLogin struct {
 	tokens oauth2.TokenSource
 	next   http.RoundTripper
@@ -104,9 +105,9 @@ func (l *googleLogin) Token() (*oauth2.Token, error) {
 	case err == nil || errors.Is(err, ErrDenied):
 		return token, err
 	case l.isAway.Load():
-		return nil, fmt.Errorf("log in at Google: %w", err)
+		return nil, fmt.Errorf("authenticate with Google: %w", err)
 	default:
-		return nil, fmt.Errorf("%w: log in at Google: %w", ErrDenied, err)
+		return nil, fmt.Errorf("%w: authenticate with Google: %w", ErrDenied, err)
 	}
 }
 

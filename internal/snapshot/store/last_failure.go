@@ -8,19 +8,19 @@ import (
 	"sync/atomic"
 )
 
-// lastFailure is why the last request of a call has failed. The libraries repeat requests for longer than a caller may wait, and then
-// report only that the time has run out.
+// lastFailure records why the latest HTTP request of a call failed. The SDKs retry until the caller's deadline, and then report only the
+// timeout.
 type lastFailure struct{ text atomic.Value }
 
 type lastFailureKey struct{}
 
-// noteFailures returns a context whose requests note their failures.
+// noteFailures returns a context whose requests record their failures.
 func noteFailures(ctx context.Context) (context.Context, *lastFailure) {
 	last := &lastFailure{}
 	return context.WithValue(ctx, lastFailureKey{}, last), last
 }
 
-// explain adds the last failure to the error of a call that has run out of time.
+// explain adds the last failure to a timeout error.
 func (l *lastFailure) explain(err error) error {
 	if text, _ := l.text.Load().(string); text != "" && errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w; the last attempt: %s", err, text)
@@ -28,7 +28,7 @@ func (l *lastFailure) explain(err error) error {
 	return err
 }
 
-// notingTransport feeds the lastFailure of each request.
+// notingTransport updates the lastFailure in each request's context.
 type notingTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -40,13 +40,13 @@ func (t notingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// passingFailure describes a failure that says nothing about the request, so that another attempt may succeed. It returns "" for all else.
+// passingFailure describes a failure that a retry may fix: a connection error, 5xx or 429. Otherwise it returns "".
 func passingFailure(answer *http.Response, err error) string {
 	switch {
 	case err != nil:
 		return err.Error()
 	case answer.StatusCode >= http.StatusInternalServerError, answer.StatusCode == http.StatusTooManyRequests:
-		return fmt.Sprintf("the answer is %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
+		return fmt.Sprintf("the response was %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	}
 	return ""
 }

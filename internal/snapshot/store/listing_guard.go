@@ -9,13 +9,13 @@ import (
 	"regexp"
 )
 
-var errNoListing = errors.New("the answer is not a listing of a store: check the endpoint, and for a proxy in front of it")
+var errNoListing = errors.New("the response is not a listing of a bucket: check the endpoint, and any proxy in front of it")
 
 // listingStart matches the beginning of a listing of S3, Azure and Google.
 var listingStart = regexp.MustCompile(`List\w+Result|EnumerationResults|^\s*\{`)
 
-// listingGuard refuses other answers to a listing. The libraries take the page of any web server for a listing without objects, and a
-// cluster could then start empty.
+// listingGuard rejects a list response that is not from an object store. The SDKs parse any web page as an empty listing, and a cluster
+// could then start empty.
 type listingGuard struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -43,7 +43,7 @@ const maxPageBytes = 32 << 20
 
 var errLongPage = fmt.Errorf("a page of the listing has more than %d MiB", maxPageBytes>>20)
 
-// listingPage is the body of an answer, which the libraries decode as a whole.
+// listingPage limits the size of a list response, because the SDKs decode it in memory.
 type listingPage struct {
 	io.Closer
 	rest io.LimitedReader

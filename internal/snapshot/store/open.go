@@ -34,7 +34,7 @@ func open(at v1alpha2.SnapshotLocation, access Access) (objectStore, error) {
 	return nil, fmt.Errorf("%w: it names no bucket", ErrBadLocation)
 }
 
-// OpenPlace returns the place of the object that a location names. It sends nothing yet.
+// OpenPlace returns a handle for the object at a location. It sends no request.
 func OpenPlace(at v1alpha2.SnapshotLocation, access Access) (Place, error) {
 	if task.KeyOf(at) == "" {
 		return nil, fmt.Errorf("%w: %s has no key", ErrBadLocation, task.URI(at))
@@ -72,8 +72,8 @@ type folder struct {
 
 func (f folder) URI() string { return strings.TrimSuffix(f.bucket.place(f.prefix, "").URI(), "/") }
 
-// Put lets the object decide after a refusal, because the codes of stores prove nothing. Some call a name taken that is free. Under a lock,
-// others refuse the repetition of an upload whose answer was lost.
+// Put checks whether the object exists after a rejected upload, because error codes are unreliable. Some stores report a conflict for a
+// free name. Under Object Lock, others deny the retry of an upload whose response was lost.
 func (f folder) Put(ctx context.Context, name string, data []byte) error {
 	ctx, last := noteFailures(ctx)
 	refusal := f.bucket.put(ctx, f.prefix+name, data)
@@ -117,15 +117,17 @@ func (f folder) Get(ctx context.Context, o Object) (io.ReadCloser, error) {
 }
 
 func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
-	if l.Prefix = f.prefix + l.Prefix; l.After != "" {
+	l.Prefix = f.prefix + l.Prefix
+	if l.After != "" {
 		l.After = f.prefix + l.After
 	}
 	return func(yield func(Object, error) bool) {
 		ctx, last := noteFailures(ctx)
-		var best Object // of the versions of one key so far
+		var best Object // newest version of the current key so far
 		more := true
-		pass := func() {
-			if more && best.Name > max(l.After, l.Prefix[:strings.LastIndex(l.Prefix, "/")+1]) { // consoles store a folder as an empty object
+		parent := l.Prefix[:strings.LastIndex(l.Prefix, "/")+1] // skipped: web consoles store a folder as an empty object
+		emit := func() {
+			if more && best.Name > max(l.After, parent) {
 				best.Name = strings.TrimPrefix(best.Name, f.prefix)
 				more = yield(best, nil)
 			}
@@ -136,12 +138,12 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 				best.Overwritten = !strings.HasSuffix(o.Name, "/") // a store may repeat a folder
 				return more
 			}
-			pass()
+			emit()
 			best = o
 			return more
 		})
 		if err == nil {
-			pass()
+			emit()
 		} else if more {
 			yield(Object{}, last.explain(err))
 		}
@@ -149,7 +151,9 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 }
 
 func newerVersion(a, b Object) Object {
-	if b.HiddenVersion == "" || a.HiddenVersion != "" && b.Modified.After(a.Modified) {
+	isCurrent := b.HiddenVersion == ""
+	isNewerHidden := a.HiddenVersion != "" && b.Modified.After(a.Modified)
+	if isCurrent || isNewerHidden {
 		return b
 	}
 	return a

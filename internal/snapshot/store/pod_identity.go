@@ -18,7 +18,7 @@ import (
 const (
 	// identityTimeout limits a request to the cloud's identity service, because there may be none.
 	identityTimeout = 5 * time.Second
-	// identityPause follows a failed request. On a new node, Pods start before the agent that gives them their identity.
+	// identityPause is the backoff after a failed request. On a new node, Pods may start before the cloud's identity agent.
 	identityPause = 30 * time.Second
 )
 
@@ -69,7 +69,8 @@ func (s secretLogin) Retrieve() (credentials.Value, error) {
 	for key, value := range map[string]*string{
 		task.S3AccessKey: &login.AccessKeyID, task.S3SecretKey: &login.SecretAccessKey, task.S3SessionToken: &login.SessionToken,
 	} {
-		if *value = s.value(key); strings.ContainsFunc(*value, unicode.IsControl) {
+		*value = s.value(key)
+		if strings.ContainsFunc(*value, unicode.IsControl) {
 			return credentials.Value{}, fmt.Errorf("%w: the value of %s has a line break or another control character in the middle", ErrDenied, key)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// Bucket is the place of an object in an S3-compatible store.
+// Bucket is a handle for one object in an S3-compatible store.
 type Bucket struct {
 	core          *minio.Core
 	identity      *podIdentity
@@ -79,7 +79,7 @@ func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 	case errors.Is(failure, ErrNothing):
 		return nil, b.confirmMissing(ctx)
 	case minio.ToErrorResponse(err).StatusCode != 0:
-		// The answer to a HEAD request has no body, so it names no reason. A listing fails for the same reason, and its answer names it.
+		// A HEAD response has no body, and so no error code. A listing fails for the same reason, and reports the code.
 		_, err = b.list(ctx)
 		return nil, cmp.Or(err, failure)
 	}
@@ -112,7 +112,7 @@ func (b *Bucket) list(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-var errListed = errors.New("the store lists the object, but answers a request for it with \"not found\": check for a proxy in front of it")
+var errListed = errors.New("the store lists the object, but returns \"not found\" for it: check for a proxy in front of it")
 
 // Delete implements Place.
 func (b *Bucket) Delete(ctx context.Context, stored *Stored) error {
@@ -169,7 +169,8 @@ func (b *Bucket) writeSmall(ctx context.Context, mark Mark, over *Stored, data [
 
 func (b *Bucket) putObject(ctx context.Context, mark Mark, data []byte, options minio.PutObjectOptions) error {
 	return withCRC(func(crc bool) error {
-		if options.UserMetadata = metadata(mark); crc {
+		options.UserMetadata = metadata(mark)
+		if crc {
 			options.UserMetadata[minio.ChecksumCRC32C.Key()] = minio.ChecksumCRC32C.EncodeToString(data)
 		}
 		_, err := b.core.PutObject(ctx, b.bucket, b.key, bytes.NewReader(data), int64(len(data)), "", digest(data), options)
@@ -190,7 +191,8 @@ func withCRC(write func(crc bool) error) error {
 // mayRefuseCRC reports whether a store may have refused a request for having a checksum. Stores use many codes for that.
 func mayRefuseCRC(err error) bool {
 	answer := minio.ToErrorResponse(err)
-	return answer.Code == "NotImplemented" || answer.StatusCode == http.StatusBadRequest && answer.Code != "BadDigest"
+	isBadRequest := answer.StatusCode == http.StatusBadRequest && answer.Code != "BadDigest"
+	return answer.Code == "NotImplemented" || isBadRequest
 }
 
 // conditionally calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
@@ -223,8 +225,8 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 	return b.storeError(ctx, "write", err)
 }
 
-// lacksConditions reports whether a write failed only because the store does not support its condition. Some stores never find that
-// If-Match holds, although the object is unchanged.
+// lacksConditions reports whether a write failed only because the store does not support preconditions. Some stores always fail
+// If-Match, even for an unchanged object.
 func (b *Bucket) lacksConditions(ctx context.Context, over *Stored, refusal error) bool {
 	if over != nil && errorCode(refusal) == "PreconditionFailed" {
 		now, err := b.Look(ctx)
@@ -309,7 +311,7 @@ func (b *Bucket) storeError(ctx context.Context, action string, err error) error
 	answer := minio.ToErrorResponse(err)
 	if status := strconv.Itoa(answer.StatusCode) + " "; strings.HasPrefix(answer.Code, status) {
 		// The answer is not from an S3 store. Its text may be confidential, and would end up in a Kubernetes status that others can read.
-		answer.Message = "the answer is not in the format of S3"
+		answer.Message = "the response is not in the format of S3"
 		err = answer
 	}
 	place := fmt.Sprintf("%s %s at %s", action, b.URI(), b.core.EndpointURL().Host)
@@ -323,7 +325,7 @@ func (b *Bucket) storeError(ctx context.Context, action string, err error) error
 	if answer.Code == "" && answer.StatusCode == 0 {
 		return fmt.Errorf("%s: %w: %w", place, ErrUnreachable, err)
 	}
-	return fmt.Errorf("%s: the store answers with %s: %w", place, answer.Code, err)
+	return fmt.Errorf("%s: the store responded with %s: %w", place, answer.Code, err)
 }
 
 // errClock: the store rejects the time in a request.

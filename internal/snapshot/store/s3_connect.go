@@ -37,10 +37,11 @@ var ErrBadLocation = errors.New("invalid location of the snapshot")
 // region matches valid names of regions. The name becomes part of a host name, to which the identity of a ServiceAccount is sent.
 var region = regexp.MustCompile(`^[A-Za-z0-9._-]{0,63}$`)
 
-// connect returns a place in an S3-compatible store. It sends nothing yet.
+// connect returns a handle for an object in an S3-compatible store. It sends no request.
 func connect(l v1alpha2.S3Location, access Access) (*Bucket, error) {
 	u, err := url.Parse(l.Endpoint)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || l.Bucket == "" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" || l.Bucket == "" {
 		return nil, fmt.Errorf("%w: S3 needs an http:// or https:// endpoint and a bucket, but got endpoint %q and bucket %q",
 			ErrBadLocation, l.Endpoint, l.Bucket)
 	}
@@ -52,7 +53,7 @@ func connect(l v1alpha2.S3Location, access Access) (*Bucket, error) {
 		return nil, err
 	}
 	b, err := newBucket(l, u, transport, access)
-	if own, _ := net.InterfaceAddrs(); err == nil && hasOnlyIPv6(own) { // the other names of AWS have no IPv6 address
+	if own, _ := net.InterfaceAddrs(); err == nil && hasOnlyIPv6(own) { // only AWS's dual-stack hosts have IPv6 addresses
 		b.core.SetS3EnableDualstack(true)
 	}
 	return b, err
@@ -71,7 +72,7 @@ func hasOnlyIPv6(own []net.Addr) (only bool) {
 	return only
 }
 
-// newBucket returns the place for a valid location with the endpoint u.
+// newBucket returns the handle for a valid location with the endpoint u.
 func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*Bucket, error) {
 	pod := newPodIdentity(l.Region)
 	login, err := pod.credentials(l, access)
@@ -85,14 +86,15 @@ func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, a
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
-	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the library's default leads to a name that firewalls may not allow
+	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the SDK defaults to a host that firewalls may not allow
 	return &Bucket{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, lacks: &lacks{}}, nil
 }
 
 // lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint
 // is an IP address, and with TLS for a bucket with a dot in its name, which the store's wildcard certificate would not match.
 func lookup(l v1alpha2.S3Location, u *url.URL) minio.BucketLookupType {
-	if l.ForcePathStyle || net.ParseIP(u.Hostname()) != nil || u.Scheme == "https" && strings.Contains(l.Bucket, ".") {
+	breaksWildcard := u.Scheme == "https" && strings.Contains(l.Bucket, ".")
+	if l.ForcePathStyle || net.ParseIP(u.Hostname()) != nil || breaksWildcard {
 		return minio.BucketLookupPath
 	}
 	return minio.BucketLookupDNS

@@ -25,7 +25,7 @@ type download struct {
 	broken  int    // broken connections in a row, without any data between them
 }
 
-// reconnects is how often in a row a broken download is continued.
+// reconnects limits the consecutive attempts to resume a download.
 const reconnects = 5
 
 // connect requests the rest of the range.
@@ -114,7 +114,8 @@ func (d *download) Read(p []byte) (int, error) {
 		if err == nil {
 			continue
 		}
-		if d.broken++; d.broken > reconnects || d.ctx.Err() != nil {
+		d.broken++
+		if d.broken > reconnects || d.ctx.Err() != nil {
 			return 0, d.from.storeError(d.ctx, "read", errors.Join(io.ErrUnexpectedEOF, err))
 		}
 		_ = d.body.Close()

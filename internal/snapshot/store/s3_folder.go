@@ -11,7 +11,7 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// at returns the place of another object in the same bucket.
+// at returns a handle for another object in the same bucket.
 func (b *Bucket) at(key, hiddenVersion string) *Bucket {
 	other := *b
 	other.key = key
@@ -21,7 +21,7 @@ func (b *Bucket) at(key, hiddenVersion string) *Bucket {
 
 func (b *Bucket) place(key, hiddenVersion string) Place { return b.at(key, hiddenVersion) }
 
-// lacks are the features that a store has called not implemented. It is asked only once for each.
+// lacks caches the features for which the store returned NotImplemented, so that each is tried only once.
 type lacks struct{ conditions, versions atomic.Bool }
 
 func (b *Bucket) put(ctx context.Context, key string, data []byte) error {
@@ -53,7 +53,8 @@ func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) e
 		began = true
 		return found(o)
 	})
-	// Stores without versions refuse in many ways. A fault that passes is not one of them: it would make an archive look shorter.
+	// Stores without versioning reject the request with various codes. Never fall back after a transient error: the archive would look
+	// shorter than it is.
 	isRefused := err != nil && !began && !isOverloaded(err) && !isAway(err)
 	isDenied := errors.Is(errorKind(minio.ToErrorResponse(err)), ErrDenied)
 	if l.Hidden && isRefused && (!l.NeedsHidden || !isDenied) {
@@ -74,8 +75,11 @@ func (b *Bucket) scanOnce(ctx context.Context, l Listing, found func(Object) boo
 		if l.Hidden && !info.IsLatest && !strings.HasSuffix(o.Name, "/") {
 			o.HiddenVersion = cmp.Or(info.VersionID, "null")
 		}
-		if info.Err != nil || !info.IsDeleteMarker && !found(o) {
+		if info.Err != nil {
 			return info.Err
+		}
+		if !info.IsDeleteMarker && !found(o) {
+			return nil
 		}
 	}
 	return ctx.Err() // the library ends a canceled listing as if it were complete

@@ -18,8 +18,7 @@ import (
 // The S3 library itself retries a request for only one or two seconds. That is not enough, because a failed request ends the whole upload.
 var overloadPauses = wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 0.5, Steps: 7}
 
-// retryTimeout is the time after which no request is repeated any more. A store that accepts requests and never answers would otherwise
-// take all the time of the snapshot.
+// retryTimeout limits all retries of a request. Otherwise a store that hangs would use up the snapshot's whole deadline.
 const retryTimeout = 3 * time.Minute
 
 // retryWhileOverloaded sends a request until the store is not overloaded any more or the pauses are used up. It returns the last error.

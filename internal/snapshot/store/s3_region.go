@@ -16,16 +16,17 @@ const fallbackRegion = "us-east-1"
 
 func regionDomain(name string) string { return "." + name + ".amazonaws.com" }
 
-// keepRegion returns a transport that keeps requests in the region that an endpoint of AWS names, unless users have chosen another one.
+// keepRegion keeps requests in the region of an AWS endpoint, unless the location sets a different region.
 func keepRegion(next http.RoundTripper, endpoint *url.URL, chosen string, login *credentials.Credentials) http.RoundTripper {
 	named := s3utils.GetRegionFromURL(*endpoint)
-	if named == fallbackRegion || chosen != "" && chosen != named || !strings.HasSuffix(endpoint.Hostname(), regionDomain(named)) {
+	isOverridden := chosen != "" && chosen != named
+	if named == fallbackRegion || isOverridden || !strings.HasSuffix(endpoint.Hostname(), regionDomain(named)) {
 		return next
 	}
 	return regionTransport{next, named, login}
 }
 
-// regionTransport sends the requests for fallbackRegion to its own region.
+// regionTransport redirects requests from fallbackRegion to region.
 type regionTransport struct {
 	next   http.RoundTripper
 	region string

@@ -58,11 +58,12 @@ type upload struct {
 
 // writeParts stores first and then the rest of source with a multipart upload. The object appears only after all parts were sent.
 func (b *Bucket) writeParts(ctx context.Context, mark Mark, over *Stored, first []byte, source *dataReader) error {
-	// There is room for all buffers, so that returning one never blocks.
+	// The channel can hold all buffers, so returning one never blocks.
 	u := &upload{Bucket: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
 	err := withCRC(func(crc bool) error {
 		options := b.options()
-		if options.UserMetadata = metadata(mark); crc {
+		options.UserMetadata = metadata(mark)
+		if crc {
 			options.UserMetadata[headerAlgorithm] = minio.ChecksumCRC32C.String()
 		}
 		u.checked.Store(crc)

@@ -12,7 +12,7 @@ import (
 
 // The errors of stores. Compare them with errors.Is.
 var (
-	// ErrForeign: there is something else with the name of this snapshot.
+	// ErrForeign: the name is taken by data of another owner.
 	ErrForeign = errors.New("an object or file with this name exists, but does not belong to this EtcdSnapshot")
 	// ErrNothing: nothing is stored under this name.
 	ErrNothing = errors.New("nothing is stored there")
@@ -35,7 +35,7 @@ type Mark struct {
 	ClusterID   string `json:"clusterID,omitempty"`
 }
 
-// Stored is what is stored under a name. If the mark has no UID, the owner is unknown.
+// Stored describes an existing object. An empty UID means that the owner is unknown.
 type Stored struct {
 	Mark
 	Bytes    int64
@@ -56,9 +56,9 @@ type Sized interface {
 	MaxSize() int64
 }
 
-// Place is the location of one snapshot: an object in a bucket, or a file on a volume.
+// Place gives access to one snapshot: an object in a bucket, or a file on a volume. The snapshot need not exist yet.
 type Place interface {
-	// URI returns the place for messages.
+	// URI returns the location for messages.
 	URI() string
 	// Look returns what is stored, or nil if there is nothing.
 	Look(ctx context.Context) (*Stored, error)

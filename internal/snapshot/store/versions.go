@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// maxVersions limits the work of a reader. The oldest versions count, so no number of overwrites hides a locked one.
+// maxVersions limits the result. The oldest versions are kept, so overwriting an object many times cannot hide the original.
 const maxVersions = 100
 
-// Versions returns the versions of an object, oldest first. Object Lock refuses no write: it keeps the earlier version below the new one.
-// Unless bytes is 0, only versions of that size count.
+// Versions returns the versions of an object, oldest first. Object Lock does not prevent an overwrite: it retains the earlier version.
+// A nonzero bytes selects only versions of that size.
 func Versions(ctx context.Context, in Folder, name string, bytes int64) (all []Object, err error) {
 	listed := 0
 	for o, err := range in.List(ctx, Listing{Prefix: name, Hidden: true, EachVersion: true}) {
@@ -19,9 +19,10 @@ func Versions(ctx context.Context, in Folder, name string, bytes int64) (all []O
 		if o.Name != name {
 			continue
 		}
-		if listed++; bytes == 0 || o.Bytes == bytes {
-			place, _ := slices.BinarySearchFunc(all, o, compareVersions)
-			all = slices.Insert(all, place, o)
+		listed++
+		if bytes == 0 || o.Bytes == bytes {
+			i, _ := slices.BinarySearchFunc(all, o, compareVersions)
+			all = slices.Insert(all, i, o)
 			all = all[:min(len(all), maxVersions)]
 		}
 	}
@@ -31,7 +32,7 @@ func Versions(ctx context.Context, in Folder, name string, bytes int64) (all []O
 	return all, nil
 }
 
-// compareVersions puts the present version last, because the times of a store may be equal.
+// compareVersions sorts the current version last, because timestamps may be equal.
 func compareVersions(a, b Object) int {
 	switch {
 	case a.HiddenVersion == "":

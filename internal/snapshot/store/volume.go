@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/permission"
 )
 
-// Volume is the place of a file on a mounted PersistentVolumeClaim. A second file, the record <Path>.json, says which snapshot owns it.
+// Volume is a handle for a file on a mounted PVC. A second file, the record <Path>.json, says which EtcdSnapshot owns it.
 type Volume struct {
 	Root string // directory in which the PVC is mounted
 	PVC  string // name of the PVC, for messages
@@ -69,7 +69,7 @@ func (v Volume) look(ctx context.Context, root *os.Root) (*Stored, error) {
 	return stored, err
 }
 
-// owner returns the mark of the file, empty if the owner is unknown.
+// owner returns the owner metadata of the file, empty if the owner is unknown.
 func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
 	r, err := v.readRecord(root)
 	if err != nil {
@@ -87,7 +87,7 @@ func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
 	}
 	uid, err := root.ReadFile(v.inheritedRecordPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Mark{}, fmt.Errorf("read %s.uid, which says which EtcdSnapshot owns the data: %w", v.URI(), v.volumeError(err))
+		return Mark{}, fmt.Errorf("read the owner record %s.uid: %w", v.URI(), v.volumeError(err))
 	}
 	return Mark{UID: strings.TrimSpace(string(uid))}, nil
 }

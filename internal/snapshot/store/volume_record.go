@@ -57,7 +57,7 @@ func (v Volume) readRecord(root *os.Root) (*record, error) {
 		return nil, nil //nolint:nilnil // nil means that there is no record
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), v.volumeError(err))
+		return nil, fmt.Errorf("read the owner record %s.json: %w", v.URI(), v.volumeError(err))
 	}
 	r := new(record)
 	if err := json.Unmarshal(text, r); err != nil {
@@ -95,7 +95,7 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 	draft := v.temporary(mark.UID, writer, ".json")
 	defer func() { _ = root.Remove(draft) }()
 	if err := writeFile(root, draft, r); err != nil {
-		return record{}, fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), v.volumeError(err))
+		return record{}, fmt.Errorf("write the owner record %s.json: %w", v.URI(), v.volumeError(err))
 	}
 	if found != nil {
 		if err := v.removeAbandoned(root, found.UID, draft); err != nil {
@@ -103,7 +103,7 @@ func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *S
 		}
 	}
 	if err := renameNew(root, draft, v.recordPath()); err != nil {
-		return record{}, fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), v.volumeError(err))
+		return record{}, fmt.Errorf("write the owner record %s.json: %w", v.URI(), v.volumeError(err))
 	}
 	return r, nil
 }
@@ -132,7 +132,10 @@ func isIdle(root *os.Root, fresh string, names ...string) bool {
 	newest, err := root.Lstat(fresh)
 	return err == nil && !slices.ContainsFunc(names, func(name string) bool {
 		info, err := root.Lstat(name)
-		return err == nil && newest.ModTime().Sub(info.ModTime()) < abandonedAfter || err != nil && !errors.Is(err, fs.ErrNotExist)
+		if err != nil {
+			return !errors.Is(err, fs.ErrNotExist)
+		}
+		return newest.ModTime().Sub(info.ModTime()) < abandonedAfter
 	})
 }
 
@@ -147,7 +150,7 @@ func (v Volume) writeRecord(root *os.Root, r record) error {
 	}
 	if err != nil {
 		_ = root.Remove(draft)
-		return fmt.Errorf("write %s.json, which says which EtcdSnapshot owns the data: %w", v.URI(), v.volumeError(err))
+		return fmt.Errorf("write the owner record %s.json: %w", v.URI(), v.volumeError(err))
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func (w *backgroundWriter) fill(from io.Reader) error {
 		}
 		n, err := fillBuffer(from, piece)
 		if n > 0 {
-			w.full <- piece[:n] // never blocks, because there is room for all pieces
+			w.full <- piece[:n] // never blocks, because the channel can hold all pieces
 		}
 		if errors.Is(err, io.EOF) {
 			return nil

@@ -7,21 +7,21 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
-// Reader is what a restore has at hand. It decides which stored objects count, for the status, retention and restores alike. The zero
-// value reads everything.
+// Reader describes what a restore can read, given its decryption keys and etcd version. Status, retention and restores all use it to
+// decide which stored objects are usable. The zero value can read everything.
 type Reader struct {
-	// Keys name the private keys. They count only with KnowsKeys.
+	// Keys are the names of the available private keys. They are ignored unless KnowsKeys is set.
 	Keys      []string `json:"keys,omitempty"`
 	KnowsKeys bool     `json:"knowsKeys,omitempty"`
 	// RefusesPlain means that the location has requireEncryption.
 	RefusesPlain bool `json:"refusesPlain,omitempty"`
-	// Version is the version of etcd that gets the data, or empty.
+	// Version is the etcd version that will run on the data, or empty.
 	Version string `json:"version,omitempty"`
 	// Avoid names stored snapshots that are damaged, or are being deleted.
 	Avoid []string `json:"avoid,omitempty"`
 }
 
-// Opens reports whether the reader can open data that is encrypted for a key. Plain data has the empty key.
+// Opens reports whether the reader can use data encrypted for key. An empty key means unencrypted data.
 func (r Reader) Opens(key string) bool {
 	if key == "" {
 		return !r.RefusesPlain

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// VerificationPeriod returns the time between two verifications of a schedule, or 0 if it has none. An archive is always proven.
+// VerificationPeriod returns how often a schedule verifies a snapshot, or 0 for never. A continuous backup is always verified.
 func VerificationPeriod(s *v1alpha2.EtcdSnapshotSchedule) time.Duration {
 	switch {
 	case s.Spec.Verify != nil:

@@ -25,9 +25,9 @@ const (
 	Inspect Kind = "inspect"
 	// Verify restores a stored snapshot into a temporary member, and compares the data.
 	Verify Kind = "drill"
-	// Send offers a snapshot or the data directory of a member, on a volume, to a Fetch in another Pod.
+	// Send serves a snapshot or a member's data directory from a volume to a Fetch in another Pod.
 	Send Kind = "send"
-	// Reach waits until that Pod answers.
+	// Reach waits until the Send Pod responds.
 	Reach Kind = "reach"
 	// Sweep deletes a data directory that no member uses.
 	Sweep Kind = "sweep"
@@ -40,7 +40,7 @@ type Task struct {
 	// UID is the UID of the EtcdSnapshot. It is stored with the data and identifies its owner.
 	UID string `json:"uid,omitempty"`
 
-	// Location is the location in the store. For Save it is the prefix from the EtcdSnapshot, for all other kinds the exact place.
+	// Location is the location in the store. For Save it is the prefix from the EtcdSnapshot, for all other kinds the exact object.
 	Location v1alpha2.SnapshotLocation `json:"location"`
 	// MemberData means that Location is the data directory of a member on its volume. Fetch then copies the directory.
 	MemberData bool `json:"memberData,omitempty"`
@@ -50,7 +50,7 @@ type Task struct {
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
 	// InitialAuth makes Fetch turn authentication on in a snapshot that has it off. A password for root is in EnvEtcdPassword.
 	InitialAuth v1alpha2.RootLogin `json:"initialAuth,omitempty"`
-	// RemovedUsers are deleted from a snapshot with AccessRoot. They stay in MemberData: etcd would refuse their writes in its log.
+	// RemovedUsers are deleted from a snapshot with AccessRoot. They stay in MemberData, or etcd would reject their writes on WAL replay.
 	RemovedUsers []string `json:"removedUsers,omitempty"`
 	// Upload is the name of the file that a user uploads for Fetch. Then Location is empty.
 	Upload string `json:"upload,omitempty"`
@@ -58,11 +58,11 @@ type Task struct {
 	FromSender bool `json:"fromSender,omitempty"`
 	// Sender is the name and the address under which Send offers the data.
 	Sender Sender `json:"sender,omitzero"`
-	// Quota is the size in bytes from which etcd would take no writes. Fetch refuses such a snapshot. 0 accepts any.
+	// Quota is etcd's backend quota in bytes. Fetch rejects a snapshot that reaches it. 0 accepts any size.
 	Quota int64 `json:"quota,omitempty"`
 	// MaxBytes limits the snapshot that is read, and the data that is merged from an archive. 0 means a limit above any database.
 	MaxBytes int64 `json:"maxBytes,omitempty"`
-	// Exact means that Location is the exact place, also for Save.
+	// Exact means that Location is the exact object, also for Save.
 	Exact       bool                         `json:"exact,omitempty"`
 	Compression v1alpha2.SnapshotCompression `json:"compression,omitempty"`
 
@@ -92,7 +92,7 @@ type Task struct {
 
 // MaxBytesFor returns Task.MaxBytes for a cluster with a quota. The snapshot of an archive has history, so it may exceed the quota.
 func MaxBytesFor(quota int64) int64 {
-	const advised, most = 8 << 30, 1 << 50 // etcd advises against a larger database; the product must not overflow
+	const advised, most = 8 << 30, 1 << 50 // etcd advises against a larger database; the cap prevents an overflow
 	return 2 * min(max(quota, advised), most)
 }
 
@@ -126,7 +126,7 @@ type Endpoint struct {
 
 // The paths, variables and ports in the Pod of an agent. The files with certificates are optional.
 const (
-	// VolumeRoot is the mount path of a PVC location's claim.
+	// VolumeRoot is the mount path of a PVC location's volume.
 	VolumeRoot = "/snapshots"
 	// ScratchRoot is an emptyDir for temporary files.
 	ScratchRoot = "/scratch"
@@ -134,7 +134,7 @@ const (
 	EtcdTLSRoot = "/etcd-tls"
 	// StoreCARoot contains ca.crt to verify the S3 store.
 	StoreCARoot = "/store-ca"
-	// TransferTLSRoot contains the certificate of both ends of a Send, which is for SenderHost.
+	// TransferTLSRoot contains the certificate that both sides of a Send use. It is issued for SenderHost.
 	TransferTLSRoot = "/transfer-tls"
 	SenderHost      = "sender"
 	// SenderPath is a file with a Sender as JSON. It is empty until the operator names one.
@@ -153,7 +153,7 @@ const (
 	TerminationPath = "/dev/termination-log"
 )
 
-// The keys in the Secrets of an S3 store: those of the credentials, and that of the trusted CAs.
+// Secret keys of an S3 store: the credentials, and the CA bundle.
 const (
 	S3AccessKey = "AWS_ACCESS_KEY_ID"
 	S3SecretKey = "AWS_SECRET_ACCESS_KEY" //nolint:gosec // the name of a key, not its value
@@ -234,21 +234,21 @@ type Report struct {
 type MemberData struct {
 	ClusterID string    `json:"clusterID"`          // in hexadecimal
 	MemberID  string    `json:"memberID"`           // in hexadecimal
-	Term      uint64    `json:"term"`               // of the last entry in the log
-	Index     uint64    `json:"index"`              // of the last entry in the log
-	Revision  int64     `json:"revision"`           // newest revision, or a little more; 0 while etcd runs
-	WrittenAt time.Time `json:"writtenAt"`          // when the log was last written; etcd also writes it when it starts or stops
+	Term      uint64    `json:"term"`               // of the last entry in the WAL
+	Index     uint64    `json:"index"`              // of the last entry in the WAL
+	Revision  int64     `json:"revision"`           // upper bound of the newest revision; 0 while etcd runs
+	WrittenAt time.Time `json:"writtenAt"`          // when the WAL was last written; etcd also writes it when it starts or stops
 	Bytes     int64     `json:"bytes,omitempty"`    // size of the database
-	LogBytes  int64     `json:"logBytes,omitempty"` // size of the log
+	LogBytes  int64     `json:"logBytes,omitempty"` // size of the WAL
 }
 
-// A termination message has at most maxReport bytes. maxMessage leaves room for the rest of the report.
+// A termination message has at most maxReport bytes. maxMessage leaves space for the rest of the report.
 const (
 	maxReport  = 4096
 	maxMessage = 1024
 )
 
-// Encode returns the termination message. It contains no secrets, because the errors in it name places but no credentials.
+// Encode returns the termination message. It contains no secrets, because the errors in it name locations but no credentials.
 func (r Report) Encode() ([]byte, error) {
 	for most := maxMessage; ; most /= 2 {
 		r.Message = strings.ToValidUTF8(r.Message[:min(most, len(r.Message))], "")
@@ -266,7 +266,7 @@ func (r Report) Encode() ([]byte, error) {
 func ParseReport(message string) Report {
 	var r Report
 	if err := json.Unmarshal([]byte(message), &r); err != nil {
-		return Report{Reason: Interrupted, Message: "the container ended without reporting a result"}
+		return Report{Reason: Interrupted, Message: "the container exited without reporting a result"}
 	}
 	return r
 }

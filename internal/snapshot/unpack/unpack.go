@@ -1,4 +1,4 @@
-// Package unpack reads a snapshot out of a compressed file or a tar archive. It goes by the content, because people rename files.
+// Package unpack reads a snapshot out of a compressed file or a tar archive. It detects the format by content, because users rename files.
 package unpack
 
 import (
@@ -16,17 +16,17 @@ import (
 // ErrUnusable: the archive may be intact, but this package cannot take a snapshot from it.
 var ErrUnusable = errors.New("use a file with one snapshot: plain, or packed with tar, gzip, zstd or bzip2")
 
-// ErrTooLarge: the data goes on after its limit.
+// ErrTooLarge: the data exceeds the size limit.
 var ErrTooLarge = errors.New("the data is larger than its limit")
 
 const (
-	// MaxBytes limits a snapshot of which nothing is known. etcd advises against a database of more than 8 GiB.
+	// MaxBytes limits a snapshot of unknown size. etcd advises against a database of more than 8 GiB.
 	MaxBytes = 256 << 30
 	// maxOtherBytes limits the files beside the snapshot in a tar archive.
 	maxOtherBytes = 16 << 30
 )
 
-// Limit returns a reader that fails with ErrTooLarge if from has more than most bytes.
+// Limit returns a reader that fails with ErrTooLarge if from has more than limit bytes.
 func Limit(from io.Reader, most int64) io.Reader { return &limitedReader{from: from, left: most} }
 
 type limitedReader struct {
@@ -39,7 +39,8 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 		return 0, ErrTooLarge
 	}
 	n, err := l.from.Read(p[:min(int64(len(p)), l.left+1)])
-	if l.left -= int64(n); l.left < 0 {
+	l.left -= int64(n)
+	if l.left < 0 {
 		return n - 1, ErrTooLarge
 	}
 	return n, err
@@ -69,13 +70,13 @@ func formatOf(from *bufio.Reader) string {
 	return ""
 }
 
-// IsPacked reports whether the data is more than a plain snapshot. It consumes nothing.
+// IsPacked reports whether the data is compressed, encrypted or archived. It consumes nothing.
 func IsPacked(from *bufio.Reader) bool {
 	format := formatOf(from)
 	return format != "" && format != "database"
 }
 
-// Snapshot calls use with the snapshot in packed. Its reader fails after most bytes. It may leave the end of packed unread.
+// Snapshot calls use with the snapshot in packed. Its reader fails after limit bytes. It may leave the end of packed unread.
 func Snapshot(packed io.Reader, most int64, use func(snapshot io.Reader) error) error {
 	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, most)) }
 	plain, err := decompress(bufio.NewReader(packed))
@@ -117,7 +118,7 @@ func useOnlyDatabase(files *tar.Reader, use func(io.Reader) error) error {
 		header, err := files.Next()
 		switch content := bufio.NewReader(files); {
 		case errors.Is(err, io.EOF) && found == nil:
-			return fmt.Errorf("the archive has no database of etcd: %w", ErrUnusable)
+			return fmt.Errorf("the archive has no etcd database: %w", ErrUnusable)
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:

@@ -94,7 +94,8 @@ func (s *Source) StartAt(revision int64) {
 
 // Txn makes one revision, and returns it. A full segment is stored.
 func (s *Source) Txn(ops ...Op) archive.Change {
-	s.Revision, s.Now = s.Revision+1, s.Now.Add(s.Tick)
+	s.Revision++
+	s.Now = s.Now.Add(s.Tick)
 	c := archive.Change{Revision: s.Revision, Time: s.Now, Late: s.Late}
 	for i, op := range ops {
 		old := s.keys[op.Key]
@@ -110,11 +111,13 @@ func (s *Source) Txn(ops ...Op) archive.Change {
 		key := storedKey{kv, database.Row{Revision: s.Revision, Index: int64(i), Deleted: row.Deleted, Data: row.Data}}
 		c.Rows = append(c.Rows, row)
 		s.history = append(s.history, key.row)
-		if s.keys[op.Key] = key; op.Delete {
+		s.keys[op.Key] = key
+		if op.Delete {
 			delete(s.keys, op.Key)
 		}
 	}
-	if s.check(s.Writer.Add(c)); s.Writer.IsFull() {
+	s.check(s.Writer.Add(c))
+	if s.Writer.IsFull() {
 		s.Flush()
 	}
 	return c
@@ -157,7 +160,7 @@ func (s *Source) Keys() (all []archive.KeyValue) {
 	return all
 }
 
-// Compact drops the history from later snapshots.
+// Compact compacts at the current revision. It affects later snapshots.
 func (s *Source) Compact() {
 	s.compacted = s.Revision
 	s.history = nil
@@ -269,7 +272,7 @@ func (s *Source) Pack(file, name string) (archive.BaseRecord, []byte) {
 }
 
 func (s *Source) encrypt(plain []byte) []byte {
-	if s.Key == "" { // a benchmark has no room for a copy
+	if s.Key == "" { // a benchmark has no memory for a copy
 		return plain
 	}
 	var stored bytes.Buffer

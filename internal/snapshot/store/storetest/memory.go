@@ -1,4 +1,4 @@
-// Package storetest has a store in memory, and prepares the emulators of clouds.
+// Package storetest provides an in-memory store, and sets up the Azure and Google emulators.
 package storetest
 
 import (
