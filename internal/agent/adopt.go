@@ -19,16 +19,16 @@ func (a *Agent) adopt(ctx context.Context, t task.Task) (*v1alpha2.SnapshotArtif
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	stored, err := place.Look(ctx)
+	stored, err := place.Stat(ctx)
 	switch {
 	case err != nil:
 		return nil, time.Time{}, err
 	case stored == nil:
-		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrNothing)
+		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrNotFound)
 	case t.Expect.Checksum == "" && (stored.UID == "" || stored.UID != cmp.Or(t.OriginalUID, stored.UID)):
 		return nil, time.Time{}, fmt.Errorf("adopt %s: %w", place.URI(), store.ErrForeign)
 	}
-	found, err := a.verifyStored(ctx, place, stored.Mark, transfer{stored: stored.Bytes, size: t.Expect.SizeBytes})
+	found, err := a.verifyStored(ctx, place, stored.OwnerMetadata, transfer{stored: stored.Bytes, size: t.Expect.SizeBytes})
 	if errors.Is(err, errOtherSnapshot) {
 		return nil, time.Time{}, fmt.Errorf("adopt %s: %w: it is larger", place.URI(), store.ErrForeign)
 	}

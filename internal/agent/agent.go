@@ -28,8 +28,8 @@ type Agent struct {
 	Log      logr.Logger
 	Progress *Progress
 	Uploads  *Uploads
-	// Patience is how long the agent retries while no member is reachable, or while it waits for an archive.
-	Patience time.Duration
+	// RetryTimeout is how long the agent retries while no member is reachable, or while it waits for an archive.
+	RetryTimeout time.Duration
 	// Listener is where an archiver serves its state, or nil.
 	Listener net.Listener
 	// Bucket replaces the store of a Fetch from an archive, and of a split-brain detector. Only tests set it.
@@ -90,7 +90,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 		err = a.send(ctx, t)
 	case kind == task.Reach:
 		err = a.reach(ctx, t)
-	case kind == task.Sweep:
+	case kind == task.Cleanup:
 		err = a.sweep(t)
 	case kind == task.Archive:
 		err = a.archiveChanges(ctx, t)
@@ -148,7 +148,7 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 }
 
 // place returns a handle for the task's snapshot.
-func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
+func (a *Agent) place(kind task.Kind, t task.Task) (store.ObjectHandle, error) {
 	if err := requireComplete(kind, t); err != nil {
 		return nil, withReason(task.BadTask, err)
 	}
@@ -162,7 +162,7 @@ func (a *Agent) place(kind task.Kind, t task.Task) (store.Place, error) {
 		if err != nil {
 			return nil, err
 		}
-		return store.OpenPlace(at, access)
+		return store.OpenObject(at, access)
 	case at.PVC != nil:
 		name := path.Clean(at.PVC.SubPath)
 		if !fs.ValidPath(name) || name == "." {
@@ -197,8 +197,8 @@ func readOptional(file string) ([]byte, error) {
 }
 
 // deleteStored deletes the stored data if it belongs to the snapshot. It succeeds if nothing is stored.
-func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.Place) error {
-	stored, err := place.Look(ctx)
+func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.ObjectHandle) error {
+	stored, err := place.Stat(ctx)
 	if err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.Place
 const cleanTimeout = 15 * time.Second
 
 // removePartial removes incomplete uploads. If that fails, the next agent tries again.
-func (a *Agent) removePartial(ctx context.Context, t task.Task, place store.Place) {
+func (a *Agent) removePartial(ctx context.Context, t task.Task, place store.ObjectHandle) {
 	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), cleanTimeout)
 	defer end()
 	if err := place.Clean(ctx, t.UID); err != nil {

@@ -54,14 +54,14 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 // to just before an accident could start from data that includes it.
 func (a *Agent) baseTime(ctx context.Context, in archive.Archive, timeline string, takenAt time.Time) (time.Time, error) {
 	last, _, err := in.LastSegment(ctx, timeline)
-	if passed := last.PassedTime(); passed.Sub(a.Now()) > archive.ClockSlack && passed.After(takenAt) {
+	if passed := last.ClockLowerBound(); passed.Sub(a.Now()) > archive.MaxClockSkew && passed.After(takenAt) {
 		return passed, err
 	}
 	return takenAt, err
 }
 
 // takenAt returns a time shortly after the snapshot stream began. For a snapshot from an earlier attempt, it uses the store's timestamp.
-func takenAt(sources []memberSource, earlier *store.Stored) time.Time {
+func takenAt(sources []memberSource, earlier *store.ObjectInfo) time.Time {
 	wasStreamed := len(sources) > 0 && !sources[0].streamedAt.IsZero()
 	if wasStreamed || earlier == nil {
 		return sources[0].streamedAt
@@ -133,7 +133,7 @@ func (a *Agent) compareWithArchive(ctx context.Context, t task.Task, file string
 
 // awaitProofPlan gives the archiver time to store the revision of a new snapshot.
 func (a *Agent) awaitProofPlan(ctx context.Context, in archive.Archive, t task.Task) (archive.Plan, error) {
-	for tooLong := time.After(a.Patience + t.Archive.Period); ; {
+	for tooLong := time.After(a.RetryTimeout + t.Archive.Period); ; {
 		plan, err := in.PlanProof(ctx, t.Expect.ClusterID, t.Expect.Revision)
 		if !errors.Is(err, archive.ErrAfterEnd) {
 			return plan, err

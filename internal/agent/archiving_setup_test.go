@@ -185,7 +185,7 @@ func (b *backedUp) startArchiver(changes ...func(*archiver.Archiver)) *liveArchi
 	b.ok(err)
 	a := &liveArchiver{Archiver: inner, b: b}
 	a.Limits.Probe, a.Limits.Sample, a.Limits.SnapshotPause = 50*time.Millisecond, 100*time.Millisecond, 0
-	a.Limits.Flush, a.Limits.Answer = 3*time.Minute, 10*time.Second
+	a.Limits.Flush, a.Limits.ReadTimeout = 3*time.Minute, 10*time.Second
 	open, connect := a.Open, a.Connect
 	a.Open = func() (archive.Archive, error) {
 		if a.isStoreDown.Load() {

@@ -227,7 +227,7 @@ func TestArchiverTellsACutOffMemberFromAnIdleCluster(t *testing.T) {
 
 func TestArchiverLeavesAMemberThatHangs(t *testing.T) {
 	onBackedUp(t, 3, func(b *backedUp) {
-		a := b.protect(func(a *archiver.Archiver) { a.Limits.Answer = archiver.DefaultLimits().Answer })
+		a := b.protect(func(a *archiver.Archiver) { a.Limits.ReadTimeout = archiver.DefaultLimits().ReadTimeout })
 		watched := a.await("follow a member", func(s task.ArchiverState) bool { return s.Member != "" }).Member[0] - 'a'
 		b.ok(b.members[watched].process.Process.Signal(syscall.SIGSTOP))
 		b.client = b.members[(watched+1)%3].client

@@ -35,7 +35,7 @@ func Command(getenv func(string) string) *cobra.Command {
 		task.Archive:            "Store every change of a cluster in an archive, until the process is stopped",
 		task.SplitBrainDetector: "Report whether another cluster writes to an archive, until the process is stopped",
 		task.Prune:              "Delete the parts of an archive that have expired",
-		task.Sweep:              "Delete a data directory that no member uses",
+		task.Cleanup:            "Delete a data directory that no member uses",
 		task.Verify:             "Restore a stored snapshot into a temporary member, and compare the data",
 	} {
 		cmd.AddCommand(taskCommand(kind, short, getenv))
@@ -90,7 +90,7 @@ func taskCommand(kind task.Kind, short string, getenv func(string) string) *cobr
 			agent := &Agent{
 				Roots: PodRoots(), Getenv: getenv, Dial: etcd.Adapter{}.DialSaver, Now: clock.RealClock{}.Now,
 				Progress: &Progress{}, Uploads: NewUploads(clock.RealClock{}.Now),
-				Log: newLogger(cmd.ErrOrStderr()), Patience: admissionDelay,
+				Log: newLogger(cmd.ErrOrStderr()), RetryTimeout: admissionDelay,
 			}
 			report := agent.runText(cmd, kind, text)
 			return writeReport(report, cmd.OutOrStdout())

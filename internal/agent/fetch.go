@@ -68,7 +68,7 @@ func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
 }
 
 // originOf returns the cluster and the revision of a fetched snapshot, or nil. It is informational, so errors are ignored.
-func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.ArchivePoint {
+func originOf(ctx context.Context, t task.Task, place store.ObjectHandle) *v1alpha2.ArchivePoint {
 	if t.Expect.ClusterID != "" {
 		return &v1alpha2.ArchivePoint{Timeline: t.Expect.ClusterID, Revision: t.Expect.Revision}
 	}
@@ -76,7 +76,7 @@ func originOf(ctx context.Context, t task.Task, place store.Place) *v1alpha2.Arc
 	if err != nil {
 		return nil
 	}
-	stored, _ := place.Look(ctx)
+	stored, _ := place.Stat(ctx)
 	if stored == nil {
 		return nil
 	}

@@ -145,7 +145,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 		target.Timeline = pin.Timeline
 		target.Revision = pin.Revision
 	case f.task.Until.OrEmpty:
-		awaitQuiet(ctx, from, f.Patience)
+		awaitQuiet(ctx, from, f.RetryTimeout)
 	}
 	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
 	if err != nil {

@@ -86,15 +86,15 @@ func TestTheOriginOfASnapshotComesFromItsObject(t *testing.T) {
 	NewWithT(t).Expect(originOf(t.Context(), p.task, markedPlace{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
 }
 
-type markedPlace struct{ store.Place }
+type markedPlace struct{ store.ObjectHandle }
 
-func (markedPlace) Look(context.Context) (*store.Stored, error) {
-	return &store.Stored{Mark: store.Mark{ClusterID: "0abc"}}, nil
+func (markedPlace) Look(context.Context) (*store.ObjectInfo, error) {
+	return &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{ClusterID: "0abc"}}, nil
 }
 
 func TestADisasterWaitsForTheLastUploadsOfTheOldArchiver(t *testing.T) {
 	p := newPointTest(t)
-	p.task.Until.OrEmpty, p.Patience = true, time.Minute
+	p.task.Until.OrEmpty, p.RetryTimeout = true, time.Minute
 	p.bucket = &lateUpload{Folder: p.memory, upload: func() { p.write("fifth") }, at: time.Now().Add(quietPeriod)}
 	p.fetches(5, "fifth")
 }

@@ -54,12 +54,12 @@ func TestASnapshotOnAFileSystemWithoutLocksIsNotReportedAsDamaged(t *testing.T) 
 		}
 	}
 	writeWithChecksum(data)
-	if artifact, err := w.agent.verifyStored(t.Context(), locklessVolume{at}, store.Mark{}, transfer{}); err != nil || artifact.Revision != 1 {
+	if artifact, err := w.agent.verifyStored(t.Context(), locklessVolume{at}, store.OwnerMetadata{}, transfer{}); err != nil || artifact.Revision != 1 {
 		t.Errorf("got %+v, %v", artifact, err)
 	}
 	writeWithChecksum(make([]byte, len(data)))
-	for _, place := range []store.Place{at, locklessVolume{at}} {
-		if _, err := w.agent.verifyStored(t.Context(), place, store.Mark{}, transfer{}); reasonOf(t.Context(), err) != task.SnapshotDamaged {
+	for _, place := range []store.ObjectHandle{at, locklessVolume{at}} {
+		if _, err := w.agent.verifyStored(t.Context(), place, store.OwnerMetadata{}, transfer{}); reasonOf(t.Context(), err) != task.SnapshotDamaged {
 			t.Errorf("damaged data in %T: got %v", place, err)
 		}
 	}

@@ -110,7 +110,7 @@ type answer struct {
 
 // readStatuses queries all members. While none is reachable, it retries for up to RetryTimeout.
 func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config) []answer {
-	patient, end := context.WithTimeout(ctx, a.Patience)
+	patient, end := context.WithTimeout(ctx, a.RetryTimeout)
 	defer end()
 	tick := time.NewTicker(statusInterval)
 	defer tick.Stop()

@@ -104,7 +104,7 @@ func TestAccessIsDeniedOnlyIfAllMembersRejectTheCredentials(t *testing.T) {
 func TestAgentAsksAgainUntilTheNetworkAdmitsIt(t *testing.T) {
 	for patience, want := range map[time.Duration]error{0: etcd.ErrUnreachable, time.Hour: etcd.ErrAuthFailed} {
 		results := []error{etcd.ErrUnreachable, etcd.ErrUnreachable, etcd.ErrAuthFailed}
-		a := &Agent{Patience: patience, Getenv: func(string) string { return "" }, Dial: func(etcd.Target) (_ etcd.Saver, err error) {
+		a := &Agent{RetryTimeout: patience, Getenv: func(string) string { return "" }, Dial: func(etcd.Target) (_ etcd.Saver, err error) {
 			err, results = results[0], results[1:]
 			return nil, err
 		}}

@@ -60,7 +60,7 @@ func oldKeysInUse(ctx context.Context, in store.Folder, keys encryption.Keys) ([
 			continue
 		}
 		opener, err := keyOf(ctx, in, o, keys)
-		if err != nil && !errors.Is(err, encryption.ErrNoKey) && !errors.Is(err, store.ErrNothing) {
+		if err != nil && !errors.Is(err, encryption.ErrNoKey) && !errors.Is(err, store.ErrNotFound) {
 			return old, err
 		}
 		unused = slices.DeleteFunc(unused, func(name string) bool { return name == string(opener.Name()) })

@@ -18,10 +18,10 @@ import (
 )
 
 // save stores a snapshot, unless an earlier attempt has done that, and verifies the stored copy.
-func (a *Agent) save(ctx context.Context, t task.Task, place store.Place) (*v1alpha2.SnapshotArtifact, error) {
+func (a *Agent) save(ctx context.Context, t task.Task, place store.ObjectHandle) (*v1alpha2.SnapshotArtifact, error) {
 	began := a.Now()
 	a.Progress.begin(stepConnecting, "", 0)
-	stored, err := place.Look(ctx)
+	stored, err := place.Stat(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (a *Agent) save(ctx context.Context, t task.Task, place store.Place) (*v1al
 }
 
 // foreignError explains the usual cause of a name that is taken: the manifest of a deleted EtcdSnapshot was applied again.
-func foreignError(t task.Task, place store.Place, stored *store.Stored) error {
+func foreignError(t task.Task, place store.ObjectHandle, stored *store.ObjectInfo) error {
 	err := fmt.Errorf("%s: %w", place.URI(), store.ErrForeign)
 	if stored.Snapshot != t.Snapshot {
 		return err
@@ -55,10 +55,10 @@ func foreignError(t task.Task, place store.Place, stored *store.Stored) error {
 // reuseOrSave uses the snapshot of an earlier attempt if it is intact, and otherwise stores a new one. noSource is the
 // error of findSources, if any; it matters only if a new snapshot is needed.
 func (a *Agent) reuseOrSave(
-	ctx context.Context, t task.Task, place store.Place, stored *store.Stored, sources []memberSource, noSource error,
+	ctx context.Context, t task.Task, place store.ObjectHandle, stored *store.ObjectInfo, sources []memberSource, noSource error,
 ) (*v1alpha2.SnapshotArtifact, error) {
 	if stored != nil {
-		artifact, err := a.verifyStored(ctx, place, stored.Mark, transfer{stored: stored.Bytes})
+		artifact, err := a.verifyStored(ctx, place, stored.OwnerMetadata, transfer{stored: stored.Bytes})
 		if err == nil || reasonOf(ctx, err) != task.SnapshotDamaged {
 			return artifact, err
 		}
@@ -78,8 +78,8 @@ func (a *Agent) reuseOrSave(
 // saveFromFirst stores a snapshot from the first member that can provide one. over is the stored object to replace, or
 // nil. It returns the facts about the member and the sent data.
 func (a *Agent) saveFromFirst(
-	ctx context.Context, t task.Task, place store.Place, over *store.Stored, sources []memberSource,
-) (store.Mark, transfer, error) {
+	ctx context.Context, t task.Task, place store.ObjectHandle, over *store.ObjectInfo, sources []memberSource,
+) (store.OwnerMetadata, transfer, error) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var refusals []error
@@ -93,7 +93,7 @@ func (a *Agent) saveFromFirst(
 		sources[i] = sources[0]
 		sources[0] = from // countKeys begins with the member that provided the snapshot
 		sources[0].streamedAt = a.Now()
-		mark := store.Mark{
+		mark := store.OwnerMetadata{
 			UID: t.UID, Snapshot: t.Snapshot, Member: from.Member, EtcdVersion: from.status.Version,
 			ClusterID: strconv.FormatUint(from.status.ClusterID, 16),
 		}
@@ -103,9 +103,9 @@ func (a *Agent) saveFromFirst(
 		return mark, sent, err
 	}
 	if ctx.Err() != nil {
-		return store.Mark{}, transfer{}, ctx.Err()
+		return store.OwnerMetadata{}, transfer{}, ctx.Err()
 	}
-	return store.Mark{}, transfer{}, noSourceError(refusals)
+	return store.OwnerMetadata{}, transfer{}, noSourceError(refusals)
 }
 
 // catchUpTimeout limits how long a follower may take to catch up. After that the next member is used.
@@ -124,7 +124,7 @@ func beginSnapshot(ctx context.Context, from etcd.Saver) (*etcd.Snapshot, error)
 
 // storeStream stores the stream of a member. end cancels the stream.
 func (a *Agent) storeStream(
-	ctx context.Context, end func(), t task.Task, place store.Place, over *store.Stored, mark store.Mark, snapshot *etcd.Snapshot,
+	ctx context.Context, end func(), t task.Task, place store.ObjectHandle, over *store.ObjectInfo, mark store.OwnerMetadata, snapshot *etcd.Snapshot,
 ) (transfer, error) {
 	key, err := a.keyFor(t.Location)
 	if err != nil {

@@ -113,10 +113,10 @@ func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	w, asked := newTestAgent(t), []string{}
 	place := store.Volume{Root: w.agent.Roots.Volume, PVC: "claim", Path: "nightly.db"}
 	damaged := newHashReader(strings.NewReader("damaged"))
-	if err := place.Write(t.Context(), store.Mark{UID: "uid-1", Member: "a"}, nil, damaged); err != nil {
+	if err := place.Write(t.Context(), store.OwnerMetadata{UID: "uid-1", Member: "a"}, nil, damaged); err != nil {
 		t.Fatal(err)
 	}
-	stored, err := place.Look(t.Context())
+	stored, err := place.Stat(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -249,7 +249,7 @@ func (s *standby) reload(write func() (restored, error)) error {
 // promote catches up a last time, and writes the data to the temporary file. If the archive stays unreachable, it uses the local copy,
 // which contains the point that the user saw in the status before promoting.
 func (s *standby) promote(ctx context.Context) (err error) {
-	for deadline := s.Now().Add(s.Patience); ctx.Err() == nil; rest(ctx, followInterval) {
+	for deadline := s.Now().Add(s.RetryTimeout); ctx.Err() == nil; rest(ctx, followInterval) {
 		s.surveys = surveys{isFinal: true}
 		s.nextReload = time.Time{}
 		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {

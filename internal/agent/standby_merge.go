@@ -23,7 +23,7 @@ func (s *standby) keepMerged(ctx context.Context) error {
 		return err
 	}
 	repair := func() error { return s.reload(func() (restored, error) { return s.mergeCopy(ctx) }) }
-	lacksKey := slices.ContainsFunc(s.kept.segments, func(segment archive.Segment) bool { return !from.Reader.Opens(string(segment.Key)) })
+	lacksKey := slices.ContainsFunc(s.kept.segments, func(segment archive.Segment) bool { return !from.Reader.CanDecrypt(string(segment.Key)) })
 	switch job := s.merging; {
 	case lacksKey:
 		return repair()

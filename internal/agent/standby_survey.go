@@ -138,7 +138,7 @@ func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
 		return archive.Outline{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
 	}
 	s.remember(all)
-	switch rival, isShared := archive.Rival(all, heir.ID, s.Now()); {
+	switch rival, isShared := archive.ConcurrentWriter(all, heir.ID, s.Now()); {
 	case isShared && heir.DescendsFrom(rival.ID):
 		return archive.Outline{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
 			heir.ID, rival.ID)
@@ -205,7 +205,7 @@ func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found boo
 
 // comesAfter reports whether a timeline descends from another one that had stopped by then.
 func comesAfter(o, earlier archive.Outline) bool {
-	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.ClockSlack)) && (earlier.Ended || outlives(o, earlier))
+	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.MaxClockSkew)) && (earlier.Ended || outlives(o, earlier))
 }
 
 func outlives(o, earlier archive.Outline) bool {

@@ -27,7 +27,7 @@ type storeCase struct {
 	ctx    context.Context
 	login  map[string]string
 	folder store.Folder
-	place  store.Place
+	place  store.ObjectHandle
 }
 
 func TestEveryStoreKeepsTheContract(t *testing.T) {
@@ -58,7 +58,7 @@ func (c *storeCase) open(bucket, prefix string) {
 	var err error
 	c.folder, err = store.OpenFolder(task.WithKey(c.in(bucket), prefix), access)
 	c.Expect(err).To(Succeed())
-	c.place, err = store.OpenPlace(task.WithKey(c.in(bucket), prefix+"/a.db"), access)
+	c.place, err = store.OpenObject(task.WithKey(c.in(bucket), prefix+"/a.db"), access)
 	c.Expect(err).To(Succeed())
 }
 
@@ -89,8 +89,8 @@ func (c *storeCase) get(name string) (string, error) {
 	return string(data), err
 }
 
-func (c *storeCase) write(uid string, over *store.Stored, data io.Reader) error {
-	return c.place.Write(c.ctx, store.Mark{UID: uid, EtcdVersion: "3.6.16"}, over, newHashReader(data))
+func (c *storeCase) write(uid string, over *store.ObjectInfo, data io.Reader) error {
+	return c.place.Write(c.ctx, store.OwnerMetadata{UID: uid, EtcdVersion: "3.6.16"}, over, newHashReader(data))
 }
 
 // severalParts returns more data than one request uploads.
@@ -122,8 +122,8 @@ func (c *storeCase) conditionalWrites() {
 	c.Expect(c.write("mine", nil, strings.NewReader("first"))).To(Succeed())
 	c.Expect(c.write("other", nil, strings.NewReader("small"))).To(MatchError(store.ErrForeign))
 	c.Expect(c.write("other", nil, severalParts())).To(MatchError(store.ErrForeign))
-	first, err := c.place.Look(c.ctx)
-	c.Expect(first, err).To(And(HaveField("Mark", store.Mark{UID: "mine", EtcdVersion: "3.6.16"}), HaveField("Bytes", int64(5))))
+	first, err := c.place.Stat(c.ctx)
+	c.Expect(first, err).To(And(HaveField("Mark", store.OwnerMetadata{UID: "mine", EtcdVersion: "3.6.16"}), HaveField("Bytes", int64(5))))
 	c.Expect(c.write("mine", first, strings.NewReader("second"))).To(Succeed())
 	c.Expect(c.write("mine", first, strings.NewReader("stale"))).NotTo(Succeed())
 	c.Expect(c.get("a.db")).To(Equal("second"))
@@ -133,19 +133,19 @@ func (c *storeCase) brokenSource() {
 	broken := errors.New("the member has stopped")
 	for _, start := range []io.Reader{strings.NewReader("little"), severalParts()} {
 		c.Expect(c.write("mine", nil, io.MultiReader(start, iotest.ErrReader(broken)))).To(Equal(broken))
-		c.Expect(c.place.Look(c.ctx)).To(BeNil())
+		c.Expect(c.place.Stat(c.ctx)).To(BeNil())
 	}
 }
 
 func (c *storeCase) deletion() {
 	c.Expect(c.write("mine", nil, strings.NewReader("data"))).To(Succeed())
-	c.Expect(c.place.Delete(c.ctx, &store.Stored{Mark: store.Mark{UID: "other"}})).To(MatchError(store.ErrForeign))
+	c.Expect(c.place.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "other"}})).To(MatchError(store.ErrForeign))
 	for range 2 {
-		c.Expect(c.place.Delete(c.ctx, &store.Stored{Mark: store.Mark{UID: "mine"}})).To(Succeed())
-		c.Expect(c.place.Look(c.ctx)).To(BeNil())
+		c.Expect(c.place.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "mine"}})).To(Succeed())
+		c.Expect(c.place.Stat(c.ctx)).To(BeNil())
 	}
 	c.Expect(c.folder.Delete(c.ctx, "never")).To(Succeed())
-	c.Expect(c.get("never")).Error().To(MatchError(store.ErrNothing))
+	c.Expect(c.get("never")).Error().To(MatchError(store.ErrNotFound))
 }
 
 func (c *storeCase) hiddenVersions() {
@@ -192,7 +192,7 @@ func (c *storeCase) changedCredentials() {
 		c.Expect(c.folder.Put(c.ctx, "b", []byte("b"))).To(denied)
 		c.Expect(c.get("a")).Error().To(denied)
 		c.Expect(c.names(store.Listing{Hidden: true})).Error().To(denied)
-		c.Expect(c.place.Look(c.ctx)).Error().To(denied)
+		c.Expect(c.place.Stat(c.ctx)).Error().To(denied)
 	}
 	for _, c.login = range c.logins {
 		c.put(rand.Text())
@@ -202,11 +202,11 @@ func (c *storeCase) changedCredentials() {
 
 func (c *storeCase) missingBucket() {
 	c.open("missing", "prod")
-	c.Expect(c.names(store.Listing{Hidden: true})).Error().To(MatchError(store.ErrMissing))
-	c.Expect(c.place.Look(c.ctx)).Error().To(MatchError(store.ErrMissing))
-	c.Expect(c.get("a")).Error().To(MatchError(store.ErrMissing))
+	c.Expect(c.names(store.Listing{Hidden: true})).Error().To(MatchError(store.ErrNoBucket))
+	c.Expect(c.place.Stat(c.ctx)).Error().To(MatchError(store.ErrNoBucket))
+	c.Expect(c.get("a")).Error().To(MatchError(store.ErrNoBucket))
 	if !c.createsBuckets {
-		c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrMissing))
+		c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrNoBucket))
 	}
 }
 

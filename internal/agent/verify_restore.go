@@ -37,7 +37,7 @@ var (
 
 // verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
 // facts. It also verifies the archive, if the task has one.
-func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Place) (*task.ArchiveProof, error) {
+func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.ObjectHandle) (*task.ArchiveProof, error) {
 	if t.Expect.Revision == 0 {
 		return nil, withReason(task.BadTask,
 			fmt.Errorf("%w: the revision of the saved snapshot is missing, so the data cannot be compared", errTask))

@@ -27,7 +27,7 @@ const copyMode = 0o640
 
 // verifyStored reads the stored snapshot back. It checks that the snapshot is complete, equal to the sent data (if its checksum is
 // known), and a database that can be read completely.
-func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.Mark, sent transfer) (*v1alpha2.SnapshotArtifact, error) {
+func (a *Agent) verifyStored(ctx context.Context, place store.ObjectHandle, mark store.OwnerMetadata, sent transfer) (*v1alpha2.SnapshotArtifact, error) {
 	a.Progress.begin(stepVerifying, mark.Member, sent.stored)
 	got, inspect, err := a.readBack(ctx, task.Task{Expect: v1alpha2.SnapshotArtifact{SizeBytes: sent.size}}, place)
 	if sent.checksum != "" && errors.Is(err, errOtherSnapshot) {
@@ -55,7 +55,7 @@ func (a *Agent) verifyStored(ctx context.Context, place store.Place, mark store.
 
 // readBack reads the stored snapshot completely, and returns a function that inspects the database. A plain local file is inspected
 // in place, everything else as a copy.
-func (a *Agent) readBack(ctx context.Context, t task.Task, place store.Place) (transfer, func() (database.Facts, error), error) {
+func (a *Agent) readBack(ctx context.Context, t task.Task, place store.ObjectHandle) (transfer, func() (database.Facts, error), error) {
 	if on, local := place.(store.Local); local && !isPacked(place.URI()) {
 		return a.hashAndInspect(ctx, on)
 	}

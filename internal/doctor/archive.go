@@ -73,7 +73,7 @@ func sourceNotArchived(s *Subject) string {
 	}
 	for _, schedule := range s.Schedules {
 		switch at := schedule.Spec.Destination; {
-		case schedule.Spec.Continuous == nil || !task.SamePlace(task.Source(*restore.Source), at):
+		case schedule.Spec.Continuous == nil || !task.SameLocation(task.Source(*restore.Source), at):
 		case at.EncryptionSecretRef != nil && !equality.Semantic.DeepEqual(at.EncryptionSecretRef, restore.Source.EncryptionSecretRef):
 			return "after a disaster the cluster needs the keys in Secret " + at.EncryptionSecretRef.Name + ", but its source does not name that"
 		default:

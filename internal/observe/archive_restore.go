@@ -34,7 +34,7 @@ func (ro *RecoveryObserver) addArchives() {
 	id := ro.cluster.Status.ClusterID
 	var known []v1alpha2.SnapshotLocation
 	isKnown := func(at v1alpha2.SnapshotLocation) bool {
-		return slices.ContainsFunc(known, func(other v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, other) })
+		return slices.ContainsFunc(known, func(other v1alpha2.SnapshotLocation) bool { return task.SameLocation(at, other) })
 	}
 	for _, schedule := range ro.schedules {
 		st := schedule.Status.Continuous
@@ -64,7 +64,7 @@ func (ro *RecoveryObserver) addEnd(at v1alpha2.SnapshotLocation, reported *v1alp
 	}
 	for _, o := range ro.snapshots {
 		data := resource.SnapshotData(ro.cluster, o)
-		if ro.isUsableBase(o) && task.SamePlace(o.Spec.Destination, at) && data.Revision > source.Revision {
+		if ro.isUsableBase(o) && task.SameLocation(o.Spec.Destination, at) && data.Revision > source.Revision {
 			source.Revision = data.Revision
 			source.CurrentAt = PromiseOf(&data).CurrentAt
 		}

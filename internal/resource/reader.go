@@ -83,7 +83,7 @@ func CleanupPodName(cluster, pvc, directory string) string {
 
 // CleanupPod returns a Pod that deletes an unused data directory.
 func CleanupPod(c *v1alpha2.EtcdCluster, pvc, directory string, in AgentIntent) *corev1.Pod {
-	in.Kind = task.Sweep
+	in.Kind = task.Cleanup
 	t := task.Task{Location: RestoreMemberData(pvc, directory).Source}
 	return volumePod(c, CleanupPodName(c.Name, pvc, directory), componentCleanup, t, in)
 }
@@ -96,7 +96,7 @@ func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in 
 	helper := helperIntent{members: withRecordedAccess(c), platformUserIDs: in.PlatformUserIDs, mountsPVC: t.Location.PVC != nil}
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
-	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Sweep)
+	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Cleanup)
 	return pod
 }
 

@@ -10,9 +10,9 @@ import (
 
 const gibibyte = int64(1) << 30
 
-// MakeRoom sizes a new cluster for a database of this size. Each volume is three times as large as the database, rounded up to whole
+// SizeCluster sizes a new cluster for a database of this size. Each volume is three times as large as the database, rounded up to whole
 // GiB, so that the WAL fits too. If the default quota would not let the database double, it sets spec.options to a quota that does.
-func MakeRoom(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
+func SizeCluster(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 	need := 2 * databaseBytes
 	spec.Storage.Size = *apiresource.NewQuantity(max((need*3/2+gibibyte-1)/gibibyte, 1)*gibibyte, apiresource.BinarySI)
 	if need > resource.Quota(nil, spec.Storage.Size) {

@@ -100,7 +100,7 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 		return nil
 	}
 	a.Sync = resource.SyncRequest(c)
-	a.Downgrading = !s.reader.Understands(c.Status.Version)
+	a.Downgrading = !s.reader.SupportsVersion(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
 		a.Serves = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation

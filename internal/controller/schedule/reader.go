@@ -70,22 +70,22 @@ func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.S
 	if artifact == nil {
 		return
 	}
-	lacksKey := !s.reader.Opens(artifact.EncryptedFor)
+	lacksKey := !s.reader.CanDecrypt(artifact.EncryptedFor)
 	sharesSecret := equality.Semantic.DeepEqual(own.EncryptionSecretRef, s.schedule.Spec.Destination.EncryptionSecretRef)
 	if lacksKey && sharesSecret {
 		planned.LostKey = artifact.EncryptedFor
 	}
 	// A restore from the archive has only the schedule's Secret.
-	planned.Unreadable = lacksKey && (sharesSecret || planned.Base) || !s.reader.Understands(artifact.EtcdVersion)
+	planned.Unreadable = lacksKey && (sharesSecret || planned.Base) || !s.reader.SupportsVersion(artifact.EtcdVersion)
 }
 
 // presentAccess returns the destination that a snapshot should have: its own place, reached as the schedule reaches it now.
 func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	own, present := snapshot.Spec.Destination, s.schedule.Spec.Destination
-	if !task.InBucket(own) || !task.SamePlace(own, present) {
+	if !task.InBucket(own) || !task.SameLocation(own, present) {
 		return own
 	}
-	at := task.ReachedAs(own, present)
+	at := task.WithAccessOf(own, present)
 	if at.EncryptionSecretRef != nil && s.takesPresentKeys(snapshot) {
 		at.EncryptionSecretRef = present.EncryptionSecretRef.DeepCopy()
 	}

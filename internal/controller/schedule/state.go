@@ -136,7 +136,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		}
 		s.snapshots[snapshot.Name] = snapshot
 		planned := planSnapshot(snapshot)
-		planned.InStore = task.SamePlace(snapshot.Spec.Destination, destination)
+		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
 		s.judge(snapshot, &planned)
 		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })

@@ -13,7 +13,7 @@ func IsBaseAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
 
 // IsStoredAt reports whether a snapshot is stored directly under the prefix of a bucket.
 func IsStoredAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
-	return task.InBucket(prefix) && task.SamePlace(task.Source(s.Spec.Destination), task.Source(prefix))
+	return task.InBucket(prefix) && task.SameLocation(task.Source(s.Spec.Destination), task.Source(prefix))
 }
 
 // readsArchiveOf reports whether c is being restored from the archive that s belongs to. A standby does not count, because its restore

@@ -77,12 +77,12 @@ func (p Point) String() string {
 	return fmt.Sprintf("revision %d of timeline %s (%s)", p.Revision, p.Timeline, formatTime(p.Time))
 }
 
-// WholeAt returns the time up to which the point contains every write.
-func (p Point) WholeAt() time.Time { return p.Time.Add(-p.Behind) }
+// CompleteUntil returns the time up to which the point contains every write.
+func (p Point) CompleteUntil() time.Time { return p.Time.Add(-p.Behind) }
 
 // API returns the point for a status.
 func (p Point) API() v1alpha2.ArchivePoint {
-	return v1alpha2.ArchivePoint{Timeline: p.Timeline, Revision: p.Revision, Time: metav1.NewTime(p.WholeAt().Truncate(time.Second))}
+	return v1alpha2.ArchivePoint{Timeline: p.Timeline, Revision: p.Revision, Time: metav1.NewTime(p.CompleteUntil().Truncate(time.Second))}
 }
 
 func comparePoints(a, b Point) int {

@@ -12,8 +12,8 @@ import (
 //	C, restored in place (same EtcdCluster) at 80     continues A
 //	D, another EtcdCluster restored from A at 80      descends from A, but does not continue it
 
-// ClockSlack is how much the clocks of two nodes may differ.
-const ClockSlack = time.Minute
+// MaxClockSkew is how much the clocks of two nodes may differ.
+const MaxClockSkew = time.Minute
 
 // maxAncestors limits the record of a timeline, and the status of its cluster.
 const maxAncestors = 16
@@ -123,8 +123,8 @@ const SilenceLimit = 7 * time.Minute
 // IsWriting reports whether the cluster of a timeline seems to run.
 func (o Outline) IsWriting(now time.Time) bool { return !o.Ended && now.Sub(o.End.Time) < SilenceLimit }
 
-// Rival returns the timeline of another cluster that is writing to the same prefix as id.
-func Rival(all []Outline, id string, now time.Time) (Outline, bool) {
+// ConcurrentWriter returns the timeline of another cluster that is writing to the same prefix as id.
+func ConcurrentWriter(all []Outline, id string, now time.Time) (Outline, bool) {
 	own := slices.IndexFunc(all, func(o Outline) bool { return o.ID == id })
 	if own < 0 {
 		return Outline{}, false

@@ -72,7 +72,7 @@ func TestNamesakesInOnePrefixStayApart(t *testing.T) {
 	equal(t, w.resolve(archive.Target{Time: second(4000), Own: "b"}).Timeline, "b")
 
 	all := must(w.a.Outlines(t.Context()))
-	rival, found := archive.Rival(all, "b", second(6000))
+	rival, found := archive.ConcurrentWriter(all, "b", second(6000))
 	equal(t, []any{rival.ID, found}, []any{"a", true})
 	for _, owner := range []archive.Owner{{Name: "demo", UID: "production"}, {Name: "demo", Timelines: []string{"b"}}} {
 		isOwn := owner.Among(all)

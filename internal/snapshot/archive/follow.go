@@ -69,7 +69,7 @@ func planAfter(from Point, segments []Segment) (Plan, error) {
 
 // recentSegments lists the hours between two times. It asks for each hour by name, because some stores ignore Listing.After.
 func (a Archive) recentSegments(ctx context.Context, timeline string, since, until time.Time) (all []Segment, err error) {
-	last := later(since, until).Add(ClockSlack)
+	last := later(since, until).Add(MaxClockSkew)
 	for hour := since.Truncate(time.Hour); !hour.After(last); hour = hour.Add(time.Hour) {
 		l := store.Listing{Prefix: hourFolder(timeline, hour), After: timePrefix(timeline, since)}
 		found, err := listVisible(ctx, a.Folder, l, ParseSegment)

@@ -73,7 +73,7 @@ func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, r
 // concernsVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because noncurrent
 // versions need a separate permission.
 func concernsVersion(err error) bool {
-	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNothing) || errors.Is(err, store.ErrDenied)
+	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrDenied)
 }
 
 // fetch reads and decrypts a segment.
@@ -82,7 +82,7 @@ func (a Archive) fetch(ctx context.Context, s Segment) ([]byte, error) {
 		return nil, refusal(encryption.ErrPlain, "%s", s.Name)
 	}
 	data, err := a.get(ctx, s.Object, MaxSegmentBytes)
-	if errors.Is(err, store.ErrNothing) {
+	if errors.Is(err, store.ErrNotFound) {
 		return nil, refusal(ErrMissing, "%s was deleted", s.Name)
 	}
 	if err != nil || isPlain(s.Name) {

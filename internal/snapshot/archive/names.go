@@ -74,8 +74,8 @@ func (s Segment) Point() Point {
 	return Point{Timeline: s.Timeline, Revision: s.Last, Time: s.Time, Behind: s.Behind}
 }
 
-// PassedTime returns a lower bound for the current time: the earlier of the archiver's and the store's timestamp.
-func (s Segment) PassedTime() time.Time {
+// ClockLowerBound returns a lower bound for the current time: the earlier of the archiver's and the store's timestamp.
+func (s Segment) ClockLowerBound() time.Time {
 	if s.Modified.Before(s.Time) {
 		return s.Modified
 	}

@@ -215,14 +215,14 @@ func TestASurveyFindsALostSegmentWithoutListingTheWholeWeek(t *testing.T) {
 	counter := &countingFolder{Folder: w.folder}
 	in, survey := archive.Archive{Folder: counter}, archive.Survey{Timeline: "a1"}
 	check(t, survey.Update(t.Context(), in))
-	equal(t, survey.Promise(w.Revision).Needs, int64(0))
+	equal(t, survey.Coverage(w.Revision).Needs, int64(0))
 
 	lost := segments[len(segments)-8]
 	w.remove(lost.Name)
 	counter.listed.Store(0)
-	survey.ForgetRecent()
+	survey.InvalidateRecent()
 	check(t, survey.Update(t.Context(), in))
-	equal(t, survey.Promise(w.Revision).Needs, lost.Last)
+	equal(t, survey.Coverage(w.Revision).Needs, lost.Last)
 	if n := counter.listed.Load(); n > 2*8 {
 		t.Errorf("listed %d segments, which is more than eight hours", n)
 	}

@@ -113,7 +113,7 @@ func (a Archive) NewestSpec(ctx context.Context, o Outline, known RecordedSpec) 
 		return known, nil
 	}
 	record, err := a.readSpec(ctx, newest.Name)
-	if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, store.ErrNothing) {
+	if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, store.ErrNotFound) {
 		return known, err
 	}
 	return RecordedSpec{Object: newest.Name, Spec: record.Spec}, nil

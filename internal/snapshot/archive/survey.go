@@ -80,7 +80,7 @@ func (s *Survey) readArtifacts(ctx context.Context, a Archive, bases []Base) (ma
 			return &known, nil
 		}
 		record, err := a.ReadBase(ctx, b)
-		if errors.Is(err, ErrDamaged) || errors.Is(err, store.ErrNothing) {
+		if errors.Is(err, ErrDamaged) || errors.Is(err, store.ErrNotFound) {
 			return nil, nil
 		}
 		return &record.Artifact, err
@@ -109,8 +109,8 @@ func summarize(segments []Segment) hourSummary {
 	return h
 }
 
-// ForgetRecent makes the next Update relist the segments since the newest usable base.
-func (s *Survey) ForgetRecent() {
+// InvalidateRecent makes the next Update relist the segments since the newest usable base.
+func (s *Survey) InvalidateRecent() {
 	if bases := s.usableBases(); len(bases) > 0 {
 		s.forgetFrom(bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour))
 	}
@@ -131,8 +131,8 @@ func (s *Survey) ChangeReader(r task.Reader) bool {
 	return differs
 }
 
-// ForgetAll makes the next Update list all segments again.
-func (s *Survey) ForgetAll() { s.forgetFrom(time.Time{}) }
+// InvalidateAll makes the next Update list all segments again.
+func (s *Survey) InvalidateAll() { s.forgetFrom(time.Time{}) }
 
 // Lists reports whether a stored snapshot is a base.
 func (s *Survey) Lists(snapshot string) bool {
@@ -155,7 +155,7 @@ func (s *Survey) usableBases() []Base {
 func (s *Survey) usableRuns() (all []run) {
 	for _, hour := range s.hours {
 		for key, runs := range hour.runs {
-			if s.reader.Opens(string(key)) {
+			if s.reader.CanDecrypt(string(key)) {
 				all = append(all, runs...)
 			}
 		}
@@ -209,8 +209,8 @@ func visible(bases []Base) []Base {
 	return slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
 }
 
-// Promise is the restorable range for a status: every point from Since on, except for the gaps.
-type Promise struct {
+// Coverage is the restorable range for a status: every point from Since on, except for the gaps.
+type Coverage struct {
 	Since time.Time // zero if nothing can be restored
 	Gaps  []Gap
 	// Needs is set if the latest revision is not restorable. A snapshot at this revision or later fixes that.
@@ -220,9 +220,9 @@ type Promise struct {
 // maxPromisedGaps limits the size of the status. With more gaps, Since moves forward.
 const maxPromisedGaps = 10
 
-// Promise returns the restorable range of a timeline that is archived up to revision end. It ignores deleted snapshots, because the store
+// Coverage returns the restorable range of a timeline that is archived up to revision end. It ignores deleted snapshots, because the store
 // may expire their versions at any time.
-func (s *Survey) Promise(end int64) Promise {
+func (s *Survey) Coverage(end int64) Coverage {
 	runs := s.usableRuns()
 	windows := windowsOf(runs, visible(s.usableBases()))
 	windows = windows[max(len(windows)-maxPromisedGaps, 0):]
@@ -231,9 +231,9 @@ func (s *Survey) Promise(end int64) Promise {
 		windows = windows[1:]
 	}
 	if len(windows) == 0 {
-		return Promise{Needs: startOfRun(runs, end)}
+		return Coverage{Needs: startOfRun(runs, end)}
 	}
-	p := Promise{Since: windows[0].From.WholeSecond().Time}
+	p := Coverage{Since: windows[0].From.WholeSecond().Time}
 	for i, next := range windows[1:] {
 		base := next.From.WholeSecond()
 		p.Gaps = append(p.Gaps, Gap{After: windows[i].To, ResumedAt: startOfRun(runs, base.Revision), ClosedBy: &base})

@@ -34,7 +34,7 @@ type Writer struct {
 // NewWriter returns a Writer that continues after a point. name must be alphanumeric, and unique among writers.
 func NewWriter(from Point, name string) *Writer {
 	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
-		sealed: from.Time, whole: from.WholeAt()}
+		sealed: from.Time, whole: from.CompleteUntil()}
 }
 
 // Last returns the last revision.

@@ -58,24 +58,24 @@ type Member struct {
 
 // Limits are the intervals and sizes of an archiver.
 type Limits struct {
-	Period        time.Duration // between two segments with changes
-	Heartbeat     time.Duration // between two segments without any
-	Probe         time.Duration // between two linearizable reads, and the base interval for retries
-	Sample        time.Duration // between two polls of leases and users
-	SnapshotPause time.Duration // between two snapshots for the same purpose
-	Answer        time.Duration // timeout of a linearizable read
-	Silence       time.Duration // timeout of other requests, and of a lagging watch that makes no progress
-	Flush         time.Duration // timeout for the last uploads at shutdown
-	Backlog       int64         // most revisions to catch up by watch; beyond that, a snapshot is used
-	MessageBytes  int           // largest watch response
-	SpoolBytes    int64
+	Period         time.Duration // between two segments with changes
+	Heartbeat      time.Duration // between two segments without any
+	Probe          time.Duration // between two linearizable reads, and the base interval for retries
+	Sample         time.Duration // between two polls of leases and users
+	SnapshotPause  time.Duration // between two snapshots for the same purpose
+	ReadTimeout    time.Duration // timeout of a linearizable read
+	RequestTimeout time.Duration // timeout of other requests, and of a lagging watch that makes no progress
+	Flush          time.Duration // timeout for the last uploads at shutdown
+	Backlog        int64         // most revisions to catch up by watch; beyond that, a snapshot is used
+	MessageBytes   int           // largest watch response
+	SpoolBytes     int64
 }
 
 // DefaultLimits returns the limits in a Pod.
 func DefaultLimits() Limits {
 	return Limits{
 		Period: task.DefaultPeriod, Heartbeat: 30 * time.Second, Probe: time.Second, Sample: 10 * time.Second, SnapshotPause: time.Minute,
-		Answer: 2 * time.Second, Silence: 10 * time.Second, Flush: task.FlushTimeout,
+		ReadTimeout: 2 * time.Second, RequestTimeout: 10 * time.Second, Flush: task.FlushTimeout,
 		Backlog: 20_000, MessageBytes: 64 << 20, SpoolBytes: task.SpoolBytes,
 	}
 }

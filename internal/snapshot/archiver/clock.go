@@ -16,7 +16,7 @@ func (a *Archiver) Now() time.Time {
 	if passed == nil {
 		return now
 	}
-	if least := passed.time.Add(time.Since(passed.seenAt)); least.Sub(now) > archive.ClockSlack {
+	if least := passed.time.Add(time.Since(passed.seenAt)); least.Sub(now) > archive.MaxClockSkew {
 		return least
 	}
 	return now
@@ -24,5 +24,5 @@ func (a *Archiver) Now() time.Time {
 
 // notePassed derives the lower bound from a stored segment.
 func (a *Archiver) notePassed(s archive.Segment) {
-	a.passed.Store(&passedTime{s.PassedTime(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
+	a.passed.Store(&passedTime{s.ClockLowerBound(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
 }

@@ -111,7 +111,7 @@ func (f *follower) choose(ctx context.Context) (leader *session, err error) {
 }
 
 func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, error) {
-	limit := f.Limits.Silence / 2
+	limit := f.Limits.RequestTimeout / 2
 	if f.isLoginSlow {
 		limit = slowLoginTimeout
 	}
@@ -142,7 +142,7 @@ func checkPatch(version string) error {
 // follow runs one watch. If a watch cannot deliver the next revisions, it catches up from a snapshot or records a gap. A nil result means
 // that the caller should watch again.
 func (s *session) follow(ctx context.Context) error {
-	now, err := s.readNow(ctx, s.Limits.Silence) // this read may have to authenticate
+	now, err := s.readNow(ctx, s.Limits.RequestTimeout) // this read may have to authenticate
 	if err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (s *session) withSnapshot(ctx context.Context, read func(file string) error
 	if err := s.Download(ctx, s.member, file); err != nil {
 		return err
 	}
-	if _, err := s.readNow(ctx, s.Limits.Silence); err != nil { // checks the cluster ID, which a snapshot lacks
+	if _, err := s.readNow(ctx, s.Limits.RequestTimeout); err != nil { // checks the cluster ID, which a snapshot lacks
 		return err
 	}
 	return read(file)
@@ -239,7 +239,7 @@ func (s *session) leaveGap(ctx context.Context, why error) error {
 	if !s.wasRewound && s.joinOther(ctx) {
 		return nil
 	}
-	now, err := s.readNow(ctx, s.Limits.Silence)
+	now, err := s.readNow(ctx, s.Limits.RequestTimeout)
 	if err != nil || now.Revision <= s.recorder.last() {
 		return cmp.Or(err, why)
 	}
@@ -251,7 +251,7 @@ func (s *session) leaveGap(ctx context.Context, why error) error {
 
 // joinOther skips to the end of the archive if another archiver is ahead, and reports whether it did.
 func (f *follower) joinOther(ctx context.Context) bool {
-	ctx, end := context.WithTimeout(ctx, f.Limits.Silence)
+	ctx, end := context.WithTimeout(ctx, f.Limits.RequestTimeout)
 	defer end()
 	in, err := f.Open()
 	if err != nil {

@@ -55,7 +55,7 @@ func (l *leases) postpone(id int64) {
 
 // repeatLookups retries failed lookups before the next watch, because a restore searches only one segment ahead for a key's lease.
 func (s *session) repeatLookups(ctx context.Context) {
-	ctx, end := context.WithTimeout(ctx, s.Limits.Answer)
+	ctx, end := context.WithTimeout(ctx, s.Limits.ReadTimeout)
 	defer end()
 	failed := s.leases.failed
 	s.leases.failed = nil
@@ -75,7 +75,7 @@ func (l *leases) living() map[int64]int64 {
 }
 
 func (s *session) lookUp(ctx context.Context, id int64) error {
-	ctx, end := context.WithTimeout(ctx, s.Limits.Silence)
+	ctx, end := context.WithTimeout(ctx, s.Limits.RequestTimeout)
 	defer end()
 	ttl, err := s.feed.GrantedTTL(ctx, id)
 	if err != nil {
@@ -104,10 +104,10 @@ func (f *follower) addLeasesOf(file string) error {
 // sampleLeases lists all leases, to find those without keys and those that expired. On success, the recorder also has all earlier writes.
 func (s *session) sampleLeases(ctx context.Context) error {
 	gone := s.leases.living()
-	if _, err := s.readNow(ctx, s.Limits.Answer); err != nil { // a member lists only what it has applied
+	if _, err := s.readNow(ctx, s.Limits.ReadTimeout); err != nil { // a member lists only what it has applied
 		return err
 	}
-	ids, err := within(ctx, s.Limits.Silence, s.feed.Leases)
+	ids, err := within(ctx, s.Limits.RequestTimeout, s.feed.Leases)
 	if err != nil {
 		return err
 	}

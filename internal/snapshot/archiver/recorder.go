@@ -56,7 +56,7 @@ func (r *recorder) add(c archive.Change) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c.Time = r.Now()
-	c.Late = c.Late || c.Time.Sub(r.confirmed) > r.Limits.Probe+r.Limits.Answer
+	c.Late = c.Late || c.Time.Sub(r.confirmed) > r.Limits.Probe+r.Limits.ReadTimeout
 	if err := r.writer.Add(c); err != nil {
 		return err
 	}

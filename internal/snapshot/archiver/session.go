@@ -130,7 +130,7 @@ func (s *session) probe(ctx context.Context) error {
 
 // confirm returns once the recorder has all writes that were acknowledged before the call.
 func (s *session) confirm(ctx context.Context) error {
-	now, err := s.readNow(ctx, s.Limits.Answer)
+	now, err := s.readNow(ctx, s.Limits.ReadTimeout)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (s *session) confirm(ctx context.Context) error {
 		case <-next:
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(s.Limits.Silence):
+		case <-time.After(s.Limits.RequestTimeout):
 			return fmt.Errorf("the watch is stuck at revision %d, although the cluster is at %d", s.recorder.last(), now.Revision)
 		}
 	}

@@ -121,7 +121,7 @@ func (a *Archiver) State() task.ArchiverState {
 	state := f.ArchiverState
 	state.Timeline = a.Timeline.ID
 	state.Ended = f.endStored || f.endPending
-	if f.storedAt.Sub(a.Now()) > archive.ClockSlack {
+	if f.storedAt.Sub(a.Now()) > archive.MaxClockSkew {
 		state.AheadUntil = f.storedAt.Truncate(time.Minute).Add(time.Minute)
 	}
 	if f.endStored && f.isStopped() && f.Stored >= f.orders.EndAt {

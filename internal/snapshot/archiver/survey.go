@@ -82,7 +82,7 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	s.orders = before.orders
 	s.stored = before.Stored
 	s.listedAt = s.Now()
-	promise, keys := s.own.Promise(before.Stored), s.neededKeys()
+	promise, keys := s.own.Coverage(before.Stored), s.neededKeys()
 	s.board.change(func(f *facts) {
 		f.Surveyed = true
 		f.isSurveyed = f.lastBreak == before.lastBreak
@@ -102,11 +102,11 @@ func (s *surveyor) judgeAgain(reader task.Reader) {
 	if s.stored == 0 || !s.own.ChangeReader(reader) {
 		return
 	}
-	promise := s.own.Promise(s.stored)
+	promise := s.own.Coverage(s.stored)
 	s.board.change(func(f *facts) { f.notePromise(promise) })
 }
 
-func (f *facts) notePromise(p archive.Promise) {
+func (f *facts) notePromise(p archive.Coverage) {
 	f.Since = p.Since
 	f.Gaps = gapsOf(p)
 	f.NeedsSnapshot = p.Needs
@@ -116,11 +116,11 @@ func (f *facts) notePromise(p archive.Promise) {
 func (s *surveyor) forgetStale(f facts) {
 	switch now := s.Now(); {
 	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.wholeAt) >= wholeInterval:
-		s.own.ForgetAll()
+		s.own.InvalidateAll()
 		s.wholeAt = now
 		s.recentAt = now
 	case !f.isSurveyed, f.orders.Newest != s.orders.Newest, now.Sub(s.recentAt) >= recentInterval:
-		s.own.ForgetRecent()
+		s.own.InvalidateRecent()
 		s.recentAt = now
 	}
 }
@@ -146,7 +146,7 @@ func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
 	s.earlier = earlier
 	s.othersAt = s.Now()
 	s.rival = ""
-	if o, found := archive.Rival(all, s.Timeline.ID, s.Now()); found {
+	if o, found := archive.ConcurrentWriter(all, s.Timeline.ID, s.Now()); found {
 		s.rival = fmt.Sprintf("timeline %s of %.128q with the UID %.36q", o.ID, o.Namespace+"/"+o.Name, o.UID)
 	}
 	return nil
@@ -168,7 +168,7 @@ func (s *surveyor) neededKeys() (keys []v1alpha2.ArchiveKey) {
 	return keys
 }
 
-func gapsOf(p archive.Promise) (all []v1alpha2.ArchiveGap) {
+func gapsOf(p archive.Coverage) (all []v1alpha2.ArchiveGap) {
 	for _, g := range p.Gaps {
 		gap := v1alpha2.ArchiveGap{After: g.After.API(), ResumedAt: g.ResumedAt}
 		if g.ClosedBy != nil {

@@ -40,7 +40,7 @@ func (s *session) sampleUsers(ctx context.Context, isUrgent bool) (bool, error) 
 // hasSameUsers queries the auth version only if the Raft log has grown, because the query itself adds an entry. So an idle cluster stays
 // idle.
 func (s *session) hasSameUsers(ctx context.Context) (bool, error) {
-	ctx, end := context.WithTimeout(ctx, s.Limits.Silence)
+	ctx, end := context.WithTimeout(ctx, s.Limits.RequestTimeout)
 	defer end()
 	before, err := s.feed.Status(ctx)
 	if err != nil || before.RaftIndex == s.users.quietIndex {

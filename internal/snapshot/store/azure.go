@@ -119,7 +119,7 @@ func (azure) answerOf(err error) (int, string) {
 	return 0, ""
 }
 
-func (a azure) stat(ctx context.Context, key string) (*Stored, error) {
+func (a azure) stat(ctx context.Context, key string) (*ObjectInfo, error) {
 	info, err := a.container.NewBlobClient(key).GetProperties(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -128,8 +128,8 @@ func (a azure) stat(ctx context.Context, key string) (*Stored, error) {
 	for name, value := range info.Metadata {
 		found[strings.ReplaceAll(name, "_", "-")] = valueOf(value)
 	}
-	return &Stored{
-		Mark: markOf(found), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified), version: string(valueOf(info.ETag)),
+	return &ObjectInfo{
+		OwnerMetadata: markOf(found), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified), version: string(valueOf(info.ETag)),
 	}, nil
 }
 
@@ -145,7 +145,7 @@ func (a azure) write(ctx context.Context, o newObject) error {
 }
 
 // ifStill returns the precondition that the blob still has this ETag, or for nil that it does not exist.
-func ifStill(stored *Stored) *blob.AccessConditions {
+func ifStill(stored *ObjectInfo) *blob.AccessConditions {
 	condition := &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}
 	if stored != nil {
 		condition = &blob.ModifiedAccessConditions{IfMatch: new(azcore.ETag(stored.version))}
@@ -167,7 +167,7 @@ func (a azure) read(ctx context.Context, key, hiddenVersion string) (_ io.ReadCl
 	return answer.NewRetryReader(ctx, &blob.RetryReaderOptions{MaxRetries: reconnects}), nil
 }
 
-func (a azure) remove(ctx context.Context, key string, only *Stored) error {
+func (a azure) remove(ctx context.Context, key string, only *ObjectInfo) error {
 	var options blob.DeleteOptions
 	if only != nil {
 		options.AccessConditions = ifStill(only)

@@ -19,11 +19,11 @@ import (
 
 // cloudClient wraps the Azure or Google SDK. Both retry failed requests, and resume broken transfers.
 type cloudClient interface {
-	stat(ctx context.Context, key string) (*Stored, error)
+	stat(ctx context.Context, key string) (*ObjectInfo, error)
 	write(ctx context.Context, o newObject) error
 	read(ctx context.Context, key, hiddenVersion string) (io.ReadCloser, error)
 	// remove deletes an object. If only is set, the object must still have that content.
-	remove(ctx context.Context, key string, only *Stored) error
+	remove(ctx context.Context, key string, only *ObjectInfo) error
 	scan(ctx context.Context, l Listing, found func(Object) bool) error
 	// answerOf returns the HTTP status and the code in an error, or 0 if the store has not answered.
 	answerOf(err error) (status int, code string)
@@ -32,8 +32,8 @@ type cloudClient interface {
 // newObject is an upload. It may only replace the object over. If over is nil, the key must not exist.
 type newObject struct {
 	key       string
-	mark      Mark
-	over      *Stored
+	mark      OwnerMetadata
+	over      *ObjectInfo
 	data      io.Reader
 	partBytes int
 }
@@ -113,13 +113,15 @@ func explain(client cloudClient, err error) error {
 
 var (
 	cloudCodes = map[string]error{
-		"ContainerNotFound": ErrMissing, "BucketNotFound": ErrMissing,
+		"ContainerNotFound": ErrNoBucket, "BucketNotFound": ErrNoBucket,
 		"BlobAlreadyExists": ErrExists, "ConditionNotMet": ErrExists, "BlobImmutableDueToPolicy": ErrDenied,
 	}
-	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNothing}
+	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNotFound}
 )
 
-func (c *cloud) place(key, hiddenVersion string) Place { return cloudObject{c, key, hiddenVersion} }
+func (c *cloud) place(key, hiddenVersion string) ObjectHandle {
+	return cloudObject{c, key, hiddenVersion}
+}
 
 func (c *cloud) put(ctx context.Context, key string, data []byte) error {
 	o := newObject{key: key, data: bytes.NewReader(data), partBytes: min(len(data)+1, partBytes)}
@@ -142,12 +144,12 @@ type cloudObject struct {
 
 func (o cloudObject) URI() string { return o.uri(o.key) }
 
-func (o cloudObject) Look(ctx context.Context) (stored *Stored, err error) {
+func (o cloudObject) Stat(ctx context.Context) (stored *ObjectInfo, err error) {
 	err = o.do(ctx, "read the metadata of", o.key, func(client cloudClient) (err error) {
 		stored, err = client.stat(ctx, o.key)
 		return err
 	})
-	if errors.Is(err, ErrNothing) {
+	if errors.Is(err, ErrNotFound) {
 		return nil, o.confirmBucket(ctx)
 	}
 	return stored, err
@@ -158,14 +160,14 @@ func (o cloudObject) confirmBucket(ctx context.Context) error {
 	return o.scan(ctx, Listing{Prefix: o.key, PageSize: 1}, func(Object) bool { return false })
 }
 
-func (o cloudObject) Write(ctx context.Context, mark Mark, over *Stored, data Data) error {
+func (o cloudObject) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
 	source := &dataReader{Reader: contextReader{ctx, data}}
 	object := newObject{key: o.key, mark: mark, over: over, data: source, partBytes: partSize(data)}
 	err := o.do(ctx, "write", o.key, func(client cloudClient) error { return client.write(ctx, object) })
 	if !errors.Is(err, ErrExists) {
 		return cmp.Or(source.err, err)
 	}
-	now, err := o.Look(ctx)
+	now, err := o.Stat(ctx)
 	return cmp.Or(err, conflict(o, now, mark))
 }
 
@@ -177,7 +179,7 @@ func (o cloudObject) Read(ctx context.Context) (io.ReadCloser, error) {
 		return err
 	})
 	switch {
-	case errors.Is(err, ErrNothing):
+	case errors.Is(err, ErrNotFound):
 		return nil, cmp.Or(o.confirmBucket(ctx), err)
 	case err != nil:
 		return nil, err
@@ -185,8 +187,8 @@ func (o cloudObject) Read(ctx context.Context) (io.ReadCloser, error) {
 	return body, nil
 }
 
-func (o cloudObject) Delete(ctx context.Context, stored *Stored) error {
-	now, err := o.Look(ctx)
+func (o cloudObject) Delete(ctx context.Context, stored *ObjectInfo) error {
+	now, err := o.Stat(ctx)
 	if err != nil || now == nil {
 		return err
 	}
@@ -194,7 +196,7 @@ func (o cloudObject) Delete(ctx context.Context, stored *Stored) error {
 		return fmt.Errorf("%s: %w", o.URI(), ErrForeign)
 	}
 	err = o.do(ctx, "delete", o.key, func(client cloudClient) error { return client.remove(ctx, o.key, now) })
-	if errors.Is(err, ErrNothing) {
+	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
 	return err

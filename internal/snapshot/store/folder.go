@@ -18,7 +18,7 @@ type Folder interface {
 	URI() string
 	// Put stores a small object atomically. It returns ErrExists if the name is taken, but some stores overwrite the object instead.
 	Put(ctx context.Context, name string, data []byte) error
-	// Get reads an object of any size, or returns ErrNothing. If only Name is set, Get falls back to a hidden version.
+	// Get reads an object of any size, or returns ErrNotFound. If only Name is set, Get falls back to a hidden version.
 	Get(ctx context.Context, o Object) (io.ReadCloser, error)
 	// List returns each name once, unless Listing.EachVersion is set. Deep listings are in the order of the names.
 	// It ends after the first error.

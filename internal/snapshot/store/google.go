@@ -128,12 +128,12 @@ func (google) answerOf(err error) (int, string) {
 	return answer.Code, ""
 }
 
-func (g google) stat(ctx context.Context, key string) (*Stored, error) {
+func (g google) stat(ctx context.Context, key string) (*ObjectInfo, error) {
 	info, err := g.bucket.Object(key).Attrs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &Stored{Mark: markOf(info.Metadata), Bytes: info.Size, Modified: info.Created, version: strconv.FormatInt(info.Generation, 10)}, nil
+	return &ObjectInfo{OwnerMetadata: markOf(info.Metadata), Bytes: info.Size, Modified: info.Created, version: strconv.FormatInt(info.Generation, 10)}, nil
 }
 
 // generation is the reverse of the conversion in stat and scan.
@@ -165,7 +165,7 @@ func (g google) read(ctx context.Context, key, hiddenVersion string) (io.ReadClo
 	return object.NewReader(ctx)
 }
 
-func (g google) remove(ctx context.Context, key string, only *Stored) error {
+func (g google) remove(ctx context.Context, key string, only *ObjectInfo) error {
 	object := g.bucket.Object(key)
 	if only != nil {
 		object = object.If(storage.Conditions{GenerationMatch: generation(only.version)})

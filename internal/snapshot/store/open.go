@@ -15,7 +15,7 @@ import (
 // objectStore is a bucket of any cloud. All names are whole keys.
 type objectStore interface {
 	// place returns an object, or a hidden version of it, which can only be read.
-	place(key, hiddenVersion string) Place
+	place(key, hiddenVersion string) ObjectHandle
 	put(ctx context.Context, key string, data []byte) error
 	remove(ctx context.Context, key string) error
 	// scan calls found with each version of the objects until that returns false. It may ignore Listing.After.
@@ -34,8 +34,8 @@ func open(at v1alpha2.SnapshotLocation, access Access) (objectStore, error) {
 	return nil, fmt.Errorf("%w: it names no bucket", ErrBadLocation)
 }
 
-// OpenPlace returns a handle for the object at a location. It sends no request.
-func OpenPlace(at v1alpha2.SnapshotLocation, access Access) (Place, error) {
+// OpenObject returns a handle for the object at a location. It sends no request.
+func OpenObject(at v1alpha2.SnapshotLocation, access Access) (ObjectHandle, error) {
 	if task.KeyOf(at) == "" {
 		return nil, fmt.Errorf("%w: %s has no key", ErrBadLocation, task.URI(at))
 	}
@@ -81,10 +81,10 @@ func (f folder) Put(ctx context.Context, name string, data []byte) error {
 		return last.explain(refusal)
 	}
 	place := f.bucket.place(f.prefix+name, "")
-	switch stored, err := place.Look(ctx); {
+	switch stored, err := place.Stat(ctx); {
 	case stored != nil:
 		return fmt.Errorf("write %s: %w", place.URI(), ErrExists)
-	case !errors.Is(refusal, ErrExists) && !errors.Is(refusal, ErrNothing):
+	case !errors.Is(refusal, ErrExists) && !errors.Is(refusal, ErrNotFound):
 		return refusal
 	case err != nil:
 		return last.explain(err)
@@ -93,7 +93,7 @@ func (f folder) Put(ctx context.Context, name string, data []byte) error {
 }
 
 func (f folder) Delete(ctx context.Context, name string) error {
-	if err := f.bucket.remove(ctx, f.prefix+name); !errors.Is(err, ErrNothing) {
+	if err := f.bucket.remove(ctx, f.prefix+name); !errors.Is(err, ErrNotFound) {
 		return err
 	}
 	return nil
@@ -102,7 +102,7 @@ func (f folder) Delete(ctx context.Context, name string) error {
 func (f folder) Get(ctx context.Context, o Object) (io.ReadCloser, error) {
 	ctx, last := noteFailures(ctx)
 	body, failure := f.bucket.place(f.prefix+o.Name, o.HiddenVersion).Read(ctx)
-	if !errors.Is(failure, ErrNothing) || o.HiddenVersion != "" {
+	if !errors.Is(failure, ErrNotFound) || o.HiddenVersion != "" {
 		return body, last.explain(failure)
 	}
 	for listed, err := range f.List(ctx, Listing{Prefix: o.Name, Hidden: true}) {

@@ -89,7 +89,7 @@ func answerEmpty(w http.ResponseWriter, r *http.Request) {
 }
 
 // newIdentityStore returns a store with a certificate of its own CA. It accepts only the credentials that fakeCloud provides.
-func newIdentityStore(t *testing.T) *Bucket {
+func newIdentityStore(t *testing.T) *S3Object {
 	t.Helper()
 	store := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.Header.Get("Authorization"), "Credential=pod/") && r.Header.Get("X-Amz-Security-Token") == "session" {
@@ -131,7 +131,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 			b, before := newIdentityStore(t), c.asked.Load()
 			b.identity.Endpoint = server.URL
 			for range 3 {
-				if _, err := b.Look(t.Context()); err != nil {
+				if _, err := b.Stat(t.Context()); err != nil {
 					t.Error(err)
 				}
 			}
@@ -160,7 +160,7 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 			b := newIdentityStore(t)
 			b.identity.Endpoint = server.URL
 			for range 3 {
-				if _, err := b.Look(t.Context()); !errors.Is(err, ErrDenied) || !strings.Contains(err.Error(), tc.reason) {
+				if _, err := b.Stat(t.Context()); !errors.Is(err, ErrDenied) || !strings.Contains(err.Error(), tc.reason) {
 					t.Errorf("the error does not contain the reason: %v", err)
 				}
 			}
@@ -181,7 +181,7 @@ func TestTheCloudIsAskedAgainAfterAFailedFirstLogin(t *testing.T) {
 	b.identity.Endpoint, b.identity.pause = server.URL, time.Second
 	c.down.Store(true)
 	look := func() error {
-		_, err := b.Look(t.Context())
+		_, err := b.Stat(t.Context())
 		return err
 	}
 	g := gomega.NewWithT(t)
@@ -200,7 +200,7 @@ func TestOldCredentialsAreUsedUntilTheCloudAnswers(t *testing.T) {
 	for _, down := range []bool{false, true, false} {
 		c.down.Store(down)
 		before := c.asked.Load()
-		if _, err := b.Look(t.Context()); err != nil || c.asked.Load() == before {
+		if _, err := b.Stat(t.Context()); err != nil || c.asked.Load() == before {
 			t.Errorf("the cloud is down: %t, and was asked %d times: %v", down, c.asked.Load()-before, err)
 		}
 	}

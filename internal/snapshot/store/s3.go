@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// Bucket is a handle for one object in an S3-compatible store.
-type Bucket struct {
+// S3Object is a handle for one object in an S3-compatible store.
+type S3Object struct {
 	core          *minio.Core
 	identity      *podIdentity
 	bucket, key   string
@@ -28,7 +28,7 @@ type Bucket struct {
 	lacks         *lacks
 }
 
-var _ Place = (*Bucket)(nil)
+var _ ObjectHandle = (*S3Object)(nil)
 
 // The names of an object's metadata. Some stores return them in another case.
 const (
@@ -42,7 +42,7 @@ const (
 	metaInheritedUID = "etcd-snapshot-uid"
 )
 
-func metadata(m Mark) map[string]string {
+func metadata(m OwnerMetadata) map[string]string {
 	all := map[string]string{}
 	for name, value := range map[string]string{
 		metaUID: m.UID, metaSnapshot: m.Snapshot, metaMember: m.Member, metaVersion: m.EtcdVersion, metaCluster: m.ClusterID,
@@ -54,29 +54,29 @@ func metadata(m Mark) map[string]string {
 	return all
 }
 
-func markOf(metadata map[string]string) Mark {
+func markOf(metadata map[string]string) OwnerMetadata {
 	found := map[string]string{}
 	for name, value := range metadata {
 		found[strings.ToLower(name)] = value
 	}
-	return Mark{
+	return OwnerMetadata{
 		UID: cmp.Or(found[metaUID], found[metaInheritedUID]), Snapshot: found[metaSnapshot], Member: found[metaMember],
 		EtcdVersion: found[metaVersion], ClusterID: found[metaCluster],
 	}
 }
 
 // URI implements Place.
-func (b *Bucket) URI() string { return "s3://" + b.bucket + "/" + b.key }
+func (b *S3Object) URI() string { return "s3://" + b.bucket + "/" + b.key }
 
-// Look implements Place.
-func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
+// Stat implements Place.
+func (b *S3Object) Stat(ctx context.Context) (*ObjectInfo, error) {
 	info, err := b.core.StatObject(ctx, b.bucket, b.key, minio.StatObjectOptions{})
 	if err == nil {
-		return &Stored{Mark: markOf(info.UserMetadata), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
+		return &ObjectInfo{OwnerMetadata: markOf(info.UserMetadata), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
 	}
 	failure := b.storeError(ctx, "read the metadata of", err)
 	switch {
-	case errors.Is(failure, ErrNothing):
+	case errors.Is(failure, ErrNotFound):
 		return nil, b.confirmMissing(ctx)
 	case minio.ToErrorResponse(err).StatusCode != 0:
 		// A HEAD response has no body, and so no error code. A listing fails for the same reason, and reports the code.
@@ -87,16 +87,16 @@ func (b *Bucket) Look(ctx context.Context) (*Stored, error) {
 }
 
 // explainReadError returns the reason why an object cannot be read.
-func (b *Bucket) explainReadError(ctx context.Context, err error) error {
+func (b *S3Object) explainReadError(ctx context.Context, err error) error {
 	err = b.storeError(ctx, "read", err)
-	if errors.Is(err, ErrNothing) {
+	if errors.Is(err, ErrNotFound) {
 		return cmp.Or(b.confirmMissing(ctx), err)
 	}
 	return err
 }
 
 // confirmMissing checks with a listing that the object does not exist, because a 404 alone may come from a proxy in front of the store.
-func (b *Bucket) confirmMissing(ctx context.Context) error {
+func (b *S3Object) confirmMissing(ctx context.Context) error {
 	listed, err := b.list(ctx)
 	if listed {
 		return fmt.Errorf("read the metadata of %s: %w", b.URI(), errListed)
@@ -105,7 +105,7 @@ func (b *Bucket) confirmMissing(ctx context.Context) error {
 }
 
 // list reports whether the store lists the object.
-func (b *Bucket) list(ctx context.Context) (bool, error) {
+func (b *S3Object) list(ctx context.Context) (bool, error) {
 	for o := range b.core.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: b.key, Recursive: true, MaxKeys: 1}) {
 		return o.Err == nil && o.Key == b.key, b.storeError(ctx, "list", o.Err)
 	}
@@ -115,8 +115,8 @@ func (b *Bucket) list(ctx context.Context) (bool, error) {
 var errListed = errors.New("the store lists the object, but returns \"not found\" for it: check for a proxy in front of it")
 
 // Delete implements Place.
-func (b *Bucket) Delete(ctx context.Context, stored *Stored) error {
-	now, err := b.Look(ctx)
+func (b *S3Object) Delete(ctx context.Context, stored *ObjectInfo) error {
+	now, err := b.Stat(ctx)
 	if err != nil || now == nil {
 		return err
 	}
@@ -124,14 +124,14 @@ func (b *Bucket) Delete(ctx context.Context, stored *Stored) error {
 		return fmt.Errorf("%s: %w", b.URI(), ErrForeign)
 	}
 	err = b.storeError(ctx, "delete", b.core.RemoveObject(ctx, b.bucket, b.key, minio.RemoveObjectOptions{}))
-	if errors.Is(err, ErrNothing) {
+	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
 	return err
 }
 
 // Clean implements Place. S3 does not reveal who began an incomplete upload, so Clean aborts the uploads to this key, whoever began them.
-func (b *Bucket) Clean(ctx context.Context, _ string) error {
+func (b *S3Object) Clean(ctx context.Context, _ string) error {
 	const most = 100
 	found, err := b.core.ListMultipartUploads(ctx, b.bucket, b.key, "", "", "", most)
 	if err != nil {
@@ -142,7 +142,7 @@ func (b *Bucket) Clean(ctx context.Context, _ string) error {
 			continue
 		}
 		err := b.storeError(ctx, "abort an incomplete upload of", b.core.AbortMultipartUpload(ctx, b.bucket, b.key, upload.UploadID))
-		if err != nil && !errors.Is(err, ErrNothing) {
+		if err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
 	}
@@ -150,7 +150,7 @@ func (b *Bucket) Clean(ctx context.Context, _ string) error {
 }
 
 // Write implements Place.
-func (b *Bucket) Write(ctx context.Context, mark Mark, over *Stored, data Data) error {
+func (b *S3Object) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
 	source := &dataReader{Reader: contextReader{ctx, data}}
 	first := make([]byte, partSize(data))
 	n, err := io.ReadFull(source, first)
@@ -163,11 +163,11 @@ func (b *Bucket) Write(ctx context.Context, mark Mark, over *Stored, data Data) 
 	return b.writeParts(ctx, mark, over, first, source)
 }
 
-func (b *Bucket) writeSmall(ctx context.Context, mark Mark, over *Stored, data []byte) error {
+func (b *S3Object) writeSmall(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data []byte) error {
 	return b.conditionally(ctx, mark, over, func(options minio.PutObjectOptions) error { return b.putObject(ctx, mark, data, options) })
 }
 
-func (b *Bucket) putObject(ctx context.Context, mark Mark, data []byte, options minio.PutObjectOptions) error {
+func (b *S3Object) putObject(ctx context.Context, mark OwnerMetadata, data []byte, options minio.PutObjectOptions) error {
 	return withCRC(func(crc bool) error {
 		options.UserMetadata = metadata(mark)
 		if crc {
@@ -198,10 +198,10 @@ func mayRefuseCRC(err error) bool {
 // conditionally calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
 // before the write, and also sends a condition, so that the store refuses the write if the object changes in between. Some stores
 // reject or silently ignore such conditions. Then only the check protects other objects.
-func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, write func(minio.PutObjectOptions) error) error {
-	var now *Stored
+func (b *S3Object) conditionally(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, write func(minio.PutObjectOptions) error) error {
+	var now *ObjectInfo
 	err := b.retryWhileAway(ctx, func() (err error) {
-		now, err = b.Look(ctx)
+		now, err = b.Stat(ctx)
 		return err
 	})
 	if err != nil {
@@ -216,7 +216,7 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 	}
 	switch errorCode(err) {
 	case "PreconditionFailed", "ConditionalRequestConflict", codeNoUpload:
-		now, failed := b.Look(ctx)
+		now, failed := b.Stat(ctx)
 		if failed != nil {
 			return failed
 		}
@@ -227,9 +227,9 @@ func (b *Bucket) conditionally(ctx context.Context, mark Mark, over *Stored, wri
 
 // lacksConditions reports whether a write failed only because the store does not support preconditions. Some stores always fail
 // If-Match, even for an unchanged object.
-func (b *Bucket) lacksConditions(ctx context.Context, over *Stored, refusal error) bool {
+func (b *S3Object) lacksConditions(ctx context.Context, over *ObjectInfo, refusal error) bool {
 	if over != nil && errorCode(refusal) == "PreconditionFailed" {
-		now, err := b.Look(ctx)
+		now, err := b.Stat(ctx)
 		return err == nil && sameContent(now, over)
 	}
 	return errorCode(refusal) == "NotImplemented"
@@ -243,26 +243,26 @@ const codeNoUpload = "NoSuchUpload"
 var errConcurrentWrite = errors.New("the object was written or deleted at the same time")
 
 // conflict returns the error for a write that found another object than expected.
-func conflict(b Place, now *Stored, mark Mark) error {
+func conflict(b ObjectHandle, now *ObjectInfo, mark OwnerMetadata) error {
 	if now != nil && now.UID != mark.UID {
 		return fmt.Errorf("write %s: %w", b.URI(), ErrForeign)
 	}
 	return fmt.Errorf("write %s: %w", b.URI(), errConcurrentWrite)
 }
 
-func sameContent(a, b *Stored) bool {
+func sameContent(a, b *ObjectInfo) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
 	return a.version == b.version && a.UID == b.UID
 }
 
-func (b *Bucket) options() minio.PutObjectOptions {
+func (b *S3Object) options() minio.PutObjectOptions {
 	return minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true, DisableContentSha256: true}
 }
 
 // matchCondition returns the options for a write that replaces only the object over, or no object at all if over is nil.
-func (b *Bucket) matchCondition(over *Stored) minio.PutObjectOptions {
+func (b *S3Object) matchCondition(over *ObjectInfo) minio.PutObjectOptions {
 	options := b.options()
 	if over == nil {
 		options.SetMatchETagExcept("*")
@@ -285,7 +285,7 @@ const (
 )
 
 // abort aborts a multipart upload to free its space, even after the context has ended. If that fails, the next attempt removes the parts.
-func (b *Bucket) abort(ctx context.Context, upload string) {
+func (b *S3Object) abort(ctx context.Context, upload string) {
 	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer end()
 	_ = b.core.AbortMultipartUpload(ctx, b.bucket, b.key, upload)
@@ -301,7 +301,7 @@ func errorCode(err error) string {
 }
 
 // storeError describes an error of the store. It contains no details of the request except its URL, which contains no signature.
-func (b *Bucket) storeError(ctx context.Context, action string, err error) error {
+func (b *S3Object) storeError(ctx context.Context, action string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -337,9 +337,9 @@ func errorKind(answer minio.ErrorResponse) error {
 	case "RequestTimeTooSkewed":
 		return errClock
 	case "NoSuchBucket":
-		return ErrMissing
+		return ErrNoBucket
 	case "NoSuchKey", codeNoUpload, "NoSuchVersion":
-		return ErrNothing
+		return ErrNotFound
 	case "XMinioStorageFull", "QuotaExceeded", "InsufficientStorage", "XMinioAdminBucketQuotaExceeded", "StorageFull":
 		return ErrFull
 	case "AccessDenied", "AllAccessDisabled", "InvalidAccessKeyId", "XAdminUserNotFound", "SignatureDoesNotMatch", "ExpiredToken",
@@ -353,7 +353,7 @@ func errorKind(answer minio.ErrorResponse) error {
 	case http.StatusForbidden, http.StatusUnauthorized:
 		return ErrDenied
 	case http.StatusNotFound:
-		return ErrNothing
+		return ErrNotFound
 	}
 	return nil
 }

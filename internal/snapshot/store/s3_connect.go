@@ -38,7 +38,7 @@ var ErrBadLocation = errors.New("invalid location of the snapshot")
 var region = regexp.MustCompile(`^[A-Za-z0-9._-]{0,63}$`)
 
 // connect returns a handle for an object in an S3-compatible store. It sends no request.
-func connect(l v1alpha2.S3Location, access Access) (*Bucket, error) {
+func connect(l v1alpha2.S3Location, access Access) (*S3Object, error) {
 	u, err := url.Parse(l.Endpoint)
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	if !isHTTP || u.Host == "" || l.Bucket == "" {
@@ -73,7 +73,7 @@ func hasOnlyIPv6(own []net.Addr) (only bool) {
 }
 
 // newBucket returns the handle for a valid location with the endpoint u.
-func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*Bucket, error) {
+func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*S3Object, error) {
 	pod := newPodIdentity(l.Region)
 	login, err := pod.credentials(l, access)
 	if err != nil {
@@ -87,7 +87,7 @@ func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, a
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
 	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the SDK defaults to a host that firewalls may not allow
-	return &Bucket{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, lacks: &lacks{}}, nil
+	return &S3Object{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, lacks: &lacks{}}, nil
 }
 
 // lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint

@@ -16,7 +16,7 @@ import (
 type download struct {
 	ctx     context.Context
 	stop    context.CancelFunc
-	from    *Bucket
+	from    *S3Object
 	body    io.ReadCloser
 	version string // of the object; empty until it is known
 	offset  int64  // position in the object

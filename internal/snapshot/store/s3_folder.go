@@ -12,28 +12,28 @@ import (
 )
 
 // at returns a handle for another object in the same bucket.
-func (b *Bucket) at(key, hiddenVersion string) *Bucket {
+func (b *S3Object) at(key, hiddenVersion string) *S3Object {
 	other := *b
 	other.key = key
 	other.hiddenVersion = hiddenVersion
 	return &other
 }
 
-func (b *Bucket) place(key, hiddenVersion string) Place { return b.at(key, hiddenVersion) }
+func (b *S3Object) place(key, hiddenVersion string) ObjectHandle { return b.at(key, hiddenVersion) }
 
 // lacks caches the features for which the store returned NotImplemented, so that each is tried only once.
 type lacks struct{ conditions, versions atomic.Bool }
 
-func (b *Bucket) put(ctx context.Context, key string, data []byte) error {
+func (b *S3Object) put(ctx context.Context, key string, data []byte) error {
 	b = b.at(key, "")
 	err := b.retryWhileOverloaded(ctx, func() error {
 		if !b.lacks.conditions.Load() {
-			if err := b.putObject(ctx, Mark{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
+			if err := b.putObject(ctx, OwnerMetadata{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
 				return err
 			}
 			b.lacks.conditions.Store(true)
 		}
-		return b.putObject(ctx, Mark{}, data, b.options())
+		return b.putObject(ctx, OwnerMetadata{}, data, b.options())
 	})
 	if errorCode(err) == "PreconditionFailed" {
 		return fmt.Errorf("write %s: %w", b.URI(), ErrExists)
@@ -41,12 +41,12 @@ func (b *Bucket) put(ctx context.Context, key string, data []byte) error {
 	return b.storeError(ctx, "write", err)
 }
 
-func (b *Bucket) remove(ctx context.Context, key string) error {
+func (b *S3Object) remove(ctx context.Context, key string) error {
 	err := b.retryWhileOverloaded(ctx, func() error { return b.core.RemoveObject(ctx, b.bucket, key, minio.RemoveObjectOptions{}) })
 	return b.at(key, "").storeError(ctx, "delete", err)
 }
 
-func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) error {
+func (b *S3Object) scan(ctx context.Context, l Listing, found func(Object) bool) error {
 	began := false
 	l.Hidden = l.Hidden && !b.lacks.versions.Load()
 	err := b.scanOnce(ctx, l, func(o Object) bool {
@@ -65,7 +65,7 @@ func (b *Bucket) scan(ctx context.Context, l Listing, found func(Object) bool) e
 	return b.at(l.Prefix, "").storeError(ctx, "list", err)
 }
 
-func (b *Bucket) scanOnce(ctx context.Context, l Listing, found func(Object) bool) error {
+func (b *S3Object) scanOnce(ctx context.Context, l Listing, found func(Object) bool) error {
 	options := minio.ListObjectsOptions{Prefix: l.Prefix, Recursive: !l.Shallow, WithVersions: l.Hidden, MaxKeys: l.PageSize}
 	if !l.Hidden && !l.Shallow { // in other listings, stores differ in what follows a key that does not exist
 		options.StartAfter = l.After

@@ -22,17 +22,17 @@ var overloadPauses = wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 0.5,
 const retryTimeout = 3 * time.Minute
 
 // retryWhileOverloaded sends a request until the store is not overloaded any more or the pauses are used up. It returns the last error.
-func (b *Bucket) retryWhileOverloaded(ctx context.Context, request func() error) error {
+func (b *S3Object) retryWhileOverloaded(ctx context.Context, request func() error) error {
 	return b.retryWhile(ctx, isOverloaded, request)
 }
 
 // retryWhileAway also repeats a request while the store cannot be reached or has an internal error. It is for requests whose failure would
 // discard an upload.
-func (b *Bucket) retryWhileAway(ctx context.Context, request func() error) error {
+func (b *S3Object) retryWhileAway(ctx context.Context, request func() error) error {
 	return b.retryWhile(ctx, func(err error) bool { return isOverloaded(err) || isAway(err) }, request)
 }
 
-func (b *Bucket) retryWhile(ctx context.Context, isTemporary func(error) bool, request func() error) error {
+func (b *S3Object) retryWhile(ctx context.Context, isTemporary func(error) bool, request func() error) error {
 	repeating, end := context.WithTimeout(ctx, retryTimeout)
 	defer end()
 	var err error

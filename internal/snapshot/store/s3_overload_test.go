@@ -38,7 +38,7 @@ func TestAnOverloadedStoreGetsTheWholeSnapshot(t *testing.T) {
 	})
 	b.pauses.Duration = time.Millisecond
 	data := string(randomData(3*partBytes + 7))
-	if err := b.Write(t.Context(), Mark{UID: ownUID}, nil, newData(data)); err != nil || string(store.object) != data {
+	if err := b.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData(data)); err != nil || string(store.object) != data {
 		t.Errorf("%d of %d bytes are stored: %v", len(store.object), len(data), err)
 	}
 }
@@ -73,7 +73,7 @@ func TestAShortOutageDiscardsNoUpload(t *testing.T) {
 			})
 			b.pauses.Duration = time.Millisecond
 			data := string(randomData(2*partBytes + 7))
-			if err := b.Write(t.Context(), Mark{UID: ownUID}, nil, newData(data)); err != nil || string(store.object) != data {
+			if err := b.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData(data)); err != nil || string(store.object) != data {
 				t.Errorf("%d of %d bytes are stored: %v", len(store.object), len(data), err)
 			}
 		})
@@ -92,7 +92,7 @@ func TestAnUploadThatIsStoppedDoesNotWaitForTheStore(t *testing.T) {
 		store.ServeHTTP(w, r)
 	})
 	b.pauses.Duration = time.Hour
-	if err := b.Write(ctx, Mark{UID: ownUID}, nil, newData(string(randomData(partBytes+7)))); !errors.Is(err, context.Canceled) {
+	if err := b.Write(ctx, OwnerMetadata{UID: ownUID}, nil, newData(string(randomData(partBytes+7)))); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -121,7 +121,7 @@ func TestTheReasonOfARejectedHeadRequestIsReported(t *testing.T) {
 			}
 			answer(w, 0, "<Error><Code>%s</Code><Message>because of %[1]s</Message></Error>", code)
 		})
-		_, err := b.Look(t.Context())
+		_, err := b.Stat(t.Context())
 		if want != nil && !errors.Is(err, want) || err == nil || !strings.Contains(err.Error(), "because of "+code) {
 			t.Errorf("%s: got %v", code, err)
 		}
@@ -143,7 +143,7 @@ func TestWhiteSpaceAroundCredentialsIsIgnored(t *testing.T) {
 		t.Setenv("AWS_SESSION_TOKEN", " session\r\n")
 		b, err := connect(v1alpha2.S3Location{Endpoint: endpoint, Bucket: "bucket", Key: "key", Region: "here"}, Access{InPod: true})
 		if err == nil {
-			_, err = b.Look(t.Context())
+			_, err = b.Stat(t.Context())
 		}
 		return err
 	}

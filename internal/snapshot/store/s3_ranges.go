@@ -16,7 +16,7 @@ const (
 
 // Read implements Place. It downloads several ranges at the same time. If a connection breaks, the download continues at the same position,
 // unless the object has changed.
-func (b *Bucket) Read(ctx context.Context) (io.ReadCloser, error) {
+func (b *S3Object) Read(ctx context.Context) (io.ReadCloser, error) {
 	ctx, stop := context.WithCancel(ctx)
 	first := &download{ctx: ctx, stop: stop, from: b, end: rangeBytes}
 	if err := first.connect(); err != nil {

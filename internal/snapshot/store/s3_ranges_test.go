@@ -15,7 +15,7 @@ import (
 )
 
 // newTestStore returns a store with a single object, which handle serves. Tests with a real store are in package snapshot.
-func newTestStore(t *testing.T, handle http.HandlerFunc) *Bucket {
+func newTestStore(t *testing.T, handle http.HandlerFunc) *S3Object {
 	t.Helper()
 	server := httptest.NewServer(handle)
 	t.Cleanup(server.Close)
@@ -28,7 +28,7 @@ func newTestStore(t *testing.T, handle http.HandlerFunc) *Bucket {
 	return b
 }
 
-func readAll(t *testing.T, b *Bucket) ([]byte, error) {
+func readAll(t *testing.T, b *S3Object) ([]byte, error) {
 	t.Helper()
 	from, err := b.Read(t.Context())
 	if err != nil {

@@ -29,7 +29,7 @@ func TestRequestsNameTheConfiguredEndpointOfAWS(t *testing.T) {
 			host, sent := prefix+region+".amazonaws.com", &requestRecorder{}
 			b, err := newBucket(v1alpha2.S3Location{Bucket: "bucket", Key: "key"}, &url.URL{Scheme: "https", Host: host}, sent, Access{InPod: true})
 			if err == nil {
-				_, err = b.Look(t.Context())
+				_, err = b.Stat(t.Context())
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 func TestAnswersOfOtherServersStayOutOfErrors(t *testing.T) {
 	for _, status := range []int{http.StatusBadRequest, http.StatusNotImplemented} { // other codes are retried for a long time
 		page := func(w http.ResponseWriter, _ *http.Request) { answer(w, status, "<html>balance: 7 million</html>") }
-		err := newTestStore(t, page).Write(t.Context(), Mark{UID: ownUID}, nil, newData("data"))
+		err := newTestStore(t, page).Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data"))
 		if err == nil || strings.Contains(err.Error(), "million") || !strings.Contains(err.Error(), http.StatusText(status)) {
 			t.Errorf("%d: %v", status, err)
 		}
@@ -38,8 +38,8 @@ func TestAFailedConditionStopsAWriteOnlyIfTheObjectHasChanged(t *testing.T) {
 				store.ServeHTTP(w, r)
 			}
 		})
-		mark := Mark{UID: ownUID}
-		err := b.Write(t.Context(), mark, &Stored{Mark: mark, version: "first"}, newData("data"))
+		mark := OwnerMetadata{UID: ownUID}
+		err := b.Write(t.Context(), mark, &ObjectInfo{OwnerMetadata: mark, version: "first"}, newData("data"))
 		if string(store.object) != want || (err == nil) != (want != "") {
 			t.Errorf("over the %s version, %q was written: %v", later, store.object, err)
 		}

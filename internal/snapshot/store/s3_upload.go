@@ -46,7 +46,7 @@ var errTooBig = errors.New("the snapshot needs more parts than S3 accepts")
 
 // upload sends an object in parts.
 type upload struct {
-	*Bucket
+	*S3Object
 	id        string
 	partBytes int
 	checked   atomic.Bool // the store verifies each part with its CRC32C
@@ -57,9 +57,9 @@ type upload struct {
 }
 
 // writeParts stores first and then the rest of source with a multipart upload. The object appears only after all parts were sent.
-func (b *Bucket) writeParts(ctx context.Context, mark Mark, over *Stored, first []byte, source *dataReader) error {
+func (b *S3Object) writeParts(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, first []byte, source *dataReader) error {
 	// The channel can hold all buffers, so returning one never blocks.
-	u := &upload{Bucket: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
+	u := &upload{S3Object: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
 	err := withCRC(func(crc bool) error {
 		options := b.options()
 		options.UserMetadata = metadata(mark)

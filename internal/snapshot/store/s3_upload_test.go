@@ -77,7 +77,7 @@ func TestAStoreGetsAChecksumThatItSupports(t *testing.T) {
 	} {
 		for _, size := range []int{100, 2*partBytes + 7} {
 			data := string(randomData(size))
-			if err := newTestStore(t, v.ServeHTTP).Write(t.Context(), Mark{UID: ownUID}, nil, newData(data)); err != nil {
+			if err := newTestStore(t, v.ServeHTTP).Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData(data)); err != nil {
 				t.Errorf("%s, %d bytes: %v", pvc, size, err)
 			}
 			if !bytes.Equal(v.object, []byte(data)) {

@@ -14,10 +14,10 @@ import (
 var (
 	// ErrForeign: the name is taken by data of another owner.
 	ErrForeign = errors.New("an object or file with this name exists, but does not belong to this EtcdSnapshot")
-	// ErrNothing: nothing is stored under this name.
-	ErrNothing = errors.New("nothing is stored there")
-	// ErrMissing: the bucket does not exist.
-	ErrMissing = errors.New("the bucket does not exist")
+	// ErrNotFound: nothing is stored under this name.
+	ErrNotFound = errors.New("nothing is stored there")
+	// ErrNoBucket: the bucket does not exist.
+	ErrNoBucket = errors.New("the bucket does not exist")
 	// ErrDenied: the credentials are rejected, or lack a permission.
 	ErrDenied = errors.New("access is denied")
 	// ErrUnreachable: the store does not answer, or the connection broke.
@@ -26,8 +26,8 @@ var (
 	ErrFull = errors.New("no space is left")
 )
 
-// Mark identifies a snapshot. It is stored with the data: as metadata of an S3 object, or in a file beside the data on a volume.
-type Mark struct {
+// OwnerMetadata identifies a snapshot. It is stored with the data: as metadata of an S3 object, or in a file beside the data on a volume.
+type OwnerMetadata struct {
 	UID         string `json:"uid"`
 	Snapshot    string `json:"snapshot,omitempty"`
 	Member      string `json:"member,omitempty"`
@@ -35,9 +35,9 @@ type Mark struct {
 	ClusterID   string `json:"clusterID,omitempty"`
 }
 
-// Stored describes an existing object. An empty UID means that the owner is unknown.
-type Stored struct {
-	Mark
+// ObjectInfo describes an existing object. An empty UID means that the owner is unknown.
+type ObjectInfo struct {
+	OwnerMetadata
 	Bytes    int64
 	Modified time.Time
 	version  string // the store's identifier for this content
@@ -56,19 +56,19 @@ type Sized interface {
 	MaxSize() int64
 }
 
-// Place gives access to one snapshot: an object in a bucket, or a file on a volume. The snapshot need not exist yet.
-type Place interface {
+// ObjectHandle gives access to one snapshot: an object in a bucket, or a file on a volume. The snapshot need not exist yet.
+type ObjectHandle interface {
 	// URI returns the location for messages.
 	URI() string
-	// Look returns what is stored, or nil if there is nothing.
-	Look(ctx context.Context) (*Stored, error)
+	// Stat returns what is stored, or nil if there is nothing.
+	Stat(ctx context.Context) (*ObjectInfo, error)
 	// Write stores the data completely or not at all. over is the result of an earlier Look, and the only object that Write may replace;
 	// with nil it replaces nothing. If data returns an error, Write returns the same error and stores nothing.
-	Write(ctx context.Context, mark Mark, over *Stored, data Data) error
+	Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error
 	// Read reads the stored data.
 	Read(ctx context.Context) (io.ReadCloser, error)
 	// Delete deletes what Look has found.
-	Delete(ctx context.Context, stored *Stored) error
+	Delete(ctx context.Context, stored *ObjectInfo) error
 	// Clean removes the incomplete data of interrupted writes of this snapshot. In a bucket it also aborts the uploads of others to the same
 	// name. So call it only after this snapshot was stored or deleted.
 	Clean(ctx context.Context, uid string) error
@@ -76,7 +76,7 @@ type Place interface {
 
 // Local is a Place whose data is a local file.
 type Local interface {
-	Place
+	ObjectHandle
 	// Open opens the file.
 	Open() (*os.File, error)
 }

@@ -43,8 +43,8 @@ func (v Volume) open() (*os.Root, error) {
 	return root, nil
 }
 
-// Look implements Place.
-func (v Volume) Look(ctx context.Context) (*Stored, error) {
+// Stat implements Place.
+func (v Volume) Stat(ctx context.Context) (*ObjectInfo, error) {
 	root, err := v.open()
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (v Volume) Look(ctx context.Context) (*Stored, error) {
 	return v.look(ctx, root)
 }
 
-func (v Volume) look(ctx context.Context, root *os.Root) (*Stored, error) {
+func (v Volume) look(ctx context.Context, root *os.Root) (*ObjectInfo, error) {
 	info, err := root.Lstat(v.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // nil means that nothing is stored
@@ -61,35 +61,35 @@ func (v Volume) look(ctx context.Context, root *os.Root) (*Stored, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the metadata of %s: %w", v.URI(), v.volumeError(err))
 	}
-	stored := &Stored{Bytes: info.Size(), Modified: info.ModTime()}
+	stored := &ObjectInfo{Bytes: info.Size(), Modified: info.ModTime()}
 	if !info.Mode().IsRegular() {
 		return stored, nil
 	}
-	stored.Mark, err = v.owner(ctx, root)
+	stored.OwnerMetadata, err = v.owner(ctx, root)
 	return stored, err
 }
 
 // owner returns the owner metadata of the file, empty if the owner is unknown.
-func (v Volume) owner(ctx context.Context, root *os.Root) (Mark, error) {
+func (v Volume) owner(ctx context.Context, root *os.Root) (OwnerMetadata, error) {
 	r, err := v.readRecord(root)
 	if err != nil {
-		return Mark{}, err
+		return OwnerMetadata{}, err
 	}
 	if r != nil {
 		if r.Stored {
-			return r.Mark, nil
+			return r.OwnerMetadata, nil
 		}
 		// The record does not say that the file has got its final name. Either the writer died just after it renamed the file, or
 		// the file belongs to another owner. The checksum in the record decides.
 		if same, err := v.matches(ctx, root, *r); err != nil || same {
-			return r.Mark, err
+			return r.OwnerMetadata, err
 		}
 	}
 	uid, err := root.ReadFile(v.inheritedRecordPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Mark{}, fmt.Errorf("read the owner record %s.uid: %w", v.URI(), v.volumeError(err))
+		return OwnerMetadata{}, fmt.Errorf("read the owner record %s.uid: %w", v.URI(), v.volumeError(err))
 	}
-	return Mark{UID: strings.TrimSpace(string(uid))}, nil
+	return OwnerMetadata{UID: strings.TrimSpace(string(uid))}, nil
 }
 
 // matches reports whether the file has the content that the record announces.
@@ -111,7 +111,7 @@ func (v Volume) matches(ctx context.Context, root *os.Root, r record) (bool, err
 }
 
 // Write implements Place. If it fails, it removes its temporary files and its reservation of the name.
-func (v Volume) Write(ctx context.Context, mark Mark, over *Stored, data Data) error {
+func (v Volume) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
 	writer := rand.Text()
 	err := v.write(ctx, mark, writer, over, data)
 	if err != nil {
@@ -122,7 +122,7 @@ func (v Volume) Write(ctx context.Context, mark Mark, over *Stored, data Data) e
 	return err
 }
 
-func (v Volume) write(ctx context.Context, mark Mark, writer string, over *Stored, data Data) error {
+func (v Volume) write(ctx context.Context, mark OwnerMetadata, writer string, over *ObjectInfo, data Data) error {
 	root, err := v.open()
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (v Volume) write(ctx context.Context, mark Mark, writer string, over *Store
 	}
 	temporary := v.temporary(mark.UID, writer, ".tmp")
 	defer func() { _ = root.Remove(temporary) }()
-	r.Mark = mark
+	r.OwnerMetadata = mark
 	if r.Bytes, err = v.writeData(ctx, root, temporary, data); err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (v Volume) writeData(ctx context.Context, root *os.Root, name string, data 
 
 // publishFile moves the written file to its final name. It replaces an existing file only if Look has found that the file belongs to this
 // snapshot.
-func (v Volume) publishFile(root *os.Root, temporary string, over *Stored) error {
+func (v Volume) publishFile(root *os.Root, temporary string, over *ObjectInfo) error {
 	var err error
 	if over == nil {
 		err = renameNew(root, temporary, v.Path)
@@ -242,7 +242,7 @@ func (v Volume) Open() (*os.File, error) {
 }
 
 // Delete implements Place.
-func (v Volume) Delete(ctx context.Context, stored *Stored) error {
+func (v Volume) Delete(ctx context.Context, stored *ObjectInfo) error {
 	root, err := v.open()
 	if err != nil {
 		return err
@@ -276,7 +276,7 @@ func (v Volume) volumeError(err error) error {
 	case errors.Is(err, fs.ErrExist):
 		return fmt.Errorf("%w: %w", ErrForeign, err)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%w: %w", ErrNothing, err)
+		return fmt.Errorf("%w: %w", ErrNotFound, err)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):

@@ -16,7 +16,7 @@ import (
 // record is the content of the file <path>.json beside a snapshot on a volume. It says which EtcdSnapshot owns the snapshot file. It is
 // created before that file, and only if it does not exist yet. So the writer (one attempt to save) that creates it owns the name.
 type record struct {
-	Mark
+	OwnerMetadata
 	Writer   string `json:"writer,omitempty"`   // random ID of the attempt that may write now; a later attempt replaces it
 	Checksum string `json:"checksum,omitempty"` // of the data that is about to get its final name
 	Bytes    int64  `json:"bytes,omitempty"`
@@ -79,12 +79,12 @@ func (v Volume) checkOwner(root *os.Root, r record) error {
 }
 
 // reserveName creates or updates the record, so that the name belongs to this snapshot and this writer.
-func (v Volume) reserveName(root *os.Root, mark Mark, writer string, replaced *Stored) (record, error) {
+func (v Volume) reserveName(root *os.Root, mark OwnerMetadata, writer string, replaced *ObjectInfo) (record, error) {
 	found, err := v.readRecord(root)
 	if err != nil {
 		return record{}, err
 	}
-	r := record{Mark: mark, Writer: writer}
+	r := record{OwnerMetadata: mark, Writer: writer}
 	if found != nil && found.UID == mark.UID {
 		if _, err := root.Lstat(v.Path); replaced == nil && !errors.Is(err, fs.ErrNotExist) {
 			return record{}, fmt.Errorf("%s: %w", v.URI(), errSuperseded)

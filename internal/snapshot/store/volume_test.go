@@ -54,9 +54,9 @@ func (v Volume) mustRead(t *testing.T, name string) string {
 	return string(data)
 }
 
-func (v Volume) mustLook(t *testing.T) *Stored {
+func (v Volume) mustLook(t *testing.T) *ObjectInfo {
 	t.Helper()
-	stored, err := v.Look(t.Context())
+	stored, err := v.Stat(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 	if v.mustLook(t) != nil {
 		t.Fatal("the volume is not empty")
 	}
-	if err := v.Write(t.Context(), Mark{UID: ownUID, Member: "m"}, nil, newData("data")); err != nil {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID, Member: "m"}, nil, newData("data")); err != nil {
 		t.Fatal(err)
 	}
 	if got := v.mustLook(t); got == nil || got.UID != ownUID || got.Member != "m" || got.Bytes != 4 || v.mustRead(t, v.Path) != "data" {
@@ -110,10 +110,10 @@ func TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner(t *testing.T) {
 		r     record
 		owner string // empty if the owner is unknown
 	}{
-		{"data that matches the record belongs to its owner", record{Mark: Mark{UID: ownUID}, Checksum: sum, Bytes: 4}, ownUID},
-		{"data with another checksum has no known owner", record{Mark: Mark{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
-		{"data has no known owner if the record has no checksum", record{Mark: Mark{UID: ownUID}}, ""},
-		{"a finished record names the owner even of damaged data", record{Mark: Mark{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
+		{"data that matches the record belongs to its owner", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: sum, Bytes: 4}, ownUID},
+		{"data with another checksum has no known owner", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
+		{"data has no known owner if the record has no checksum", record{OwnerMetadata: OwnerMetadata{UID: ownUID}}, ""},
+		{"a finished record names the owner even of damaged data", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
@@ -142,10 +142,10 @@ func TestForeignFilesAreNotOverwritten(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
 			v.mustWrite(t, tc.path, tc.data)
-			if err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("data")); err == nil {
+			if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data")); err == nil {
 				t.Error("the data was written")
 			}
-			_ = v.Delete(t.Context(), &Stored{Mark: Mark{UID: ownUID}}) // succeeds if there is only a record
+			_ = v.Delete(t.Context(), &ObjectInfo{OwnerMetadata: OwnerMetadata{UID: ownUID}}) // succeeds if there is only a record
 			_ = v.Clean(t.Context(), ownUID)
 			if got := v.mustRead(t, tc.path); got != tc.data {
 				t.Errorf("the file was changed to %q", got)
@@ -162,7 +162,7 @@ func TestNothingIsWrittenOutsideOfTheVolume(t *testing.T) {
 	if err := os.Symlink(outside, v.at("a")); err != nil {
 		t.Fatal(err)
 	}
-	if err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("data")); err == nil {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data")); err == nil {
 		t.Error("the data was written")
 	}
 	if left, err := os.ReadDir(outside); err != nil || len(left) > 0 {
@@ -173,7 +173,7 @@ func TestNothingIsWrittenOutsideOfTheVolume(t *testing.T) {
 func TestNothingIsStoredIfReadingTheDataFails(t *testing.T) {
 	v, broken := newVolume(t), errors.New("broken")
 	data := dataWithSum{io.MultiReader(strings.NewReader("da"), iotest.ErrReader(broken)), sha256.New()}
-	err := v.Write(t.Context(), Mark{UID: ownUID}, nil, data)
+	err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, data)
 	if !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
@@ -185,18 +185,18 @@ func TestNothingIsStoredIfReadingTheDataFails(t *testing.T) {
 func TestWriteReplacesOnlyTheFileThatLookReturned(t *testing.T) {
 	v := newVolume(t)
 	for i, data := range []string{"first", "second"} {
-		var over *Stored
+		var over *ObjectInfo
 		if i > 0 {
 			over = v.mustLook(t)
 		}
-		if err := v.Write(t.Context(), Mark{UID: ownUID}, over, newData(data)); err != nil {
+		if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, over, newData(data)); err != nil {
 			t.Fatal(err)
 		}
 		if got := v.mustRead(t, v.Path); got != data {
 			t.Errorf("got %q", got)
 		}
 	}
-	if err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("third")); !errors.Is(err, errSuperseded) {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("third")); !errors.Is(err, errSuperseded) {
 		t.Errorf("a file was replaced that Look has not returned: %v", err)
 	}
 }
@@ -224,7 +224,7 @@ func TestAnAbandonedNameCanBeReused(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("data"))
+			err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data"))
 			left := len(v.names(t))
 			switch {
 			case tc.free && (err != nil || v.mustRead(t, v.Path) != "data" || left != 2):
@@ -263,11 +263,11 @@ func TestAnAbandonedAttemptDoesNoHarm(t *testing.T) {
 	slow := &pausingReader{halves: [2]string{strings.Repeat("A", chunkBytes), "A"}, reached: make(chan struct{}), goOn: make(chan struct{})}
 	first := make(chan error, 1)
 	go func() {
-		first <- v.Write(t.Context(), Mark{UID: ownUID}, nil, dataWithSum{io.TeeReader(slow, sum), sum})
+		first <- v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, dataWithSum{io.TeeReader(slow, sum), sum})
 	}()
 	<-slow.reached
 	data := strings.Repeat("B", chunkBytes+500)
-	if err := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData(data)); err != nil {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData(data)); err != nil {
 		t.Fatal("the second attempt:", err)
 	}
 	if err := v.Clean(t.Context(), ownUID); err != nil {
@@ -277,7 +277,7 @@ func TestAnAbandonedAttemptDoesNoHarm(t *testing.T) {
 	if err := <-first; err == nil {
 		t.Error("the first attempt has replaced the data of the second")
 	}
-	late := v.Write(t.Context(), Mark{UID: ownUID}, nil, newData("later still"))
+	late := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("later still"))
 	if got := v.mustLook(t); late == nil || v.mustRead(t, v.Path) != data || got == nil || got.UID != ownUID {
 		t.Errorf("the data of the second attempt belongs to %+v; a late write returned %v", got, late)
 	}
@@ -292,13 +292,13 @@ func TestFilesOfVersion05HaveAnOwner(t *testing.T) {
 	if over.UID != ownUID {
 		t.Fatalf("found %+v", over)
 	}
-	if err := v.Write(t.Context(), Mark{UID: ownUID}, over, dataWithSum{iotest.ErrReader(os.ErrDeadlineExceeded), sha256.New()}); err == nil {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, over, dataWithSum{iotest.ErrReader(os.ErrDeadlineExceeded), sha256.New()}); err == nil {
 		t.Fatal("the write succeeded without data")
 	}
 	if over = v.mustLook(t); over.UID != ownUID || v.mustRead(t, v.Path) != "old" {
 		t.Fatalf("after a failed write, found %+v", over)
 	}
-	if err := v.Write(t.Context(), Mark{UID: ownUID, Member: "m"}, over, newData("new")); err != nil {
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID, Member: "m"}, over, newData("new")); err != nil {
 		t.Fatal(err)
 	}
 	if over = v.mustLook(t); over.Member != "m" || v.mustRead(t, v.Path) != "new" {

@@ -104,8 +104,8 @@ func rootURI(at v1alpha2.SnapshotLocation) string {
 	return scheme + "://" + *fieldsOf(at).bucket + "/"
 }
 
-// SamePlace reports whether two locations name the same object or folder. The URI is not enough: two stores can have the same bucket.
-func SamePlace(a, b v1alpha2.SnapshotLocation) bool {
+// SameLocation reports whether two locations name the same object or folder. The URI is not enough: two stores can have the same bucket.
+func SameLocation(a, b v1alpha2.SnapshotLocation) bool {
 	return strings.TrimSuffix(URI(a), "/") == strings.TrimSuffix(URI(b), "/") && HostOf(a) == HostOf(b)
 }
 
@@ -116,8 +116,8 @@ func HostOf(at v1alpha2.SnapshotLocation) string {
 	return strings.TrimSuffix(strings.TrimSuffix(rest, "/"), defaultPort)
 }
 
-// ReachedAs returns at with the credentials and connection settings of model, which must be in the same bucket. Encryption is unchanged.
-func ReachedAs(at, model v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
+// WithAccessOf returns at with the credentials and connection settings of model, which must be in the same bucket. Encryption is unchanged.
+func WithAccessOf(at, model v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	to := WithKey(model, KeyOf(at))
 	to.EncryptionSecretRef = at.EncryptionSecretRef.DeepCopy()
 	to.RequireEncryption = at.RequireEncryption

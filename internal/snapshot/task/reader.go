@@ -21,16 +21,16 @@ type Reader struct {
 	Avoid []string `json:"avoid,omitempty"`
 }
 
-// Opens reports whether the reader can use data encrypted for key. An empty key means unencrypted data.
-func (r Reader) Opens(key string) bool {
+// CanDecrypt reports whether the reader can use data encrypted for key. An empty key means unencrypted data.
+func (r Reader) CanDecrypt(key string) bool {
 	if key == "" {
 		return !r.RefusesPlain
 	}
 	return !r.KnowsKeys || slices.Contains(r.Keys, key)
 }
 
-// Understands reports whether the reader's etcd can start from a snapshot of a version. An unknown version passes.
-func (r Reader) Understands(etcdVersion string) bool {
+// SupportsVersion reports whether the reader's etcd can start from a snapshot of a version. An unknown version passes.
+func (r Reader) SupportsVersion(etcdVersion string) bool {
 	own, knowsOwn := etcdversion.ParseReported(r.Version)
 	other, knowsOther := etcdversion.ParseReported(etcdVersion)
 	return !knowsOwn || !knowsOther || !own.LessMinor(other)
@@ -41,9 +41,9 @@ func (r Reader) Obstacle(a v1alpha2.SnapshotArtifact) string {
 	switch {
 	case a.EncryptedFor == "" && r.RefusesPlain:
 		return "requireEncryption refuses the data that is not encrypted"
-	case !r.Opens(a.EncryptedFor):
+	case !r.CanDecrypt(a.EncryptedFor):
 		return "the private key of " + a.EncryptedFor + " is missing"
-	case !r.Understands(a.EtcdVersion):
+	case !r.SupportsVersion(a.EtcdVersion):
 		return "etcd " + r.Version + " cannot read a snapshot of etcd " + a.EtcdVersion
 	}
 	return ""

@@ -29,8 +29,8 @@ const (
 	Send Kind = "send"
 	// Reach waits until the Send Pod responds.
 	Reach Kind = "reach"
-	// Sweep deletes a data directory that no member uses.
-	Sweep Kind = "sweep"
+	// Cleanup deletes a data directory that no member uses.
+	Cleanup Kind = "sweep"
 )
 
 // Task is the argument of "etcd-operator snapshot <kind> --task=<JSON>". It contains no secrets.

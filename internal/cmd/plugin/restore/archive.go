@@ -269,7 +269,7 @@ func archivesOf(ctx context.Context, kube client.Reader, cluster client.ObjectKe
 	}
 	for i := range list.Items {
 		s := &list.Items[i]
-		isListed := slices.ContainsFunc(all, func(at v1alpha2.SnapshotLocation) bool { return task.SamePlace(at, s.Spec.Destination) })
+		isListed := slices.ContainsFunc(all, func(at v1alpha2.SnapshotLocation) bool { return task.SameLocation(at, s.Spec.Destination) })
 		if s.Spec.ClusterRef.Name == cluster.Name && (s.Spec.Continuous != nil || s.Status.Continuous != nil) && !isListed {
 			all = append(all, task.FolderOf(s.Spec.Destination))
 		}
@@ -291,8 +291,8 @@ func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) err
 		plan.data.ClusterID = p.Timeline
 		plan.data.Revision = p.Revision
 		if p.Timeline == plan.cluster.Status.ClusterID {
-			plan.data.WrittenAt = &metav1.Time{Time: p.WholeAt()}
-			plan.loss = "all writes after " + ui.Time(p.WholeAt())
+			plan.data.WrittenAt = &metav1.Time{Time: p.CompleteUntil()}
+			plan.loss = "all writes after " + ui.Time(p.CompleteUntil())
 		}
 	}
 	return nil

@@ -28,7 +28,7 @@ func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 	if spec == nil {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
 		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)
-		upload.MakeRoom(&r.cluster.Spec, record.Artifact.SizeBytes)
+		upload.SizeCluster(&r.cluster.Spec, record.Artifact.SizeBytes)
 		return nil
 	}
 	spec.Version = cmp.Or(spec.Version, upload.VersionFor(record.Artifact.EtcdVersion))

@@ -52,7 +52,7 @@ func (r *restoreRequest) specForFile() error {
 			"--like CLUSTER to copy the spec of a cluster")
 	}
 	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
-	upload.MakeRoom(&r.cluster.Spec, r.file.DatabaseBytes)
+	upload.SizeCluster(&r.cluster.Spec, r.file.DatabaseBytes)
 	if r.file.AuthEnabled {
 		r.requireCertificates("the snapshot has authentication enabled")
 	}

@@ -370,7 +370,7 @@ func (r *restoreRequest) minimalSpec() error {
 	}
 	artifact := r.snapshot.Status.Artifact
 	spec.Version = artifact.EtcdVersion
-	upload.MakeRoom(spec, artifact.SizeBytes)
+	upload.SizeCluster(spec, artifact.SizeBytes)
 	return nil
 }
 

@@ -101,7 +101,7 @@ func (m *Memory) Get(_ context.Context, wanted store.Object) (io.ReadCloser, err
 	case m.failure != nil:
 		return nil, m.failure
 	case !found:
-		return nil, fmt.Errorf("read %s/%s: %w", m.URI(), wanted.Name, store.ErrNothing)
+		return nil, fmt.Errorf("read %s/%s: %w", m.URI(), wanted.Name, store.ErrNotFound)
 	}
 	if i := slices.IndexFunc(o.earlier, func(v object) bool { return v.hiddenVersion == wanted.HiddenVersion }); i >= 0 {
 		o = o.earlier[i]
