@@ -1,5 +1,5 @@
-// Command etcd-migrate takes over etcd clusters of other operators without a restart, and copies the data of any other
-// etcd into a new cluster.
+// Command etcd-migrate moves an existing etcd to this operator: by taking over another operator's Pods, by joining a running cluster,
+// or by copying its data.
 package main
 
 import (
@@ -23,7 +23,7 @@ import (
 
 func main() {
 	stderr := printable.Writer{To: os.Stderr}
-	klog.SetLogger(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(stderr)))) // client-go logs what servers say
+	klog.SetLogger(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(stderr)))) // client-go logs untrusted text from servers
 	ctrllog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}

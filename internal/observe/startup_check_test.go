@@ -114,7 +114,8 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 		{"etcd served", ended(0, "Completed", ""), plan.StartupCheckPod{Result: plan.StartupPassed}},
 		{"etcd refuses its settings", ended(45, "Error", `{"reason":"RehearsalFailed","message":"unknown flag","volume":""}`),
 			plan.StartupCheckPod{Result: plan.StartupRefused, Message: "unknown flag"}},
-		{"etcd does not serve in time", ended(46, "Error", `{"reason":"RehearsalLate","message":"etcd did not become ready within 1m0s","volume":""}`),
+		{"etcd does not serve in time",
+			ended(46, "Error", `{"reason":"RehearsalLate","message":"etcd did not become ready within 1m0s","volume":""}`),
 			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "etcd did not become ready within 1m0s"}},
 		{"killed at its memory limit", ended(137, "OOMKilled", ""),
 			plan.StartupCheckPod{

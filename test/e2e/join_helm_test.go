@@ -43,7 +43,7 @@ func joinSubchart(t *testing.T) {
 	})
 	t.Log(m.runPlugin("status", m.name))
 	m.onOutput = func(text string) {
-		if regexp.MustCompile(`lead the old Services|stop and remove one|stopping etcd-1`).MatchString(text) {
+		if regexp.MustCompile(`switch the old Services|stop and remove the old|stopping etcd-1`).MatchString(text) {
 			upgrade()
 		}
 	}
@@ -74,7 +74,7 @@ func joinWithoutPolicy(t *testing.T) {
 	m.expectUpgradesRefused()
 	m.exemptFromPolicies()
 	m.onOutput = func(text string) {
-		if strings.Contains(text, "stop and remove one") {
+		if strings.Contains(text, "stop and remove the old") {
 			m.await("the upgrade passes", func() { m.Expect(m.takeOwnership()).To(gomega.Succeed()) })
 			m.Expect(m.oldService().Spec.Selector).To(gomega.HaveKey("app.kubernetes.io/component"))
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// etcdAccess has the flags for access to an etcd, with the names that etcdctl uses.
+// etcdAccess holds the TLS and credential flags for the old etcd, named as in etcdctl.
 type etcdAccess struct {
 	ca, certificate, key, user, passwordFile string
 }
@@ -44,7 +44,9 @@ func (a *etcdAccess) scheme() string {
 // target returns the TLS settings and the credentials from the flags. The caller sets the endpoint.
 func (a *etcdAccess) target() (etcd.Target, error) {
 	var target etcd.Target
-	if (a.certificate == "") != (a.key == "") || (a.user == "") != (a.passwordFile == "") {
+	incompletePair := (a.certificate == "") != (a.key == "")
+	incompleteCredentials := (a.user == "") != (a.passwordFile == "")
+	if incompletePair || incompleteCredentials {
 		return target, errors.New("a flag is missing: use --cert together with --key, and --user together with --password-file")
 	}
 	if a.ca+a.certificate != "" {
@@ -55,7 +57,8 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		if err != nil {
 			return target, fmt.Errorf("read the CA: %w", err)
 		}
-		if target.TLS.RootCAs = x509.NewCertPool(); !target.TLS.RootCAs.AppendCertsFromPEM(text) {
+		target.TLS.RootCAs = x509.NewCertPool()
+		if !target.TLS.RootCAs.AppendCertsFromPEM(text) {
 			return target, fmt.Errorf("%s has no certificate in PEM format", a.ca)
 		}
 	}
@@ -77,7 +80,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 	return target, nil
 }
 
-// urls returns endpoints as URLs. Like etcdctl, it accepts lists with commas, and addresses without a scheme.
+// urls returns endpoints as URLs. Like etcdctl, it accepts comma-separated lists, and addresses without a scheme.
 func (a *etcdAccess) urls(endpoints []string) (all []string) {
 	for endpoint := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(endpoints, " "), ",", " ")) {
 		if !strings.Contains(endpoint, "://") {
@@ -88,17 +91,17 @@ func (a *etcdAccess) urls(endpoints []string) (all []string) {
 	return all
 }
 
-// explainFailure tells a refused login from a member that is out of reach.
+// explainFailure adds advice to an error from the old etcd: it distinguishes rejected credentials from an unreachable member.
 func explainFailure(err error) error {
 	switch {
 	case err == nil:
-		return errors.New("name at least one endpoint")
+		return errors.New("specify at least one endpoint")
 	case errors.Is(err, etcd.ErrAuthFailed):
-		return fmt.Errorf("etcd rejects the user or the password: give the right ones with --user and --password-file (%w)", err)
+		return fmt.Errorf("etcd rejects the user or the password: check --user and --password-file (%w)", err)
 	case errors.Is(err, etcd.ErrPermission), errors.Is(err, etcd.ErrAuthRequired) && !errors.Is(err, etcd.ErrLoginUnanswered):
-		return fmt.Errorf("etcd needs a login with the role root: add --user root --password-file FILE (%w)", err)
+		return fmt.Errorf("etcd requires a user with the role root: add --user root --password-file FILE (%w)", err)
 	}
-	return fmt.Errorf("no answer from etcd: %w", err)
+	return fmt.Errorf("no response from etcd: %w", err)
 }
 
 // splitURL returns the host and the port of a URL, or empty values.
@@ -111,7 +114,7 @@ func splitURL(text string) (host string, port int32) {
 	return u.Hostname(), int32(number)
 }
 
-// podOfHost returns the Pod of the name POD.SERVICE.NAMESPACE.svc, which the domain of the Kubernetes cluster may follow.
+// podOfHost returns the Pod for a host name POD.SERVICE.NAMESPACE.svc, with or without the cluster domain.
 func podOfHost(host string) (types.NamespacedName, bool) {
 	parts := strings.Split(host, ".")
 	return resource.PodOfHost(strings.Join(parts[:min(len(parts), 4)], "."))
@@ -132,8 +135,8 @@ func (c *command) reachPod(ctx context.Context, pod types.NamespacedName, port s
 
 // call makes requests to one member, within answerTimeout.
 func (r reader) call(ctx context.Context, target etcd.Target, requests func(context.Context, etcd.Client) error) error {
-	ctx, end := context.WithTimeout(ctx, answerTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
 	member, err := r.dialer.Dial(target)
 	if err != nil {
 		return err
@@ -150,8 +153,8 @@ func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Sta
 	if status.DBSizeQuota != 0 || !isReal {
 		return max(status.DBSizeQuota, 0)
 	}
-	ctx, end := context.WithTimeout(ctx, answerTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
 	text, _ := etcd.NewMetrics(adapter).ReadText(ctx, target)
 	found := quotaMetric.FindSubmatch(text)
 	if found == nil {

@@ -41,7 +41,7 @@ func (b *backupFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&b.pvc.ClaimName, "backup-pvc-claim", "",
 		"PersistentVolumeClaim for the snapshots, in the namespace of each cluster, instead of --backup-dir")
 	f.StringVar(&b.pvc.SubPath, "backup-pvc-subpath", "", "Directory on the volume of --backup-pvc-claim")
-	f.StringVar(&b.image, "agent-image", "", "Image that saves snapshots to a store (default: the image of --new-controller)")
+	f.StringVar(&b.image, "agent-image", "", "Image that saves snapshots to S3 or a PVC (default: the image of --new-controller)")
 	f.DurationVar(&b.timeout, "backup-timeout", 30*time.Minute, "How long a snapshot may take")
 }
 
@@ -59,7 +59,8 @@ func (b *backupFlags) location() v1alpha2.SnapshotLocation {
 }
 
 func (b *backupFlags) check() error {
-	hasS3, hasPVC := b.s3 != (v1alpha2.S3Location{}) || b.credentials != "", b.pvc != (v1alpha2.PVCLocation{})
+	hasS3 := b.s3 != (v1alpha2.S3Location{}) || b.credentials != ""
+	hasPVC := b.pvc != (v1alpha2.PVCLocation{})
 	switch {
 	case b.skip && (hasS3 || hasPVC):
 		return errors.New("--skip-backup cannot be combined with --backup-s3-* or --backup-pvc-*")
@@ -87,8 +88,8 @@ func (c *command) save(ctx context.Context, s *Source) error {
 	if c.backup.skip {
 		return nil
 	}
-	ctx, end := context.WithTimeout(ctx, c.backup.timeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, c.backup.timeout)
+	defer cancel()
 	name := fmt.Sprintf("%s-%s-%s", s.namespace(), s.name(), c.now().UTC().Format("20060102-150405"))
 	if at := c.backup.location(); at != (v1alpha2.SnapshotLocation{}) {
 		return c.saveToStore(ctx, s, at, name)
@@ -112,12 +113,12 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 		return fmt.Errorf("connect to %s: %w", target, err)
 	}
 	defer func() { _ = member.Close() }()
-	saver, able := etcd.SaverOf(member)
-	if !able {
+	saver, ok := etcd.SaverOf(member)
+	if !ok {
 		return errors.New("the etcd client of this program cannot take snapshots")
 	}
-	reading, end := context.WithTimeout(ctx, answerTimeout)
-	defer end()
+	reading, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
 	if err := saver.Read(reading); err != nil { // the snapshot of a lagging follower would miss acknowledged writes
 		return fmt.Errorf("wait until %s has caught up with the leader: %w", target, err)
 	}
@@ -131,7 +132,7 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 	return nil
 }
 
-// snapshotPath returns the name of a new file for the data that a cluster is about to get.
+// snapshotPath returns the path for a snapshot of the old etcd. The file is named after the new cluster.
 func (c *command) snapshotPath(directory string, of *v1alpha2.EtcdCluster) string {
 	return filepath.Join(directory, fmt.Sprintf("%s-%s-%s.db", of.Namespace, of.Name, c.now().UTC().Format("20060102-150405")))
 }

@@ -55,7 +55,7 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 		return fmt.Errorf("save a snapshot: %s: %s", report.Reason, report.Message)
 	}
 	if report.Artifact == nil {
-		return fmt.Errorf("save a snapshot: the report of Job %s names none", job.Name)
+		return fmt.Errorf("save a snapshot: Job %s succeeded, but reported no snapshot", job.Name)
 	}
 	_, err = fmt.Fprintf(c.Out, "  saved a snapshot to %s\n", report.Artifact.URI)
 	return err
@@ -79,8 +79,8 @@ func (c *command) agentImage(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if operator == nil {
-		return "", fmt.Errorf("saving a snapshot to a store needs the operator's image, but there is no Deployment %s to read it from: "+
-			"name the operator's Deployment with --new-controller, or the image with --agent-image", c.operator)
+		return "", fmt.Errorf("cannot find the operator's image for the snapshot Job: there is no Deployment %s; "+
+			"specify the operator's Deployment with --new-controller, or the image with --agent-image", c.operator)
 	}
 	return operator.Spec.Template.Spec.Containers[0].Image, nil
 }
@@ -126,8 +126,8 @@ func agentJob(s *Source, at v1alpha2.SnapshotLocation, name, image string, trust
 	return job, nil
 }
 
-// agentSettings returns the settings of the members, without the labels by which the earlier operator's objects select them. With those,
-// a Service would send clients to the agent.
+// agentSettings returns the member configuration that the snapshot Pod inherits. It drops the StatefulSet's selector labels, or else
+// the old Services would route clients to the snapshot Pod.
 func agentSettings(s *Source) *v1alpha2.EtcdClusterSpec {
 	members := &translate(s).Cluster.Spec
 	if added, selector := members.AdditionalMetadata, s.StatefulSet.Spec.Selector; added != nil && selector != nil {
@@ -138,9 +138,9 @@ func agentSettings(s *Source) *v1alpha2.EtcdClusterSpec {
 	return members
 }
 
-var errNoPod = errors.New("the Pod of the Job is gone, so its result is unknown")
+var errNoPod = errors.New("the snapshot Pod is gone, so its result is unknown")
 
-// awaitReport waits until the agent has ended, and returns its report.
+// awaitReport waits until the agent has exited, and returns its report.
 func (c *command) awaitReport(ctx context.Context, job *batchv1.Job) (report task.Report, err error) {
 	err = everySecond.Await(ctx, func() (bool, error) {
 		if err := c.reader.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
@@ -163,9 +163,9 @@ func (c *command) awaitReport(ctx context.Context, job *batchv1.Job) (report tas
 			report = task.ParseReport(agent.Exit.Message)
 			return true, nil
 		case kube.Prevented:
-			return false, fmt.Errorf("the container %s ended with exit code %d", agent.Container, agent.Exit.ExitCode)
+			return false, fmt.Errorf("the container %s exited with code %d", agent.Container, agent.Exit.ExitCode)
 		case kube.Lost:
-			return false, fmt.Errorf("the Pod of the Job has failed: %s: %s", pod.Status.Reason, pod.Status.Message)
+			return false, fmt.Errorf("the snapshot Pod has failed: %s: %s", pod.Status.Reason, pod.Status.Message)
 		default:
 			return false, nil
 		}

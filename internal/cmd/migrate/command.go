@@ -65,7 +65,7 @@ func Command(streams genericiooptions.IOStreams, now func() time.Time) *cobra.Co
 Without --apply, the command only shows what it would do. It works on all clusters of these operators, on those of one
 namespace, or on the given ones. If it is interrupted, run it again.
 
-"etcd-migrate join" moves any other etcd from 3.5 on while it serves. "etcd-migrate from" copies the data of any etcd.`,
+"etcd-migrate join" migrates any other etcd (3.5 or later) live. "etcd-migrate from" copies the data of any etcd.`,
 		Example: `  etcd-migrate                              # shows the plan for all clusters
   etcd-migrate shop/etcd --apply            # migrates one cluster
   etcd-migrate shop/etcd --apply --undo     # returns it to the earlier operator`,
@@ -83,7 +83,7 @@ namespace, or on the given ones. If it is interrupted, run it again.
 	return root
 }
 
-// addSharedFlags adds --timeout, and --dry-run, which outranks --apply.
+// addSharedFlags adds --timeout, and --dry-run, which overrides --apply.
 func addSharedFlags(cmd *cobra.Command, apply *bool) {
 	dryRun := cmd.Flags().Bool("dry-run", false, "Only show what the command would do, even with --apply")
 	cmd.PreRun = func(*cobra.Command, []string) { *apply = *apply && !*dryRun }
@@ -93,12 +93,12 @@ func addSharedFlags(cmd *cobra.Command, apply *bool) {
 func (c *command) addFlags(f *pflag.FlagSet) {
 	f.StringVarP(c.flags.Namespace, "namespace", "n", "", "Only clusters in this namespace")
 	f.BoolVar(&c.apply, "apply", false, "Make the changes")
-	f.BoolVarP(&c.yes, "yes", "y", false, "Do not ask before the changes")
+	f.BoolVarP(&c.yes, "yes", "y", false, "Do not ask for confirmation")
 	f.BoolVar(&c.undo, "undo", false, "Return clusters to the earlier operator, as long as no Pod was replaced")
 	f.BoolVar(&c.force, "force", false, "Also migrate clusters that come from Helm, Flux or Argo CD; first make that tool stop managing them")
-	f.StringVar(&c.version, "version", "", "Version of etcd after the migration, as X.Y.Z (default: the version that runs)")
+	f.StringVar(&c.version, "version", "", "Version of etcd after the migration, as X.Y.Z (default: the running version)")
 	f.StringVar(&c.rootSecret, "auth-secret", "",
-		"Secret with the password that etcd's user root gets, in the namespace of each cluster (default: a new one, CLUSTER-root-credentials)")
+		"Secret with the new password for etcd's root user, in the namespace of each cluster (default: a new one, CLUSTER-root-credentials)")
 	f.BoolVar(&c.skipCheck, "skip-controller-check", false, "Do not check whether the earlier operator is stopped")
 	f.StringVar(&c.earlierOperator, "legacy-controller", "etcd-operator-system/etcd-operator-controller-manager",
 		"Deployment of the earlier operator, as NAMESPACE/NAME")
@@ -268,7 +268,7 @@ func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migratio
 	return m, m.printPlan(state)
 }
 
-// readSource returns the stored objects of a cluster, or else its present ones, or the reasons not to change it.
+// readSource returns the objects that an unfinished migration has stored, or else the live objects, or the reasons not to migrate.
 func (c *command) readSource(ctx context.Context, key types.NamespacedName) (s *Source, reasons []string, err error) {
 	if s, err = c.loadBegun(ctx, key); err == nil && s == nil {
 		if s, reasons, err = c.inspect(ctx, key); apierrors.IsNotFound(err) {
@@ -281,7 +281,7 @@ func (c *command) readSource(ctx context.Context, key types.NamespacedName) (s *
 	return s, reasons, err
 }
 
-// planReturn prints how a cluster returns to the earlier operator.
+// planReturn prints the plan for --undo.
 func (c *command) planReturn(ctx context.Context, m *migration) (*migration, error) {
 	key := client.ObjectKeyFromObject(m.source.Cluster)
 	isReturned, err := m.isRecorded(ctx, annotationReturned)
@@ -317,10 +317,15 @@ func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Sou
 		return nil, fmt.Errorf("get Secret %s: %w", secretName(key.Name), err)
 	}
 	s, err := c.reader.load(ctx, &stored)
-	if err == nil && (c.version != "" && c.version != s.Version || c.rootSecret != "" && c.rootSecret != s.RootSecret) {
+	if err != nil {
+		return s, err
+	}
+	otherVersion := c.version != "" && c.version != s.Version
+	otherSecret := c.rootSecret != "" && c.rootSecret != s.RootSecret
+	if otherVersion || otherSecret {
 		fmt.Fprintf(c.Out, "The migration of %s has begun, so --version and --auth-secret have no effect any more.\n", key)
 	}
-	return s, err
+	return s, nil
 }
 
 // inspect reads a cluster that was not changed yet, and returns the reasons not to migrate it.
@@ -338,7 +343,7 @@ func (c *command) inspect(ctx context.Context, key types.NamespacedName) (*Sourc
 	if len(reasons) > 0 {
 		return s, reasons, nil
 	}
-	// Users may view the plan without the permission to create these objects. So "forbidden" is no reason.
+	// Ignore Forbidden: users may view the plan without the RBAC permission to create these objects.
 	if err := translate(s).tryCreation(ctx, c.reader); kube.IsRefusal(err) && !apierrors.IsForbidden(err) {
 		reasons = append(reasons, fmt.Sprintf("the API server refuses the new objects: correct the earlier EtcdCluster first, or move the "+
 			"data with a snapshot (%v)", err))
@@ -351,11 +356,11 @@ func (c *command) change(ctx context.Context, planned []*migration) error {
 	if len(planned) == 0 {
 		return nil
 	}
-	if err := c.awaitEarlierStopped(ctx); err != nil || !c.apply {
-		if err == nil {
-			err = printUnchanged(c.Out)
-		}
+	if err := c.awaitEarlierStopped(ctx); err != nil {
 		return err
+	}
+	if !c.apply {
+		return printUnchanged(c.Out)
 	}
 	if !c.yes && !c.confirm(ctx, len(planned)) {
 		return errors.New("stopped: nothing was changed")

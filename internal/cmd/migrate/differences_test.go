@@ -35,7 +35,7 @@ func TestPlanNamesWhatDiffersAfterATakeOver(t *testing.T) {
 	m, out := w.plan(), &strings.Builder{}
 	m.out = out
 	kubetest.Must(t, m.printPlan(""))
-	expectText(t, out, "certificate in Secret server covers", "not names of Pods such as etcd-0.etcd-headless", `from "store" to "member"`,
+	expectText(t, out, "certificate in Secret server covers", "not to Pod DNS names such as etcd-0.etcd-headless", `from "store" to "member"`,
 		"app.kubernetes.io/part-of: shop", "% of the smallest volume", "additionalCASecretRef:\n        name: client")
 	expectEqual(t, "warnings about certificates", len(m.source.warnings), 1)
 }

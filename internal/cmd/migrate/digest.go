@@ -11,8 +11,8 @@ var errNoKeys = errors.New("the etcd client of this program cannot list keys")
 
 // digest returns the number and a checksum of the keys without a lease at a revision. Revision 0 means the current one.
 func digest(ctx context.Context, from etcd.Client, revision int64) (etcd.KeyDigest, error) {
-	reader, able := etcd.SaverOf(from)
-	if !able {
+	reader, ok := etcd.SaverOf(from)
+	if !ok {
 		return etcd.KeyDigest{}, errNoKeys
 	}
 	return etcd.DigestKeys(ctx, reader, revision)
@@ -21,13 +21,13 @@ func digest(ctx context.Context, from etcd.Client, revision int64) (etcd.KeyDige
 // wasWritten reports whether clients have written to etcd since revision. before is the digest of the keys at that revision.
 // The expiry of a key with a lease does not count as a write.
 func wasWritten(ctx context.Context, from etcd.Client, before etcd.KeyDigest, revision int64) (bool, error) {
-	reader, able := etcd.SaverOf(from)
-	if !able {
+	reader, ok := etcd.SaverOf(from)
+	if !ok {
 		return false, errNoKeys
 	}
-	present := &writeRecorder{Saver: reader}
-	now, err := etcd.DigestKeys(ctx, present, 0)
-	return now != before || present.last > revision, err
+	recorder := &writeRecorder{Saver: reader}
+	now, err := etcd.DigestKeys(ctx, recorder, 0)
+	return now != before || recorder.last > revision, err
 }
 
 // writeRecorder finds the last write among the keys that are read through it. That includes keys with a lease, which a digest leaves out.

@@ -28,15 +28,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-const fileUsage = "Manifest with an EtcdCluster, whose fields replace those of the plan, and with its Secrets"
+const fileUsage = "Manifest with an EtcdCluster whose fields override the plan, and with its Secrets"
 
-// draft is a new EtcdCluster before its creation, with what the plan says about it.
+// draft is the EtcdCluster that "join" or "from" is going to create, with the notes and obstacles that the plan prints.
 type draft struct {
 	cluster   *v1alpha2.EtcdCluster
 	given     v1alpha2.EtcdClusterSpec  // the fields in --file
 	secrets   map[string]*corev1.Secret // to be created with the cluster, by name
 	notes     []string                  // differences from the old etcd
-	obstacles []string                  // why the command must not begin, each with its remedy
+	obstacles []string                  // why the command must not begin, each with its remediation
 }
 
 func parseTarget(to string) (types.NamespacedName, error) {
@@ -75,10 +75,10 @@ func (d *draft) addSecret(name string, data map[string][]byte) {
 	d.secrets[name] = &corev1.Secret{ObjectMeta: named(d.cluster.Namespace, name), Data: data}
 }
 
-// inheritOptions takes spec.options from the settings of an old member. These are nil if they are unknown.
+// inheritOptions derives spec.options from an old member's flags. old is nil if these are unknown.
 func (d *draft) inheritOptions(old *settings) {
 	if old == nil {
-		d.note("the flags of the old etcd are unknown, also those for compaction: set the options that you need in --file")
+		d.note("the flags of the old etcd are unknown, including auto-compaction: set the options that you need in --file")
 		return
 	}
 	var lost []string
@@ -88,7 +88,7 @@ func (d *draft) inheritOptions(old *settings) {
 
 func (d *draft) noteLost(lost []string) {
 	if len(lost) > 0 {
-		d.note("the new members lack these settings: %s", strings.Join(lost, ", "))
+		d.note("these flags are not carried over to the new members: %s", strings.Join(lost, ", "))
 	}
 }
 
@@ -130,7 +130,7 @@ func (d *draft) enableAuth(old etcd.Target) {
 	}
 }
 
-// readFile lays the manifest of --file over the draft.
+// readFile merges the manifest from --file into the draft.
 func (d *draft) readFile(file string) error {
 	if file == "" {
 		return nil
@@ -143,7 +143,7 @@ func (d *draft) readFile(file string) error {
 	d.given = given.Spec
 	d.cluster.Labels = given.Labels
 	d.cluster.Annotations = given.Annotations
-	if given.Spec.TLS != nil { // two sources of certificates do not merge
+	if given.Spec.TLS != nil { // replace, because certificate sources are mutually exclusive
 		spec.TLS = nil
 	}
 	text, err := json.Marshal(given.Spec)
@@ -152,7 +152,8 @@ func (d *draft) readFile(file string) error {
 	}
 	maps.DeleteFunc(d.secrets, func(name string, _ *corev1.Secret) bool { return secretKeys(spec)[name] == nil })
 	for _, secret := range secrets {
-		secret.Namespace, d.secrets[secret.Name] = d.cluster.Namespace, secret
+		secret.Namespace = d.cluster.Namespace
+		d.secrets[secret.Name] = secret
 	}
 	return nil
 }
@@ -165,7 +166,8 @@ func secretKeys(spec *v1alpha2.EtcdClusterSpec) map[string][]string {
 			all[ref.Name] = append(all[ref.Name], keys...)
 		}
 	}
-	auth, planes := cmp.Or(spec.Auth, &v1alpha2.AuthSpec{}), cmp.Or(spec.TLS, &v1alpha2.EtcdClusterTLS{})
+	auth := cmp.Or(spec.Auth, &v1alpha2.AuthSpec{})
+	planes := cmp.Or(spec.TLS, &v1alpha2.EtcdClusterTLS{})
 	need(auth.RootCredentialsSecretRef, resource.PasswordKey(auth.RootPasswordKey))
 	for _, user := range auth.Users {
 		need(&user.PasswordSecretRef, resource.PasswordKey(user.PasswordKey))
@@ -183,7 +185,7 @@ func secretKeys(spec *v1alpha2.EtcdClusterSpec) map[string][]string {
 	return all
 }
 
-// secretData returns the data that a Secret will have, or nil after it has recorded an obstacle.
+// secretData returns the data of a planned or existing Secret. If there is neither, it records an obstacle and returns nil.
 func (d *draft) secretData(ctx context.Context, r reader, name string) map[string][]byte {
 	if planned := d.secrets[name]; planned != nil {
 		return planned.Data
@@ -195,7 +197,7 @@ func (d *draft) secretData(ctx context.Context, r reader, name string) map[strin
 	return secret.Data
 }
 
-// checkRoot checks that the operator will be able to log in to the data of the old etcd.
+// checkRoot checks that the operator will be able to authenticate as root. The new cluster inherits the old etcd's users.
 func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
 	auth := d.cluster.Spec.Auth
 	_, mutual := resource.WantsTLS(d.cluster, resource.ClientPlane)
@@ -211,7 +213,7 @@ func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
 		old.Username = etcd.Root
 		old.Password = etcd.NewSecret(string(password))
 		if err := r.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
-			d.refuse("the old etcd rejects the password for Secret %s: use the present password of root (%v)", name, err)
+			d.refuse("the old etcd rejects the password for Secret %s: use root's current password (%v)", name, err)
 		}
 	case !mutual:
 		d.refuse("the operator needs the password of root: add --user root --password-file FILE")
@@ -234,7 +236,7 @@ func (d *draft) checkCreation(ctx context.Context, r reader) {
 	}
 }
 
-// autoPlanes returns the planes whose certificates the operator issues.
+// autoPlanes returns the planes (client, peer) whose certificates the operator issues.
 func autoPlanes(c *v1alpha2.EtcdCluster) (all []resource.Plane) {
 	planes := cmp.Or(c.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
 	if planes.Client != nil && planes.Client.Auto != nil {
@@ -249,9 +251,9 @@ func autoPlanes(c *v1alpha2.EtcdCluster) (all []resource.Plane) {
 func (d *draft) checkName(ctx context.Context, r reader, kind, name string, o client.Object) {
 	switch err := r.get(ctx, d.cluster.Namespace, name, o); {
 	case err == nil:
-		d.refuse("the new cluster needs the name of %s %s, which exists: choose another name in --to", kind, name)
+		d.refuse("%s %s already exists, and the new cluster needs that name: choose another name in --to", kind, name)
 	case !apierrors.IsNotFound(err):
-		d.refuse("it is unknown whether %s %s exists: %v", kind, name, err)
+		d.refuse("cannot check whether %s %s exists: %v", kind, name, err)
 	}
 }
 
@@ -272,7 +274,7 @@ func (d *draft) checkSecrets(ctx context.Context, r reader) {
 				d.refuse("the API server would refuse Secret %s: %v", name, err)
 			}
 		} else if !maps.EqualFunc(existing.Data, d.secrets[name].Data, bytes.Equal) {
-			d.refuse("Secret %s exists with other data: use another name", name)
+			d.refuse("Secret %s already exists with different data: use another name", name)
 		}
 	}
 }
@@ -288,7 +290,7 @@ func (d *draft) createSecrets(ctx context.Context, r reader) error {
 
 var errObstacles = errors.New("nothing was changed, because of the obstacles above")
 
-// printObstacles returns an error if there are any.
+// printObstacles prints the obstacles, and returns an error if there are any.
 func (d *draft) printObstacles(out io.Writer) error {
 	if len(d.obstacles) == 0 {
 		return nil

@@ -34,8 +34,8 @@ type copying struct {
 	apply                            bool
 	access                           etcdAccess
 
-	source         etcd.Target // the first endpoint that answers
-	authentication bool        // clients have to log in
+	source         etcd.Target // the first endpoint that responds
+	authentication bool        // authentication is enabled
 	status         etcd.Status
 	draft
 }
@@ -44,8 +44,8 @@ func fromCommand(c *command) *cobra.Command {
 	f := &copying{command: c}
 	cmd := &cobra.Command{
 		Use:   "from ENDPOINT... --to NAMESPACE/CLUSTER",
-		Short: "Copy the data of any etcd, from version 3.2 on, into a new cluster",
-		Long: `Copy the data of any etcd, from version 3.2 on, into a new cluster. The command takes a snapshot, creates the cluster
+		Short: "Copy the data of any etcd (3.2 or later) into a new cluster",
+		Long: `Copy the data of any etcd (3.2 or later) into a new cluster. The command takes a snapshot, creates the cluster
 from it, and compares all keys that have no lease. Keys that are written after the snapshot are missing: stop the writers
 first. The command says whether clients can switch to the new cluster. It changes nothing in the old etcd.
 
@@ -101,7 +101,7 @@ func (f *copying) execute(ctx context.Context, key types.NamespacedName, endpoin
 	return f.copy(ctx)
 }
 
-// findSource chooses the first endpoint that answers, and checks whether a snapshot of it would be usable.
+// findSource chooses the first endpoint that responds, and checks whether a snapshot of it would be usable.
 func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	target, err := f.access.target()
 	if err != nil {
@@ -109,7 +109,8 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	}
 	var failures []error
 	for _, endpoint := range f.access.urls(endpoints) {
-		if target.Endpoint = endpoint; target.TLS == nil && resource.IsSecure(endpoint) {
+		target.Endpoint = endpoint
+		if target.TLS == nil && resource.IsSecure(endpoint) {
 			target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		}
 		if f.status, err = f.ask(ctx, target); err == nil {
@@ -125,12 +126,12 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	case !known || version.LessMinor(etcdversion.Version{Major: 3, Minor: 2}):
 		return fmt.Errorf("%s runs etcd %q, but only the data of 3.2 and later can be copied", f.source.Endpoint, f.status.Version)
 	case f.status.Learner || f.status.Leader == 0:
-		return fmt.Errorf("%s has no leader or is a learner, so its data may be old: use another endpoint", f.source.Endpoint)
+		return fmt.Errorf("%s has no leader or is a learner, so its data may be stale: use another endpoint", f.source.Endpoint)
 	}
 	return nil
 }
 
-// answerTimeout is how long to wait for the first answer of an endpoint.
+// answerTimeout is how long to wait for the first response of an endpoint.
 const answerTimeout = 10 * time.Second
 
 func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Status, err error) {
@@ -143,7 +144,7 @@ func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Stat
 	return status, err
 }
 
-// checkAccess reports whether authentication is on. It then fails unless the client has the role root, which a snapshot needs.
+// checkAccess reports whether authentication is on. If so, it fails unless the client has the role root, which a snapshot needs.
 func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, err error) {
 	if authentication, err = requiresLogin(ctx, member); authentication {
 		_, err = member.Users(ctx)
@@ -151,8 +152,8 @@ func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, 
 	return authentication, err
 }
 
-// requiresLogin reports whether authentication is on. etcd before 3.5 has no request for that. There a login is tried instead:
-// etcd checks the password only if authentication is on.
+// requiresLogin reports whether authentication is enabled. etcd before 3.5 lacks AuthStatus, so the fallback is to authenticate:
+// etcd checks the password only if authentication is enabled.
 func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
 	auth, err := member.AuthStatus(ctx)
 	switch {
@@ -186,7 +187,7 @@ func (f *copying) copy(ctx context.Context) error {
 	return f.restore(ctx, file)
 }
 
-// annotationCopying on an EtcdCluster is the ID of the etcd whose data it gets, until the command has compared both.
+// annotationCopying marks an EtcdCluster whose copy is not verified yet. Its value is the old etcd's cluster ID.
 const annotationCopying = "etcd-operator.cozystack.io/copying-from"
 
 // resume continues a copy that was interrupted after it had created the EtcdCluster.
@@ -200,10 +201,12 @@ func (f *copying) resume(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 		err = fmt.Errorf("%s has changed", file.Path)
 	}
 	if err != nil {
-		return fmt.Errorf("continue the interrupted copy: %w; name its directory with --backup-dir, or delete EtcdCluster %s", err, f.to)
+		return fmt.Errorf("continue the interrupted copy: %w; specify the snapshot's directory with --backup-dir, or delete EtcdCluster %s",
+			err, f.to)
 	}
 	fmt.Fprintf(f.Out, "The copy to %s was interrupted, and continues with %s.\n", f.to, file.Path)
-	if f.cluster = c; !f.apply {
+	f.cluster = c
+	if !f.apply {
 		return printUnchanged(f.Out)
 	}
 	return f.restore(ctx, file)
@@ -252,10 +255,10 @@ func (f *copying) restore(ctx context.Context, file upload.File) error {
 	}
 	written, err := wasWritten(ctx, original, want, file.Revision)
 	if err != nil {
-		return fmt.Errorf("read the present keys of the old etcd: %w", err)
+		return fmt.Errorf("read the current keys of the old etcd: %w", err)
 	}
 	if written {
-		return fmt.Errorf("the old etcd got writes after the snapshot, and the new cluster lacks these writes: stop the writers, delete "+
+		return fmt.Errorf("the old etcd received writes after the snapshot, which the new cluster lacks: stop the writers, delete "+
 			"EtcdCluster %s, and run this command again", f.to)
 	}
 	if err := change(ctx, f.reader, f.cluster, func(c *v1alpha2.EtcdCluster) { delete(c.Annotations, annotationCopying) }); err != nil {

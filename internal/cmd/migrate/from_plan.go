@@ -56,9 +56,9 @@ func (f *copying) readSourcePod(ctx context.Context) *settings {
 }
 
 func (f *copying) compareSettings(oldQuota int64) {
-	wanted, known := etcdversion.Parse(f.cluster.Spec.Version)
-	if old, _ := etcdversion.Parse(f.status.Version); known && wanted.LessMinor(old) {
-		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", wanted, old, old.MinorString())
+	desired, known := etcdversion.Parse(f.cluster.Spec.Version)
+	if old, _ := etcdversion.Parse(f.status.Version); known && desired.LessMinor(old) {
+		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", desired, old, old.MinorString())
 	}
 	switch {
 	case !plan.FitsQuota(f.status.DBSize, f.quota()):
@@ -76,7 +76,7 @@ func (f *copying) compareSettings(oldQuota int64) {
 	case !secured:
 		f.note("the old etcd uses TLS, and the new cluster does not: to change that, set tls in --file")
 	case f.cluster.Spec.TLS.Client.Auto != nil:
-		f.note("the new cluster has another CA, which its clients need")
+		f.note("the new cluster has a new CA: clients must trust it")
 	}
 }
 

@@ -51,10 +51,10 @@ func TestCopyThatCannotEndIsRefused(t *testing.T) {
 		return withSpec("{auth: {enabled: true, rootCredentialsSecretRef: {name: " + name + "}}}")
 	}
 	for want, change := range map[string]func(*scene){
-		"Service etcd, which exists":    func(s *scene) { s.to = "shop/etcd" },
+		"Service etcd already exists":   func(s *scene) { s.to = "shop/etcd" },
 		`one of ["etcd-root-password"]`: root("etcd"),
 		"needs Secret missing":          root("missing"),
-		"the present password of root":  func(s *scene) { s.addSecret("a", map[string][]byte{"password": []byte("b")}); root("a")(s) },
+		"root's current password":       func(s *scene) { s.addSecret("a", map[string][]byte{"password": []byte("b")}); root("a")(s) },
 		"does not fit the quota":        withSpec("{storage: {size: 1Gi}}"),
 		"cannot read the data":          withSpec("{version: 3.5.35}"),
 		`unknown field "replica"`:       withSpec("{replica: 3}"),

@@ -22,7 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// Annotations by which Helm knows the objects of a release.
+// Annotations with which Helm marks the objects that a release owns.
 const (
 	helmReleaseName      = "meta.helm.sh/release-name"
 	helmReleaseNamespace = "meta.helm.sh/release-namespace"
@@ -33,13 +33,13 @@ const fluxNamespace = "helm.toolkit.fluxcd.io/namespace"
 
 // helmRelease is a revision of a release, as Helm 3 and 4 store it in a Secret: JSON, packed with gzip, in base64.
 type helmRelease struct {
-	Namespace string // of its objects, unless they name another one
+	Namespace string // default namespace of the release's objects
 	Manifest  string
 	Hooks     []struct{ Path, Manifest string }
 	Chart     helmChart
 
 	secret *corev1.Secret
-	fields map[string]json.RawMessage // all of them, to be written back unchanged
+	fields map[string]json.RawMessage // all JSON fields, to be written back unchanged
 }
 
 // helmChart is the chart of a release. Helm does not store its subcharts.
@@ -124,14 +124,15 @@ func (h *helmRelease) documents() []document { return h.documentsIn(h.Manifest) 
 
 // documentsIn returns the objects in a part of the manifest, each with its namespace.
 func (h *helmRelease) documentsIn(text string) []document {
-	all, _ := splitDocuments([]byte(text)) // a text that is no YAML has none
+	all, _ := splitDocuments([]byte(text)) // invalid YAML has no objects
 	for i := range all {
 		all[i].Namespace = cmp.Or(all[i].Namespace, h.Namespace)
 	}
 	return all
 }
 
-// isStoredElsewhere reports whether only Flux can change the release. The command helm would look for its objects beside its Secrets.
+// isStoredElsewhere reports whether the release Secrets are outside the release's namespace. Only Flux can change such a release:
+// the helm CLI assumes one namespace for both.
 func (h *helmRelease) isStoredElsewhere() bool { return h.Namespace != h.secret.Namespace }
 
 // find returns the StatefulSet of a source, if the release has installed it.
@@ -150,7 +151,7 @@ func (h *helmRelease) has(source joinSource) bool {
 	return found
 }
 
-// isPending reports whether Helm is installing this revision, or was interrupted at that.
+// isPending reports whether Helm is installing this revision, or was interrupted while doing so.
 func (h *helmRelease) isPending() bool {
 	return strings.HasPrefix(h.secret.Labels["status"], "pending-")
 }
@@ -172,19 +173,20 @@ func (h *helmRelease) removesMembers() bool {
 	return false
 }
 
-// takenOut turns a line of a stored manifest into a comment.
+// takenOut is the prefix that comments out a line of a stored manifest. Later runs look for it, so it must not change.
 const takenOut = "# taken out by etcd-migrate: "
 
-// takeOutOfRelease makes Helm forget objects. An annotation on them is not enough: "helm uninstall" reads only the stored manifest.
-// If the last revision has failed, "helm upgrade" reads that of the deployed one.
-func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, stays func(document) bool) error {
+// takeOutOfRelease makes Helm forget the selected objects, by commenting them out in the stored manifest. Annotating the objects is not
+// enough: "helm uninstall" reads only that manifest. The deployed revision is edited too, because "helm upgrade" reads it if the last
+// revision has failed.
+func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
 	for _, with := range []map[string]string{nil, {"status": "deployed"}} {
 		release, err := r.readRevision(ctx, key, with)
 		if errors.Is(err, errNoRelease) {
 			continue
 		}
 		if err == nil {
-			err = r.writeManifest(ctx, release, release.commentOut(stays))
+			err = r.writeManifest(ctx, release, release.commentOut(selected))
 		}
 		if err != nil {
 			return err
@@ -194,7 +196,7 @@ func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, 
 }
 
 // putBackIntoRelease reverses takeOutOfRelease.
-func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName, returns func(document) bool) error {
+func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
 	all, err := r.listRevisions(ctx, key, nil)
 	if err != nil {
 		return err
@@ -204,7 +206,7 @@ func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName
 		if err != nil {
 			continue // nothing was taken out of a revision that cannot be read
 		}
-		if err := r.writeManifest(ctx, release, release.uncomment(returns)); err != nil {
+		if err := r.writeManifest(ctx, release, release.uncomment(selected)); err != nil {
 			return err
 		}
 	}
@@ -217,18 +219,18 @@ var (
 	documentSeparator = regexp.MustCompile(`(?m)^---.*\n`)
 )
 
-func (h *helmRelease) commentOut(is func(document) bool) string {
+func (h *helmRelease) commentOut(selected func(document) bool) string {
 	return editDocuments(h.Manifest, func(text string) string {
-		if !slices.ContainsFunc(h.documentsIn(text), is) {
+		if !slices.ContainsFunc(h.documentsIn(text), selected) {
 			return text
 		}
 		return lineOfText.ReplaceAllString(text, takenOut+"$0")
 	})
 }
 
-func (h *helmRelease) uncomment(is func(document) bool) string {
+func (h *helmRelease) uncomment(selected func(document) bool) string {
 	return editDocuments(h.Manifest, func(text string) string {
-		if plain := takenOutPrefix.ReplaceAllString(text, ""); slices.ContainsFunc(h.documentsIn(plain), is) {
+		if plain := takenOutPrefix.ReplaceAllString(text, ""); slices.ContainsFunc(h.documentsIn(plain), selected) {
 			return plain
 		}
 		return text

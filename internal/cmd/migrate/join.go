@@ -17,14 +17,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// joining is the command "etcd-migrate join". The operator changes the membership, as spec.join asks. The command does the rest with the
-// rights of its user: it reads the old etcd, moves its Services, and stops its Pods.
+// joining is the command "etcd-migrate join". The operator changes the membership according to spec.join. The command does the rest with
+// its user's RBAC permissions: it reads the old etcd, switches its Services, and stops its Pods.
 //
-//   - join_source.go finds and stops the old members, join_plan.go and join_tls.go draft the new cluster.
-//   - join_record.go checks what an earlier run has recorded.
-//   - join_guards.go, join_network.go and helm.go find what would work against the move.
-//   - join_stages.go and join_undo.go have the steps, join_services.go those for the addresses of clients.
-//   - join_lock.go keeps Helm out, join_repair.go mends what others have changed, and join_advice.go says how to remove the old etcd.
+//   - join_source.go finds and stops the old members. join_plan.go, join_tls.go and join_tokens.go draft the new cluster.
+//   - join_record.go validates what an earlier run has recorded.
+//   - join_guards.go and join_network.go are the preflight checks.
+//   - join_stages.go and join_undo.go have the steps. join_services.go keeps the clients' addresses working.
+//   - join_lock.go blocks Helm upgrades, and join_repair.go reverts changes by other tools.
+//   - join_advice.go tells the user how to remove the old etcd.
 type joining struct {
 	*command
 	joinFlags
@@ -42,13 +43,13 @@ type joinFlags struct {
 	access                   etcdAccess
 }
 
-// defaultDNSWait covers a DNS cache of 30 s, and the pause that gRPC then makes before it tries a failed address again.
+// defaultDNSWait covers a DNS cache of 30 s, and gRPC's reconnect backoff after that.
 const defaultDNSWait = 75 * time.Second
 
-// annotationJoin on the new EtcdCluster holds the joinRecord. It comes and goes in the same writes as spec.join.
+// annotationJoin on the new EtcdCluster holds the joinRecord. It is added and removed in the same writes as spec.join.
 const annotationJoin = "etcd-operator.cozystack.io/joining"
 
-// annotationJoined holds the joinRecord afterwards, for repairs.
+// annotationJoined holds the joinRecord after the join, so that --finish can still repair the old Services.
 const annotationJoined = "etcd-operator.cozystack.io/joined"
 
 // joinRecord is what later runs have to know about the old etcd.
@@ -67,17 +68,17 @@ func joinCommand(c *command) *cobra.Command {
 	j := &joining{command: c}
 	cmd := &cobra.Command{
 		Use:   "join [SOURCE] --to NAMESPACE/CLUSTER",
-		Short: "Move a running etcd, from version 3.5 on, into a new cluster while it serves",
-		Long: `Move a running etcd, from version 3.5 on, into a new cluster while it serves. New members join it, and the old ones
-leave. The cluster ID, revisions, leases and watches stay. SOURCE is one of:
+		Short: "Migrate a running etcd (3.5 or later) live into a new cluster",
+		Long: `Migrate a running etcd (3.5 or later) live into a new cluster. New members join it, and the old ones
+leave. The cluster ID, revisions, leases and watches are preserved. SOURCE is one of:
 
   NAMESPACE/statefulset/NAME     a StatefulSet, such as that of a chart
   NAMESPACE/pods/LABEL=VALUE     the Pods of another operator
   NAMESPACE/etcdcluster/NAME     a cluster of this operator
-  ENDPOINT...                    members on machines, which you stop yourself
+  ENDPOINT...                    members outside Kubernetes, which you stop yourself
 
 Without --apply, the command only shows what it would do. If it is interrupted, run it again. --finish and --undo
-need SOURCE only if it is in another namespace, and no object there confirms the join.`,
+need SOURCE only if it is in another namespace, and the first run could not annotate it.`,
 		Example: `  etcd-migrate join shop/statefulset/etcd --to shop/main            # shows the plan
   etcd-migrate join shop/statefulset/etcd --to shop/main --apply    # saves a snapshot, and adds one learner
   etcd-migrate join --to shop/main --finish --apply                 # moves the clients, and stops the old members
@@ -95,18 +96,18 @@ need SOURCE only if it is in another namespace, and no object there confirms the
 	flags.BoolVar(&c.apply, "apply", false, "Make the changes")
 	flags.BoolVarP(&c.apply, "yes", "y", false, "The same as --apply")
 	addSharedFlags(cmd, &c.apply)
-	flags.BoolVar(&j.finish, "finish", false, "Let the new members vote, move the clients, and stop the old members. Repeat it to repair")
+	flags.BoolVar(&j.finish, "finish", false, "Promote the new members, switch the clients, and stop the old members. Rerun to repair")
 	flags.BoolVar(&c.undo, "undo", false, "Remove the new members, as long as an old one runs")
 	flags.BoolVar(&c.force, "force", false, "Confirm that you have stopped the operator or the GitOps tool of the old members")
 	flags.StringVarP(&j.manifest, "file", "f", "", fileUsage)
 	flags.StringVar(&c.backup.directory, "backup-dir", ".", "Directory on this machine for the snapshot")
 	flags.BoolVar(&c.backup.skip, "skip-backup", false, "Take no snapshot before the first change")
-	flags.StringVar(&j.caKey, "ca-key", "", "File with the key of the old CA (default: from a Secret beside the old members)")
-	flags.StringVar(&j.peerCA, "peer-cacert", "", "File with the CA for connections between members, if it is another one")
+	flags.StringVar(&j.caKey, "ca-key", "", "File with the key of the old CA (default: from a Secret in the source namespace)")
+	flags.StringVar(&j.peerCA, "peer-cacert", "", "File with the peer CA, if it differs from --cacert")
 	flags.StringVar(&j.peerCAKey, "peer-ca-key", "", "File with the key of --peer-cacert")
-	flags.BoolVar(&j.peerAutoTLS, "peer-auto-tls", false, "The members on machines run with --peer-auto-tls")
+	flags.BoolVar(&j.peerAutoTLS, "peer-auto-tls", false, "The members outside Kubernetes run with --peer-auto-tls")
 	flags.StringVar(&j.domain, "cluster-domain", "", "DNS domain of the Kubernetes cluster (default: that of the old members)")
-	flags.DurationVar(&j.dnsWait, "dns-wait", defaultDNSWait, "How long the last old member runs on, for clients that use names of Pods")
+	flags.DurationVar(&j.dnsWait, "dns-wait", defaultDNSWait, "How long to keep the last old member, for clients that use Pod DNS names")
 	j.access.add(flags)
 	_ = cmd.MarkFlagRequired("to") // fails only for a flag that does not exist
 	cmd.MarkFlagsMutuallyExclusive("finish", "undo")
@@ -137,14 +138,14 @@ func (j *joining) execute(ctx context.Context, args []string) error {
 
 // refresh reads the new EtcdCluster.
 func (j *joining) refresh(ctx context.Context) error {
-	now := &v1alpha2.EtcdCluster{}
-	if err := j.reader.get(ctx, j.cluster.Namespace, j.cluster.Name, now); err != nil {
+	current := &v1alpha2.EtcdCluster{}
+	if err := j.reader.get(ctx, j.cluster.Namespace, j.cluster.Name, current); err != nil {
 		return err
 	}
-	if j.cluster.UID != "" && now.UID != j.cluster.UID {
-		return fmt.Errorf("another EtcdCluster has taken the name %s", j.to)
+	if j.cluster.UID != "" && current.UID != j.cluster.UID {
+		return fmt.Errorf("EtcdCluster %s was deleted and recreated while the command ran", j.to)
 	}
-	j.cluster = now
+	j.cluster = current
 	return nil
 }
 
@@ -181,11 +182,11 @@ func (j *joining) resumeAfterJoin(ctx context.Context, args []string) error {
 	case resource.IsJoinGivenUp(j.cluster) && j.mode() != "":
 		return j.reopen(ctx, args)
 	case j.undo && resource.HasJoined(j.cluster):
-		return fmt.Errorf("the move to %s is complete, and its members have the only current data: there is no way back", j.to)
+		return fmt.Errorf("cannot undo: the migration to %s is complete, and only its members have the current data", j.to)
 	case !j.finish:
 		return j.noOpenJoin()
 	case j.recordText() == "" || !resource.HasJoined(j.cluster):
-		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s joins no other etcd, so there is nothing to finish.\n", j.to)
+		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s is not joining another etcd, so there is nothing to finish.\n", j.to)
 		return err
 	}
 	if err := j.loadRecord(ctx, args); err != nil {
@@ -198,14 +199,15 @@ func (j *joining) noOpenJoin() error {
 	return fmt.Errorf("EtcdCluster %s exists, and this command has no unfinished join for it", j.to)
 }
 
-// isUnstarted reports whether the operator has never worked on the new EtcdCluster. It records the ID before it adds a member.
+// isUnstarted reports whether the operator has never reconciled the new EtcdCluster. It records the cluster ID before it adds a member.
 func (j *joining) isUnstarted() bool { return isHeld(j.cluster) && j.cluster.Status.ClusterID == "" }
 
 func isHeld(o client.Object) bool {
 	return o.GetAnnotations()[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
 }
 
-// commandWith returns the command for another stage. It names a source in another namespace, which then needs no other confirmation.
+// commandWith returns the command line with a flag such as --finish. It includes SOURCE if that is in another namespace: see
+// needsNamedSource.
 func (j *joining) commandWith(flag string) string {
 	if j.changesNamespace() {
 		return j.commandFor(j.record.Source.word()+" ", flag)
@@ -217,7 +219,7 @@ func (j *joining) commandFor(source, flag string) string {
 	return fmt.Sprintf(`"etcd-migrate join %s--to %s --apply"`, source, strings.TrimSpace(j.to+" "+flag))
 }
 
-// perform takes the steps and prints the closing words. Without --apply, it only lists the steps.
+// perform runs the steps and prints the closing message. Without --apply, it only lists the steps.
 func (j *joining) perform(ctx context.Context, steps []step, closing string) error {
 	if j.record.Source.Kind != "" {
 		fmt.Fprintf(j.Out, "%s to %s\n", j.record.Source.word(), j.to)

@@ -20,7 +20,7 @@ import (
 
 // removalAdvice says how to remove what is left of the old etcd.
 func (j *joining) removalAdvice() string {
-	const volumes = "Delete the old volumes only after that: on empty ones, the old members would form a second cluster."
+	const volumes = "Delete the old volumes only after that: on empty volumes, the old members would form a second cluster."
 	source := j.record.Source
 	switch {
 	case j.old.release != nil:
@@ -34,7 +34,7 @@ func (j *joining) removalAdvice() string {
 		return fmt.Sprintf(`Remove the old cluster with "%s".`,
 			deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}))
 	}
-	return "Remove what started the old members. " + volumes
+	return "Remove whatever started the old members. " + volumes
 }
 
 // releaseAdvice says how to remove the old etcd from its release. It never uninstalls an application.
@@ -49,31 +49,31 @@ func (j *joining) releaseAdvice() string {
 			printable.ShellWord(key.Name), printable.ShellWord(key.Namespace))
 	}
 	const when = " Until then, each upgrade of the release fails."
-	keep := "The Helm release " + printable.Line(key.Name) + " has more than etcd, so keep it. "
+	keep := "The Helm release " + printable.Line(key.Name) + " contains more than etcd, so keep it. "
 	off := release.offSwitch(j.record.Source)
 	if off == "" {
-		return keep + "Remove etcd from its chart, and give the application the address " + j.keptAddress() + "." + when
+		return keep + "Remove etcd from its chart, and point the application to " + j.keptAddress() + "." + when
 	}
 	address := j.addressValues()
 	values := append([]chartValue{{off, false}}, address...)
-	text := keep + "These values turn its etcd off:\n\n" + asYAML(values) + "\n"
+	text := keep + "These values disable its etcd:\n\n" + asYAML(values) + "\n"
 	if len(address) == 0 {
-		text += "Add those that give the application the address " + j.keptAddress() + ", or it loses its etcd. "
+		text += "Also add values that point the application to " + j.keptAddress() + ", or it loses its etcd. "
 	}
 	text += "Put them into your values file or Git after --finish, and before Flux or Argo CD resumes." + when
 	if len(address) > 0 && !release.isStoredElsewhere() {
-		text += "\nWith your chart in place of CHART, this applies them: \"" + j.upgradeCommand(values...) + `".`
+		text += "\nTo apply them, replace CHART with your chart and run: \"" + j.upgradeCommand(values...) + `".`
 	}
 	return text
 }
 
-// holdsMore reports whether a release has more than the etcd of a source: it has subcharts, or objects that may be an application.
+// holdsMore reports whether a release contains more than the source etcd: subcharts, or objects that may belong to an application.
 func (h *helmRelease) holdsMore(source joinSource) bool {
 	set, _ := h.find(source)
 	return slices.ContainsFunc(h.documents(), func(d document) bool { return d.isMoreThan(set) || len(h.subcharts(d)) > 0 })
 }
 
-// companionKinds are what the charts of etcd have beside their StatefulSet.
+// companionKinds are the kinds that etcd charts usually install next to their StatefulSet.
 var companionKinds = []string{
 	"Service", "Secret", "ConfigMap", "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding", "Job", "CronJob",
 	"PodDisruptionBudget", "NetworkPolicy", "PodMonitor", "ServiceMonitor", "PrometheusRule", "Certificate", "Issuer", "DataStore",
@@ -91,7 +91,7 @@ var (
 	subchartName  = regexp.MustCompile(`/charts/([^/]+)`)
 )
 
-// subcharts returns the subcharts that lead to the template of a document, outermost first.
+// subcharts returns the chain of subcharts that contains a document's template, outermost first.
 func (h *helmRelease) subcharts(d document) (names []string) {
 	source := sourceComment.FindSubmatch(d.text)
 	if source == nil { // Flux up to helm-controller 1.4 drops the comments
@@ -120,18 +120,18 @@ func (h *helmRelease) valuePath(source joinSource, name string) string {
 	return strings.Join(append(h.subcharts(set), name), ".")
 }
 
-// offSwitch returns the value that turns the subchart with etcd off, or an empty string if none turns off etcd alone.
+// offSwitch returns the path of the chart value that disables the etcd subchart, or "" if no value disables etcd alone.
 func (h *helmRelease) offSwitch(source joinSource) string {
 	set, _ := h.find(source)
 	names := h.subcharts(set)
-	goesWithIt := func(d document) bool {
+	alsoDisabled := func(d document) bool {
 		below := h.subcharts(d)
 		return len(below) >= len(names) && slices.Equal(below[:len(names)], names) && d.isMoreThan(set)
 	}
-	if slices.ContainsFunc(h.documents(), goesWithIt) {
+	if slices.ContainsFunc(h.documents(), alsoDisabled) {
 		return ""
 	}
-	if len(names) > 1 { // Helm does not store the conditions of subcharts, so this is the usual one
+	if len(names) > 1 { // Helm does not store the conditions of subcharts, so assume the conventional one
 		return h.valuePath(source, "enabled")
 	}
 	for _, d := range h.Chart.Metadata.Dependencies {
@@ -143,7 +143,7 @@ func (h *helmRelease) offSwitch(source joinSource) string {
 	return ""
 }
 
-// keptAddress returns the host and port at which the application reaches etcd after the move.
+// keptAddress returns the host and port at which the application reaches etcd after the migration.
 func (j *joining) keptAddress() string {
 	for _, s := range j.services() {
 		if i := slices.IndexFunc(s.NewPorts, leadsToClientPort); i >= 0 && !s.isHeadless() {
@@ -160,7 +160,7 @@ type chartValue struct {
 	value any
 }
 
-// addressValues returns the values that lead the application to etcd, if the defaults of its chart look like those of Milvus or APISIX.
+// addressValues returns the values that point the application to etcd, if the defaults of its chart look like those of Milvus or APISIX.
 func (j *joining) addressValues() []chartValue {
 	var external struct {
 		Enabled         *bool
@@ -198,7 +198,7 @@ func (j *joining) apisixValues() []chartValue {
 	}
 }
 
-// asYAML returns values as they stand in a file, indented.
+// asYAML returns values as an indented values file.
 func asYAML(values []chartValue) string {
 	all := map[string]any{}
 	for _, v := range values {

@@ -58,7 +58,7 @@ func TestForcedJoinSaysThatItFoundNoRelease(t *testing.T) {
 			w.must(w.run(stage))
 			expectText(t, &w.out, "resource-policy=keep")
 		}
-		expectEqual(t, "claim to have changed the release", strings.Contains(w.out.String(), "out of their release"), false)
+		expectEqual(t, "claim to have changed the release", strings.Contains(w.out.String(), "from their Helm release"), false)
 	})
 }
 

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// checkGuards refuses old members whose chart, operator or scripts would work against the move. It runs again before --finish, because
-// days may have passed.
+// checkGuards is the preflight check for a chart, operator or script that would interfere with the migration. It runs again before
+// --finish, because days may have passed.
 func (j *joining) checkGuards(ctx context.Context) error {
 	for _, s := range j.old.settings {
 		if s.isOn("disaster-recovery") {
@@ -43,7 +43,7 @@ func (j *joining) checkGuards(ctx context.Context) error {
 	for i := range j.old.pods {
 		pod := &j.old.pods[i]
 		if err := j.reader.Delete(ctx, pod.DeepCopy(), client.DryRunAll); client.IgnoreNotFound(err) != nil {
-			j.refuse("the command could not stop %s: %v", pod.Name, err)
+			j.refuse("the command will not be able to delete Pod %s: %v", pod.Name, err)
 		}
 		if j.old.cluster == nil {
 			j.checkOwner(ctx, pod)
@@ -52,11 +52,11 @@ func (j *joining) checkGuards(ctx context.Context) error {
 	return nil
 }
 
-// checkWritable finds a missing right now, and not in the middle of the move.
+// checkWritable sends an empty patch as a dry run, to find a missing RBAC permission before the migration begins.
 func (j *joining) checkWritable(ctx context.Context, o client.Object) {
 	nothing := client.RawPatch(types.MergePatchType, []byte("{}"))
 	if err := j.reader.Patch(ctx, o, nothing, client.DryRunAll); client.IgnoreNotFound(err) != nil {
-		j.refuse("the command could not change %s: %v", o.GetName(), err)
+		j.refuse("the command will not be able to patch %s: %v", o.GetName(), err)
 	}
 }
 
@@ -64,16 +64,16 @@ func (j *joining) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet)
 	j.checkWritable(ctx, set.DeepCopy())
 	j.checkOwner(ctx, set)
 	if p := set.Spec.PersistentVolumeClaimRetentionPolicy; p != nil && p.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType {
-		j.refuse(`the old volumes have to stay when their members stop: run kubectl patch statefulset %s -n %s -p `+
+		j.refuse(`scaling down would delete the old PVCs: run kubectl patch statefulset %s -n %s -p `+
 			`'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}'`, set.Name, set.Namespace)
 	}
 	if known := max(len(j.old.list.Members), len(j.record.Members)); int(ptr.Deref(set.Spec.Replicas, 1)) > known {
-		j.refuse(`the StatefulSet has more replicas than etcd had members: only if "etcdctl member list" shows none of its last Pods, run `+
+		j.refuse(`the StatefulSet has more replicas than etcd had members: check that "etcdctl member list" shows no extra Pod, then run `+
 			`"kubectl scale statefulset %s -n %s --replicas=%d"`, set.Name, set.Namespace, known)
 	}
 }
 
-// checkOwner refuses an object that something else would start again. Other operators also remove members that they do not know.
+// checkOwner refuses a workload that a controller or GitOps tool would restart. Other operators also remove unknown members.
 func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 	if tool := gitOpsTool(o); tool != "" && !j.force {
 		j.refuse(`%s would start the old members again: suspend it with "flux suspend" or "argocd app set APP --sync-policy none", and `+
@@ -84,7 +84,7 @@ func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 		return
 	}
 	if slices.Contains([]string{"v1", "apps/v1", v1alpha2.GroupVersion.String()}, ref.APIVersion) {
-		j.refuse("%s %s would start its Pod again: name a StatefulSet or an EtcdCluster as the source, or endpoints", ref.Kind, ref.Name)
+		j.refuse("%s %s would recreate its Pod: use a StatefulSet, an EtcdCluster or endpoints as the source", ref.Kind, ref.Name)
 		return
 	}
 	owner := &unstructured.Unstructured{Object: map[string]any{"apiVersion": ref.APIVersion, "kind": ref.Kind}}
@@ -110,9 +110,10 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 		return err
 	}
 	release, err := j.reader.readRelease(ctx, key)
-	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source) // the annotation alone proves nothing there
+	// Tenants can forge the annotation, so a release in another namespace must itself list the StatefulSet.
+	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source)
 	if errors.Is(err, errNoRelease) || apierrors.IsForbidden(err) || isForeign {
-		const advice = "no Secret records the Helm release %s, or you may not read it, so it cannot be locked: turn off its pre-upgrade Job, " +
+		const advice = "cannot lock the Helm release %s: its Secret is missing, or you may not read it; disable its pre-upgrade Job, " +
 			"and give its Services the annotation helm.sh/resource-policy=keep in the chart"
 		if j.force {
 			j.note(advice, key)
@@ -131,7 +132,8 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 	return nil
 }
 
-// checkLock says what the lock on a release does, and refuses one that it would not hold.
+// checkLock adds a note about the effect of the Helm lock (see join_lock.go), or an obstacle if the release needs a lock and cannot get
+// one.
 func (j *joining) checkLock(release *helmRelease) {
 	name := j.record.Release.Name
 	if release.isPending() && !j.force {
@@ -142,29 +144,29 @@ func (j *joining) checkLock(release *helmRelease) {
 	canLock := slices.ContainsFunc(release.documents(), j.isOldService) || strings.Contains(release.Manifest, takenOut)
 	switch {
 	case canLock:
-		j.note("each upgrade of the Helm release %s fails until the move is undone, or the old etcd is removed from it. One that takes "+
-			"ownership, as Flux does, fails only if the operator's chart has protection.enabled", name)
+		j.note("each upgrade of the Helm release %s fails until the migration is undone, or the old etcd is removed from the release. "+
+			"An upgrade that takes ownership, as Flux does, fails only if the operator's chart has protection.enabled", name)
 	case release.removesMembers():
 		j.refuse(`the next upgrade of the release would remove the new members: %s, which may restart the old ones`,
 			j.upgradeAdvice(chartValue{release.valuePath(j.record.Source, "preUpgradeJob.enabled"), false}))
 	default:
-		j.note("do not upgrade or roll back the Helm release %s during the move", name)
+		j.note("do not upgrade or roll back the Helm release %s during the migration", name)
 	}
 }
 
-// checkStopHook refuses members of the Bitnami chart before version 11 that leave etcd when they stop. They return with the member list
-// of their chart, which etcd rejects while it has a new member.
+// checkStopHook refuses Bitnami members (chart before version 11) whose preStop hook removes them from etcd. They rejoin with the chart's
+// static member list, which etcd rejects once it has a new member.
 func (j *joining) checkStopHook() {
 	hooks := j.old.first().container.Lifecycle
 	if hooks == nil || hooks.PreStop == nil || hooks.PreStop.Exec == nil ||
 		!strings.Contains(strings.Join(hooks.PreStop.Exec.Command, " "), "etcd/prestop.sh") {
 		return
 	}
-	const danger = "an old member that restarts during the move would not come back, because its preStop hook removes it from etcd"
+	const danger = "an old member that restarts during the migration would not come back, because its preStop hook removes it from etcd"
 	const cost = "which restarts the members one at a time. Writes may pause if the restarts are less than 30 s apart"
 	switch release := j.old.release; {
 	case j.force:
-		j.note("%s: drain no node, and finish soon", danger)
+		j.note("%s: do not drain nodes, and finish soon", danger)
 	case release == nil:
 		j.refuse("%s: remove that hook, %s. Or add --force, and finish soon", danger, cost)
 	default:
@@ -173,7 +175,7 @@ func (j *joining) checkStopHook() {
 	}
 }
 
-// checkOwnSource refuses an old EtcdCluster that the operator is busy with, or that another join has taken.
+// checkOwnSource refuses an old EtcdCluster that the operator is busy with, or that another join is using.
 func (j *joining) checkOwnSource(ctx context.Context) {
 	c := j.old.cluster
 	if c == nil {
@@ -181,16 +183,16 @@ func (j *joining) checkOwnSource(ctx context.Context) {
 	}
 	j.checkWritable(ctx, c.DeepCopy())
 	if isHeld(c) || c.Spec.Join != nil || !meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady) {
-		j.refuse(`the old EtcdCluster is not ready, or is part of another move: see "kubectl etcd explain %s -n %s"`, c.Name, c.Namespace)
+		j.refuse(`the old EtcdCluster is not ready, or is part of another migration: see "kubectl etcd explain %s -n %s"`, c.Name, c.Namespace)
 	}
 }
 
-// checkSameMembers fails if etcd has an old member that the record lacks. It would never stop. And a member with a new peer URL would
-// seem removed, and be stopped without permission.
+// checkSameMembers fails if etcd has an old member that is not in the record, because the command would never stop it. That also catches
+// a changed peer URL: the recorded member would look removed, and be stopped before the operator allows it.
 func (j *joining) checkSameMembers() error {
 	for _, status := range resource.ListedExternalMembers(j.cluster) {
 		if !slices.ContainsFunc(j.record.Members, func(m retiree) bool { return m.is(status) }) {
-			return fmt.Errorf("etcd had no member at %s when the join began: go back with %s, and begin again", status.PeerURL,
+			return fmt.Errorf("etcd had no member at %s when the join began: roll back with %s, and begin again", status.PeerURL,
 				j.commandWith("--undo"))
 		}
 	}
@@ -226,12 +228,13 @@ func (j *joining) recheckGuards(ctx context.Context) (err error) {
 func (j *joining) checkOldServe() {
 	for _, m := range resource.ListedExternalMembers(j.cluster) {
 		if !m.Healthy {
-			j.refuse(`the old member %s does not serve: start it again, or go back with %s`, m.Name, j.commandWith("--undo"))
+			j.refuse(`the old member %s is unhealthy: restart it, or roll back with %s`, m.Name, j.commandWith("--undo"))
 		}
 	}
 }
 
-// checkQuorum fails while etcd has no quorum. Neither way is open then, and the new members may have the only copy of the data.
+// checkQuorum fails while etcd has no quorum. Neither --finish nor --undo works then, and the new members may have the only copy of the
+// data.
 func (j *joining) checkQuorum() error {
 	if j.cluster.Status.QuorumLoss == nil {
 		return nil

@@ -117,7 +117,7 @@ func TestHelmIsLockedOutUntilTheJoinIsUndone(t *testing.T) {
 }
 
 func TestServiceThatHelmTakesBackIsMovedAgainBeforeTheNextStop(t *testing.T) {
-	for _, at := range []string{"stop and remove one", "stopping etcd-2", "stopping etcd-0", "take the old Services out"} {
+	for _, at := range []string{"stop and remove the old", "stopping etcd-2", "stopping etcd-0", "detach the old Services from their Helm"} {
 		inBubble(t, at, func(t *testing.T) {
 			w := newJoinWorld(t, withoutDNSWait)
 			w.must(w.run("begin"))
@@ -142,7 +142,7 @@ func TestNoOldMemberStopsWhileTheOldServiceHasNoEndpoints(t *testing.T) {
 		w := newJoinWorld(t)
 		w.must(w.run("begin"))
 		w.lacksEndpoints = true
-		expectText(t, w.run("finish"), "no ready new member is behind Service etcd")
+		expectText(t, w.run("finish"), "Service etcd routes to no ready new member")
 		expectEqual(t, "replicas", w.oldReplicas(), 3)
 		w.takeServiceBack()
 		w.must(w.run("undo"))
@@ -188,7 +188,7 @@ func TestReleaseThatHoldsMoreIsNeverUninstalled(t *testing.T) {
 		"--set etcd.enabled=false --set externalEtcd.enabled=true --set 'externalEtcd.endpoints={" + address + "}'": asSubchart(
 			`{"enabled": false, "endpoints": ["localhost:2379"]}`),
 		"existingSecret: main-root-credentials\n      host:\n      - http://" + address: asSubchart(`{"host": ["http://etcd.host:2379"]}`),
-		"Add those that give the application the address " + address:                    asSubchart(`{"servers": []}`),
+		"Also add values that point the application to " + address:                      asSubchart(`{"servers": []}`),
 		"Remove etcd from its chart": func(s *scene) {
 			s.manifest = storedManifest + "---\nkind: Deployment\nmetadata: {name: shop}\n"
 		},

@@ -16,18 +16,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// An upgrade of the old release would start stopped members, take the Services back, and run a Job that removes the new members. This
-// file keeps it out in two ways, neither of which touches a Pod:
+// A Helm upgrade of the old release would restart stopped members, revert the Services, and run a Job that removes the new members.
+// This file locks the release in two ways, neither of which touches a Pod:
 //
-//  1. The Services leave the release. Helm then finds objects that it does not own, and refuses before any hook runs.
-//  2. Services and StatefulSet get a label. With it, the chart's admission policy also refuses an upgrade that takes ownership.
+//  1. The Services are removed from the release. Helm then finds objects that it does not own, and fails before any hook runs.
+//  2. The Services and the StatefulSet get a label. The operator's admission policy then also rejects an upgrade that takes ownership.
 //
-// The objects themselves say what to put back, so the lock can be opened after the EtcdCluster is gone.
+// Annotations on the Services record what to restore, so unlocking works even after the EtcdCluster is gone.
 
-// Annotations of an old Service while the join is open.
+// Annotations of an old Service while the join is in progress.
 const (
 	annotationLockedFor     = "etcd-operator.cozystack.io/locked-for"     // the new cluster, as NAMESPACE/CLUSTER
-	annotationLockedRelease = "etcd-operator.cozystack.io/locked-release" // has the value of helmReleaseName, in its place
+	annotationLockedRelease = "etcd-operator.cozystack.io/locked-release" // saves the removed annotation helmReleaseName
 	annotationLabelBefore   = "etcd-operator.cozystack.io/label-before"   // the label of an earlier join, whose cluster is now the source
 )
 
@@ -142,7 +142,7 @@ func (j *joining) lockedBy(locked []corev1.Service) string {
 
 func (j *joining) unlabelStatefulSets(ctx context.Context, namespace, uid string) error {
 	if j.cluster.UID != "" && j.record.Source.Kind != kindStatefulSet {
-		return nil // the user may lack the right to list them
+		return nil // the user may lack the permission to list them
 	}
 	var sets appsv1.StatefulSetList
 	if err := j.reader.List(ctx, &sets, client.InNamespace(namespace), client.MatchingLabels{v1alpha2.LabelJoinedInto: uid}); err != nil {
@@ -156,7 +156,7 @@ func (j *joining) unlabelStatefulSets(ctx context.Context, namespace, uid string
 	return nil
 }
 
-// unlockService changes the Service last, because only it knows the release.
+// unlockService patches the Service last, because a retry needs its annotation to find the release.
 func (j *joining) unlockService(ctx context.Context, service *corev1.Service) error {
 	release := service.Annotations[annotationLockedRelease]
 	if release != "" {
@@ -192,7 +192,7 @@ func dropLockAnnotations(o *corev1.Service) {
 	delete(o.Annotations, annotationLabelBefore)
 }
 
-// undoWithoutCluster is --undo after a person has deleted the new EtcdCluster.
+// undoWithoutCluster is --undo after a user has deleted the new EtcdCluster.
 func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err error) {
 	if len(args) > 0 {
 		if j.record.Source, err = j.parseSource(args); err != nil {
@@ -204,19 +204,19 @@ func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err er
 		return err
 	}
 	if len(locked) == 0 {
-		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s does not exist, and nothing in namespace %s is locked for it. If its source was in "+
-			"another one, name the source. After a complete move, the old Services stay protected until you remove their label %s.\n",
+		_, err := fmt.Fprintf(j.Out, "EtcdCluster %s does not exist, and nothing in namespace %s is locked for it. If its source was in another "+
+			"namespace, specify SOURCE. After a complete migration, the old Services stay protected until you remove their label %s.\n",
 			j.to, j.lockedNamespace(), v1alpha2.LabelJoinedInto)
 		return err
 	}
 	for i := range locked {
 		spec := locked[i].Spec
 		if spec.ExternalName != "" || spec.Selector[v1alpha2.LabelClusterUID] == cmp.Or(j.lockedBy(locked), "unknown") {
-			return fmt.Errorf("the Service %s leads to the deleted cluster, which had the record of it: remove its label %s, give it its "+
+			return fmt.Errorf("the Service %s still routes to the deleted cluster, which held its original spec: remove its label %s, restore its "+
 				"former selector and type, and run the command again", locked[i].Name, v1alpha2.LabelJoinedInto)
 		}
 	}
-	return j.perform(ctx, j.unlockStep(locked), fmt.Sprintf(`The EtcdCluster was gone, so its learner may be left: find it with "etcdctl `+
+	return j.perform(ctx, j.unlockStep(locked), fmt.Sprintf(`The EtcdCluster was deleted, but its learner may remain: find it with "etcdctl `+
 		`member list", remove it, and then run "kubectl delete pvc -n %s -l %s=%s".`,
 		j.cluster.Namespace, v1alpha2.LabelClusterUID, printable.ShellWord(j.lockedBy(locked))))
 }

@@ -10,10 +10,14 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Lifetimes of signed tokens: the default of etcd, and the limits of auth.signedTokens.
-const defaultLifetime, leastLifetime, mostLifetime = 5 * time.Minute, 10 * time.Second, 87600 * time.Hour
+// JWT lifetimes: etcd's default, and the limits of auth.signedTokens.
+const (
+	defaultLifetime = 5 * time.Minute
+	leastLifetime   = 10 * time.Second
+	mostLifetime    = 87600 * time.Hour
+)
 
-// signedTokens returns the counterpart of the flag --auth-token, or nil if that does not ask for JWT.
+// signedTokens translates the flag --auth-token to auth.signedTokens. It returns nil unless the flag selects JWT.
 func (s *settings) signedTokens() *v1alpha2.SignedTokens {
 	parts := strings.Split(s.flags["auth-token"], ",")
 	if parts[0] != "jwt" {
@@ -29,27 +33,27 @@ func (s *settings) signedTokens() *v1alpha2.SignedTokens {
 	return &v1alpha2.SignedTokens{Lifetime: &metav1.Duration{Duration: lifetime}}
 }
 
-// keepSignedTokens lets logins outlast restarts, if they did so with the old members.
+// keepSignedTokens enables JWT if the old members use it, so that tokens still survive member restarts.
 func (j *joining) keepSignedTokens(spec *v1alpha2.EtcdClusterSpec) {
 	if auth := spec.Auth; auth != nil && auth.Enabled && auth.SignedTokens == nil {
 		auth.SignedTokens = j.old.first().signedTokens()
 	}
 }
 
-// noteLogins says what clients with a password notice. Where root has only a certificate, the others are taken to have one too.
+// noteLogins warns that clients with a password must re-authenticate. If root uses only a certificate, all clients are assumed to.
 func (j *joining) noteLogins() {
-	const byThemselves = "etcd's Go client and etcdctl do so by themselves. Others, such as APISIX, get \"invalid auth token\" until they do"
+	const whichClients = "etcd's Go client and etcdctl do so automatically. Others, such as APISIX, get \"invalid auth token\" until they do"
 	switch auth := j.cluster.Spec.Auth; {
 	case auth == nil, auth.RootCredentialsSecretRef == nil:
 	case auth.SignedTokens != nil:
-		j.note("clients with a password have to log in again during --finish, because the new members sign tokens with another key. %s",
-			byThemselves)
+		j.note("clients with a password must re-authenticate during --finish, because the new members sign tokens with another key. %s",
+			whichClients)
 	default:
-		j.note("clients with a password have to log in again when they reach a new member. %s", byThemselves)
+		j.note("clients with a password must re-authenticate when they reach a new member. %s", whichClients)
 	}
 }
 
-// withoutTokenFlag removes --auth-token from the settings that the new members lack: they have both kinds of tokens.
+// withoutTokenFlag removes --auth-token from the flags that are not carried over: new members support both simple tokens and JWT.
 func withoutTokenFlag(lost []string) []string {
 	return slices.DeleteFunc(lost, func(flag string) bool { return flag == "--auth-token" })
 }

@@ -28,15 +28,15 @@ import (
 // party is a group of Pods, as NetworkPolicies see it.
 type party struct {
 	name, namespace string
-	labels          map[string]string // all that the Pods have
-	selector        map[string]string // those that a new policy uses
+	labels          map[string]string // all labels of the Pods
+	selector        map[string]string // the labels by which a suggested policy selects them
 	ports           []corev1.ContainerPort
 
 	namespaceLabels map[string]string
 	policies        []networkingv1.NetworkPolicy // of its namespace
 }
 
-// checkNetwork checks that the operator may connect to the old members, and that no NetworkPolicy separates the two sides.
+// checkNetwork checks that the operator may connect to the old members, and that no NetworkPolicy separates old and new members.
 func (j *joining) checkNetwork(ctx context.Context) error {
 	operator := j.findOperator(ctx)
 	host, _ := splitURL(j.old.target.Endpoint)
@@ -56,18 +56,20 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 		return err
 	}
 	if j.cluster.Spec.NetworkPolicy != nil {
-		fresh.policies = nil // the policy of the operator admits the old members
+		fresh.policies = nil // the operator's own NetworkPolicy admits the old members
 	}
 	oldPort := s.port("listen-peer-urls", resource.PeerPort)
-	missing := old.admit(networkingv1.PolicyTypeIngress, fresh, oldPort) + fresh.admit(networkingv1.PolicyTypeEgress, old, oldPort) +
-		fresh.admit(networkingv1.PolicyTypeIngress, old, resource.PeerPort) + old.admit(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
+	missing := old.admit(networkingv1.PolicyTypeIngress, fresh, oldPort)
+	missing += fresh.admit(networkingv1.PolicyTypeEgress, old, oldPort)
+	missing += fresh.admit(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
+	missing += old.admit(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
 	if operator != nil {
 		from := &party{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
 		from.readNamespace(ctx, j.reader)
 		missing += old.admit(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
 	}
 	if missing != "" {
-		const advice = "NetworkPolicies separate the two sides: apply these with kubectl, and delete them after the move\n"
+		const advice = "NetworkPolicies block the join: apply these policies with kubectl, and delete them after the migration\n"
 		j.obstacles = append(j.obstacles, advice+missing) // refuse would put the manifests on one line
 	}
 	if len(old.policies)+len(fresh.policies) > 0 {
@@ -77,27 +79,28 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 	return j.checkClients(ctx, old, fresh)
 }
 
-// checkClients refuses policies that let a Pod beside the old members reach only them. Its open connections would hide that until the last
-// old member stops.
+// checkClients refuses NetworkPolicies that let a Pod in the source namespace reach the old members, but not the new ones. The Pod's
+// open connections would hide the problem until the last old member stops.
 func (j *joining) checkClients(ctx context.Context, old, fresh *party) error {
 	var pods corev1.PodList
 	if err := j.reader.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
 	oldPort := j.old.first().port("listen-client-urls", resource.ClientPort)
-	var shutOut []string
+	var blocked []string
 	for _, pod := range pods.Items {
 		if hasEnded(&pod) || j.old.has(&pod) || pod.Labels[v1alpha2.LabelCluster] != "" {
 			continue
 		}
-		from := *old // of the same namespace
-		if from.labels = pod.Labels; from.reaches(old, oldPort) && !from.reaches(fresh, resource.ClientPort) {
-			shutOut = append(shutOut, pod.Name)
+		from := *old // same namespace and policies
+		from.labels = pod.Labels
+		if from.reaches(old, oldPort) && !from.reaches(fresh, resource.ClientPort) {
+			blocked = append(blocked, pod.Name)
 		}
 	}
-	if len(shutOut) > 0 {
+	if len(blocked) > 0 {
 		j.refuse("NetworkPolicies let these Pods reach only the old members: %s; also allow port %d of Pods with the label %s in namespace %s",
-			strings.Join(shutOut, ", "), resource.ClientPort, labels.Set(fresh.selector), fresh.namespace)
+			strings.Join(blocked, ", "), resource.ClientPort, labels.Set(fresh.selector), fresh.namespace)
 	}
 	return nil
 }
@@ -111,7 +114,7 @@ var operatorLabels = map[string]string{"app.kubernetes.io/name": "etcd-operator"
 // findOperator returns a Pod of this operator. It returns nil if the user sees none, or several installations.
 func (j *joining) findOperator(ctx context.Context) *corev1.Pod {
 	var pods corev1.PodList
-	_ = j.reader.List(ctx, &pods, client.MatchingLabels(operatorLabels)) // tenants may not
+	_ = j.reader.List(ctx, &pods, client.MatchingLabels(operatorLabels)) // tenants may lack the permission
 	own := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
 		isOwn := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have the same label
 		return !kube.IsReady(&pod) || !slices.ContainsFunc(pod.Spec.Containers[0].Env, isOwn)
@@ -139,21 +142,24 @@ func operatorFlag(operator *corev1.Pod, name string) string {
 	return strings.Join(values, ",")
 }
 
-// checkConsent tells early what the operator will refuse: old members outside the namespace, without an administrator's consent.
+// checkConsent checks the operator's egress allowlist (join.allow) in advance. It must cover old members outside the namespace.
 func (j *joining) checkConsent(operator *corev1.Pod) {
 	for i, endpoint := range j.old.endpoints {
 		host, _ := splitURL(endpoint)
 		pod, _ := podOfHost(host)
 		namespace := pod.Namespace
 		if len(j.old.pods) > 0 {
-			if host, namespace = j.old.pods[i].Status.PodIP, j.record.Source.Namespace; j.old.pods[i].Spec.HostNetwork {
+			host = j.old.pods[i].Status.PodIP
+			namespace = j.record.Source.Namespace
+			if j.old.pods[i].Spec.HostNetwork {
 				namespace = ""
 			}
 		}
-		const advice = "the operator needs an administrator's consent to reach the old members: the chart value join.allow has to list %s=%s"
+		const advice = "the operator needs permission to reach the old members: " +
+			"an administrator must set the chart value join.allow to include %s=%s"
 		switch {
 		case isLocal(host):
-			j.refuse("the operator cannot reach %s: name the address of the machine", endpoint)
+			j.refuse("the operator cannot reach %s: use the machine's network address", endpoint)
 		case namespace == j.cluster.Namespace, j.hasConsent(operatorFlag(operator, "join-allow"), namespace, host):
 		case operator == nil:
 			j.note(advice, j.cluster.Namespace, cmp.Or(namespace, "CIDR"))
@@ -163,14 +169,16 @@ func (j *joining) checkConsent(operator *corev1.Pod) {
 	}
 }
 
-// hasConsent lets any range count for a DNS name, which may have another address for the operator than on this machine.
+// hasConsent reports whether the allowlist covers a host. Any CIDR matches a DNS name, because the operator may resolve the name
+// differently than this machine.
 func (j *joining) hasConsent(entries, namespace, host string) bool {
 	address, notIP := netip.ParseAddr(host)
 	return slices.ContainsFunc(strings.Split(entries, ","), func(entry string) bool {
 		who, target, _ := strings.Cut(strings.TrimSpace(entry), "=")
 		addresses, notRange := netip.ParsePrefix(target)
-		return (who == "*" || who == j.cluster.Namespace) &&
-			(target == namespace || notRange == nil && (notIP != nil || addresses.Contains(address)))
+		appliesHere := who == "*" || who == j.cluster.Namespace
+		inRange := notRange == nil && (notIP != nil || addresses.Contains(address))
+		return appliesHere && (target == namespace || inRange)
 	})
 }
 
@@ -186,7 +194,7 @@ func commonLabels(pods []corev1.Pod) map[string]string {
 
 func (p *party) readNamespace(ctx context.Context, r reader) {
 	var namespace corev1.Namespace
-	_ = r.get(ctx, "", p.namespace, &namespace) // without the right to read it, only its name is known
+	_ = r.get(ctx, "", p.namespace, &namespace) // without the permission to read it, only its name is known
 	p.namespaceLabels = merged(namespace.Labels, map[string]string{corev1.LabelMetadataName: p.namespace})
 }
 
@@ -211,7 +219,8 @@ func (p *party) admit(direction networkingv1.PolicyType, other *party, port int3
 	field := map[networkingv1.PolicyType]string{networkingv1.PolicyTypeIngress: "from", networkingv1.PolicyTypeEgress: "to"}
 	for _, policy := range p.policies {
 		if matches(&policy.Spec.PodSelector, p.labels) && slices.Contains(policy.Spec.PolicyTypes, direction) {
-			if isolated = true; p.allows(policy.Spec, direction, other, port) {
+			isolated = true
+			if p.allows(policy.Spec, direction, other, port) {
 				return ""
 			}
 		}
@@ -255,7 +264,7 @@ func (p *party) allows(policy networkingv1.NetworkPolicySpec, direction networki
 	})
 }
 
-// isAmong reports whether a rule of a policy in this namespace names p. Ranges do not count, because not all networks apply them to Pods.
+// isAmong reports whether the peers of a rule in this namespace select p. ipBlock does not count: not every CNI applies it to Pods.
 func (p *party) isAmong(peers []networkingv1.NetworkPolicyPeer, namespace string) bool {
 	return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networkingv1.NetworkPolicyPeer) bool {
 		return peer.IPBlock == nil && (peer.NamespaceSelector != nil || namespace == p.namespace) &&

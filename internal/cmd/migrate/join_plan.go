@@ -37,7 +37,7 @@ type oldEtcd struct {
 	release        *helmRelease // nil unless Helm has installed the source
 }
 
-// first returns the settings of one member. They are empty for machines.
+// first returns the settings of one member. They are empty for members outside Kubernetes.
 func (o *oldEtcd) first() *settings {
 	if len(o.settings) == 0 {
 		return &settings{pod: &corev1.Pod{}, container: &corev1.Container{}}
@@ -45,7 +45,7 @@ func (o *oldEtcd) first() *settings {
 	return o.settings[0]
 }
 
-// reachOld connects to an old member. It also knows the Pods that have no DNS name.
+// reachOld connects to an old member. It also reaches Pods that have no DNS name.
 func (j *joining) reachOld(ctx context.Context, address string) (net.Conn, error) {
 	_, port, _ := net.SplitHostPort(address)
 	for _, s := range j.old.settings {
@@ -73,7 +73,8 @@ func (j *joining) inspect(ctx context.Context) error {
 		j.checkRoot(ctx, j.reader, j.old.target)
 		j.noteLogins()
 	}
-	j.record.OldSecrets, j.record.NewSecrets = j.old.first().secrets, slices.Sorted(maps.Keys(j.secrets))
+	j.record.OldSecrets = j.old.first().secrets
+	j.record.NewSecrets = slices.Sorted(maps.Keys(j.secrets))
 	return nil
 }
 
@@ -99,22 +100,24 @@ func (j *joining) readPods(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		j.old.settings, j.old.endpoints = append(j.old.settings, s), append(j.old.endpoints, s.endpoint())
+		j.old.settings = append(j.old.settings, s)
+		j.old.endpoints = append(j.old.endpoints, s.endpoint())
 	}
 	return nil
 }
 
-// readAccess completes the flags for access with what the old members have.
+// readAccess builds the target for the old etcd. Credentials that the flags do not give come from the old members' Secrets.
 func (j *joining) readAccess(ctx context.Context) (err error) {
 	target := &j.old.target
 	if *target, err = j.access.target(); err != nil {
 		return err
 	}
-	password, err := j.findPassword(ctx) // also with --user, so that its Secret outlasts the release
+	password, err := j.findPassword(ctx) // even with --user: reading adds the Secret to those that outlive the Helm release
 	if err != nil {
 		return fmt.Errorf("read the password of root: %w", err)
 	}
-	if target.Endpoint = j.old.endpoints[0]; target.Username == "" && password != "" {
+	target.Endpoint = j.old.endpoints[0]
+	if target.Username == "" && password != "" {
 		target.Username = etcd.Root
 		target.Password = etcd.NewSecret(password)
 	}
@@ -145,7 +148,7 @@ func (j *joining) askMembers(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("ask %s: %w", old.target.Endpoint, explainFailure(err))
+		return fmt.Errorf("query %s: %w", old.target.Endpoint, explainFailure(err))
 	}
 	for _, endpoint := range old.endpoints {
 		if err := j.askMember(ctx, endpoint); err != nil {
@@ -170,10 +173,10 @@ func (j *joining) askMember(ctx context.Context, endpoint string) error {
 	return j.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) error {
 		status, err := member.Status(ctx)
 		if err != nil {
-			return fmt.Errorf("ask %s: %w", endpoint, explainFailure(err))
+			return fmt.Errorf("query %s: %w", endpoint, explainFailure(err))
 		}
 		if j.old.hasAnswered(status.MemberID) {
-			j.refuse("%s answers for the same member as another endpoint: name each member once, by an address of its own", endpoint)
+			j.refuse("%s reaches the same member as another endpoint: list each member once, by its own address", endpoint)
 		}
 		status.DBSizeQuota = j.reader.quotaOf(ctx, target, status)
 		j.old.answers = append(j.old.answers, status)
@@ -190,19 +193,19 @@ func (j *joining) checkMembers() {
 	old := &j.old
 	for _, m := range old.list.Members {
 		switch {
-		case old.isInOtherJoin: // the unknown members are its healthy new ones
+		case old.isInOtherJoin: // the unknown members are the other join's new members
 		case m.Learner:
-			j.refuse(`%s is a learner, and etcd allows only one: turn off a spare, or wait until it votes. If nothing runs it, run `+
+			j.refuse(`%s is a learner, and etcd allows only one: disable the spare, or wait for its promotion. If it is abandoned, run `+
 				`"etcdctl member remove %x"`, cmp.Or(m.Name, m.PeerURLs[0]), m.ID)
 		case !old.hasAnswered(m.ID):
-			j.refuse(`etcd lists the member %s, which the source lacks: start it, or run "etcdctl member remove %x"`, m.PeerURLs[0], m.ID)
+			j.refuse(`etcd lists the member %s, which is not in the source: start it, or run "etcdctl member remove %x"`, m.PeerURLs[0], m.ID)
 		}
 		j.checkPeerURL(m)
 	}
 	for i, status := range old.answers {
 		at := slices.IndexFunc(old.list.Members, func(m etcd.Member) bool { return m.ID == status.MemberID })
 		if at < 0 || status.ClusterID != old.list.ClusterID {
-			j.refuse("%s belongs to another etcd than %s: find out which one has your data", old.endpoints[i], old.endpoints[0])
+			j.refuse("%s belongs to a different etcd cluster than %s: find out which one has your data", old.endpoints[i], old.endpoints[0])
 			continue
 		}
 		if len(status.Alarms) > 0 {
@@ -216,7 +219,7 @@ func (j *joining) checkMembers() {
 		j.record.Members = append(j.record.Members, m)
 	}
 	if len(old.answers) == 1 {
-		j.note("during --finish, etcd has two voters for some time, and needs both")
+		j.note("during --finish, etcd briefly has two voters, so the failure of either loses the quorum")
 	}
 }
 
@@ -225,11 +228,11 @@ func (j *joining) checkPeerURL(m etcd.Member) {
 	host, _ := splitURL(m.PeerURLs[0])
 	isShort := strings.Count(host, ".") < 2 && net.ParseIP(host) == nil && j.changesNamespace()
 	if isLocal(host) || isShort {
-		j.refuse(`new members cannot reach %s at %s: run "etcdctl member update %x --peer-urls=URL" with its full name`,
+		j.refuse(`new members cannot reach %s at %s: run "etcdctl member update %x --peer-urls=URL" with its fully qualified name`,
 			m.Name, m.PeerURLs[0], m.ID)
 	}
 	if resource.IsSecure(m.PeerURLs[0]) != j.old.hasPeerTLS() {
-		j.refuse("only some old members use TLS among each other: complete that change first")
+		j.refuse("only some old members use peer TLS: complete that change first")
 	}
 }
 
@@ -242,7 +245,7 @@ func (j *joining) changesNamespace() bool {
 	return j.record.Source.Kind != kindMachines && j.record.Source.Namespace != j.cluster.Namespace
 }
 
-// quota returns the highest quota of the old members. A new member with a lower one could stop the writes of all.
+// quota returns the highest quota of the old members. A new member with a lower one could raise NOSPACE for the whole cluster.
 func (o *oldEtcd) quota() (highest int64) {
 	options, _ := o.first().options()
 	for _, status := range o.answers {
@@ -256,13 +259,13 @@ func (j *joining) draftCluster(ctx context.Context) error {
 	if err := j.inheritSpec(ctx); err != nil {
 		return err
 	}
-	spec.Replicas = new(int32(max(len(old.list.Members), 3) | 1))
+	spec.Replicas = new(int32(max(len(old.list.Members), 3) | 1)) // odd, and at least 3
 	spec.Version = old.answers[0].Version
 	if versionWithoutProbes.MatchString(spec.Version) {
 		spec.Version = upload.VersionFor(spec.Version)
 	}
 	if _, port := splitURL(old.target.Endpoint); port != resource.ClientPort && len(old.pods) > 0 {
-		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: port} // the old names of Pods will lead to this Service
+		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: port} // the old Pod DNS names will resolve to this Service
 	}
 	oldSize := spec.Storage.Size
 	j.setQuota(old.quota())
@@ -282,7 +285,7 @@ func (j *joining) draftCluster(ctx context.Context) error {
 	return err
 }
 
-// inheritSpec takes the settings of the old members. It takes no labels, because the old Services would then select the new Pods.
+// inheritSpec copies the old members' configuration. It copies no labels, because the old Services would then select the new Pods.
 func (j *joining) inheritSpec(ctx context.Context) error {
 	switch j.record.Source.Kind {
 	case kindMachines:
@@ -305,7 +308,7 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 	if pod.Affinity != nil && pod.Affinity.NodeAffinity != nil {
 		spec.Affinity = &corev1.Affinity{NodeAffinity: pod.Affinity.NodeAffinity}
 	}
-	j.note("the new Pods have the operator's image and labels, and none of the old annotations, sidecars and rules for spreading; " +
+	j.note("the new Pods have the operator's image and labels, and none of the old annotations, sidecars and spread constraints; " +
 		"set up monitoring and backups for them")
 	volume, _ := s.volumeOf(s.flags["data-dir"])
 	if volume.PersistentVolumeClaim == nil {
@@ -331,8 +334,8 @@ func (j *joining) inheritOwnSpec(ctx context.Context) error {
 	if old.Status.VolumeSize != nil && old.Status.VolumeSize.Cmp(spec.Storage.Size) > 0 {
 		spec.Storage.Size = *old.Status.VolumeSize
 	}
-	j.note("the operator does not heal the old members during the move")
-	j.note("schedules, snapshots and the Secrets of applications stay with the old EtcdCluster: create those for the new one")
+	j.note("the operator does not heal the old members during the migration")
+	j.note("schedules, snapshots and application Secrets stay with the old EtcdCluster: recreate them for the new one")
 	if !j.changesNamespace() {
 		return nil
 	}
@@ -352,16 +355,16 @@ func (j *joining) inheritOwnSpec(ctx context.Context) error {
 	return nil
 }
 
-// checkSpec checks what has to be equal on both sides. --file may have changed it.
+// checkSpec checks what has to match between old and new members. --file may have changed it.
 func (j *joining) checkSpec() {
 	spec := &j.cluster.Spec
-	wanted, _ := etcdversion.Parse(spec.Version)
+	desired, _ := etcdversion.Parse(spec.Version)
 	for _, status := range j.old.answers {
 		switch running, _ := etcdversion.Parse(status.Version); {
 		case running.LessMinor(etcdversion.Minors[0].Of):
-			j.refuse(`no member of the operator can join etcd %s: upgrade it to 3.5, or use "etcd-migrate from"`, status.Version)
-		case running.MinorString() != wanted.MinorString():
-			j.refuse("an old member runs etcd %s, and the new ones would run %s: use one minor version, and upgrade later", running, wanted)
+			j.refuse(`the operator cannot join etcd %s: upgrade it to 3.5, or use "etcd-migrate from"`, status.Version)
+		case running.MinorString() != desired.MinorString():
+			j.refuse("an old member runs etcd %s, and the new ones would run %s: use one minor version, and upgrade later", running, desired)
 		}
 		if !plan.FitsQuota(status.DBSize, j.quota()) {
 			j.refuse(`the database nearly fills its quota: run "etcdctl defrag", or raise options.quotaBackendBytes in --file`)
@@ -372,6 +375,6 @@ func (j *joining) checkSpec() {
 	}
 	j.obstacles = append(j.obstacles, spaceWarnings(j.quota(), spec)...)
 	if !j.old.authentication && spec.Auth != nil && spec.Auth.Enabled {
-		j.refuse("the old etcd has authentication off: set auth.enabled after the move")
+		j.refuse("the old etcd has authentication off: set auth.enabled after the migration")
 	}
 }

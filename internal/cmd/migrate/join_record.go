@@ -22,8 +22,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Each user of the new cluster's namespace can edit the record of a join, and the command has more rights than they have. So this file
-// compares the record with the arguments, and with the objects of the source.
+// The join record is an annotation that any user of the new cluster's namespace can edit, while the command usually runs with more RBAC
+// permissions. To avoid a confused deputy, this file validates the record against the arguments and the source's objects.
 
 // annotationJoinedBy on a source in another namespace confirms the record.
 const annotationJoinedBy = "etcd-operator.cozystack.io/joined-by"
@@ -45,8 +45,8 @@ func (j *joining) loadRecord(ctx context.Context, args []string) error {
 		return err
 	}
 	if len(args) == 0 && j.needsNamedSource() {
-		return fmt.Errorf("only an annotation says that EtcdCluster %s joins %s, and the users of its namespace can edit that. "+
-			"If it is right, name the source: %s", j.to, j.record.Source.word(), j.commandFor(j.record.Source.word()+" ", j.mode()))
+		return fmt.Errorf("cannot verify that EtcdCluster %s joins %s: only an annotation says so, which users of its namespace can edit. "+
+			"If it is correct, specify the source: %s", j.to, j.record.Source.word(), j.commandFor(j.record.Source.word()+" ", j.mode()))
 	}
 	return j.findForeignServices(ctx)
 }
@@ -70,15 +70,15 @@ func (j *joining) checkNamed(args []string) error {
 	}
 	source, err := j.parseSource(args)
 	if err == nil && source != j.record.Source {
-		err = fmt.Errorf("EtcdCluster %s joins %s: choose another name in --to", j.to, j.record.Source.word())
+		err = fmt.Errorf("EtcdCluster %s already joins %s: choose another name in --to", j.to, j.record.Source.word())
 	}
 	return err
 }
 
-// needsNamedSource reports whether the command would reach beyond the new cluster's namespace on the word of the record alone.
+// needsNamedSource reports whether the user must give SOURCE, because only the untrusted record points outside the cluster's namespace.
 func (j *joining) needsNamedSource() bool {
 	if j.record.Source.Kind == kindMachines {
-		return j.isUnstarted() && j.mode() == "" // only the beginning connects to them, with the user's credentials
+		return j.isUnstarted() && j.mode() == "" // only the first run connects to the endpoints, with the user's credentials
 	}
 	if j.isConcluded() {
 		return false // only Services with the label of the cluster are changed
@@ -96,7 +96,7 @@ func (j *joining) mode() string {
 	return ""
 }
 
-// objects returns what a source names.
+// objects returns the source's top-level objects: the StatefulSet, the EtcdCluster, or the Pods.
 func (w workload) objects() (all []client.Object) {
 	switch {
 	case w.set != nil:
@@ -110,14 +110,14 @@ func (w workload) objects() (all []client.Object) {
 	return all
 }
 
-// mark has the source too, because a wider selector would also find the marked Pods.
+// mark is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated Pods.
 func (j *joining) mark() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
 
 func (j *joining) isMarked(o client.Object) bool {
 	return o.GetAnnotations()[annotationJoinedBy] == j.mark()
 }
 
-// markSource returns the step after which a source in another namespace confirms the record, or no longer does.
+// markSource returns the step that adds or removes annotationJoinedBy. There is no step for a source in the cluster's own namespace.
 func (j *joining) markSource(does string, marked bool) []step {
 	if !j.changesNamespace() {
 		return nil
@@ -132,7 +132,7 @@ func (j *joining) markSource(does string, marked bool) []step {
 	}
 	return []step{{does, func(ctx context.Context) error {
 		objects := j.old.objects()
-		for _, s := range j.services() { // the Pods that vouch for them now may be gone later
+		for _, s := range j.services() { // the Pods that tie a Service to the source may be gone later
 			objects = append(objects, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)})
 		}
 		for _, o := range objects {
@@ -145,7 +145,7 @@ func (j *joining) markSource(does string, marked bool) []step {
 	}}}
 }
 
-// services returns the recorded Services that belong to the source, with their places in the record.
+// services returns the recorded Services that belong to the source, with their indexes in the record.
 func (j *joining) services() iter.Seq2[int, oldService] {
 	return func(yield func(int, oldService) bool) {
 		for i, s := range j.record.Services {
@@ -156,7 +156,7 @@ func (j *joining) services() iter.Seq2[int, oldService] {
 	}
 }
 
-// findForeignServices finds the recorded Services that lead elsewhere. They are no obstacle, because their owner may have changed them.
+// findForeignServices finds the recorded Services that route elsewhere. They are no obstacle, because their owner may have changed them.
 func (j *joining) findForeignServices(ctx context.Context) error {
 	if j.isConcluded() {
 		return j.findReleasedServices(ctx)
@@ -174,7 +174,7 @@ func (j *joining) findForeignServices(ctx context.Context) error {
 			return err
 		} else if !isOurs {
 			j.foreign = append(j.foreign, s.Name)
-			printNotes(j.Out, fmt.Sprintf("Service %s does not lead to %s, so it stays as it is", s.Name, j.record.Source))
+			printNotes(j.Out, fmt.Sprintf("Service %s does not route to %s, so it is left unchanged", s.Name, j.record.Source))
 		}
 	}
 	return nil
@@ -195,19 +195,21 @@ func (j *joining) belongsToJoin(ctx context.Context, s oldService, service *core
 	return j.hasMovedNames(ctx, s)
 }
 
-// checkForeignServices keeps --finish from leaving clients behind only because nothing is left to compare their Service with.
+// checkForeignServices blocks --finish if a Service may count as foreign only because no old Pod is left to match its selector.
+// Skipping that Service could strand its clients.
 func (j *joining) checkForeignServices() {
 	if len(j.old.pods) > 0 || j.force {
 		return
 	}
 	for _, name := range j.foreign {
-		j.refuse(`no Pod of %s shows that Service %s leads to it. If it does, run "kubectl annotate service %s -n %s %s". Otherwise add --force`,
+		j.refuse(`%s has no Pods, so it is unknown whether Service %s routes to it. `+
+			`If it does, run "kubectl annotate service %s -n %s %s". Otherwise add --force`,
 			j.record.Source, name, printable.ShellWord(name), printable.ShellWord(j.record.Source.Namespace),
 			printable.ShellWord(annotationJoinedBy+"="+j.mark()))
 	}
 }
 
-// leadsToOld also uses the labels that the source gives its Pods, because these may be gone.
+// leadsToOld reports whether a Service selects the old members. It also tries the Pod template's labels, because the Pods may be gone.
 func (j *joining) leadsToOld(service *corev1.Service) bool {
 	var template labels.Set
 	switch w := j.old.workload; {
@@ -228,7 +230,7 @@ func (j *joining) leadsToNew(service *corev1.Service) bool {
 		strings.HasPrefix(service.Spec.ExternalName, clients.Name+"."+clients.Namespace+".svc.")
 }
 
-// hasMovedNames reports whether moveNames has led a name under a Service to the new cluster.
+// hasMovedNames reports whether moveNames has pointed a Pod DNS name of this Service to the new cluster.
 func (j *joining) hasMovedNames(ctx context.Context, s oldService) (bool, error) {
 	slice, clients := j.nameSlice(s), resource.ClientService(j.cluster)
 	for _, o := range []client.Object{slice, clients} {
@@ -253,14 +255,15 @@ func (j *joining) checkRecordedPods(ctx context.Context) error {
 			return err
 		}
 		if err == nil && !j.old.has(pod) && !hasEnded(pod) {
-			return fmt.Errorf("the annotation %s has Pod %s, which is no part of %s: correct the Pod's labels, or go back with %s",
+			return fmt.Errorf("the annotation %s lists Pod %s, which is not part of %s: correct the Pod's labels, or roll back with %s",
 				annotationJoin, m.Pod, source, j.commandWith("--undo"))
 		}
 	}
 	return nil
 }
 
-// dropForeignRelease forgets the recorded release unless it has the source. The StatefulSet may be gone, so the release has to say that.
+// dropForeignRelease forgets the recorded Helm release unless its manifest contains the source. The StatefulSet's annotations cannot be
+// used for that, because it may be gone.
 func (j *joining) dropForeignRelease(ctx context.Context) error {
 	if j.record.Release.Name == "" {
 		return nil

@@ -84,7 +84,7 @@ func TestARepeatedBeginningReadsNoSourceThatOnlyTheRecordNames(t *testing.T) {
 			w.writesLeft = 1
 			expectText(t, w.run("begin"), errKilled.Error())
 			w.source, w.writesLeft = "", 0
-			expectText(t, w.run("begin"), "name the source")
+			expectText(t, w.run("begin"), "specify the source")
 		})
 	}
 }
@@ -129,7 +129,7 @@ func TestANamedSourceGivesAwayOnlyItsOwnServices(t *testing.T) {
 		before := stored(w, "shop", "web", &corev1.Service{})
 		w.must(w.run("finish"))
 		expectEqual(t, "Service web", stored(w, "shop", "web", &corev1.Service{}), before)
-		expectText(t, &w.out, "Service web does not lead to")
+		expectText(t, &w.out, "Service web does not route to")
 		if strings.Contains(fmt.Sprint(w.objects()), "web-moved") {
 			t.Error("Service web has got endpoints")
 		}

@@ -17,28 +17,29 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Others may write the old Services at any time. So the command checks what clients see before each stop and at its end, and --finish
-// does so again after the move.
+// Other tools may overwrite the old Services at any time. So the command checks and repairs the routing before it stops each old member,
+// and at the end. Running --finish after the migration repairs it again.
 
-// ensureServices leads the old Services to the new members, and waits until Kubernetes sends clients to them.
+// ensureServices switches the old Services to the new members, and waits until Kubernetes sends clients to them.
 func (j *joining) ensureServices(ctx context.Context) error {
-	stage, end := j.stage(), j.now().Add(obstaclePatience)
+	stage := j.stage()
+	deadline := j.now().Add(obstaclePatience)
 	return everySecond.Await(ctx, func() (bool, error) {
-		if err := j.refresh(ctx); err != nil || j.stage() != stage { // --undo may have returned the Services
+		if err := j.refresh(ctx); err != nil || j.stage() != stage { // --undo may have restored the Services
 			return false, cmp.Or(err, errOtherRun)
 		}
 		if err := j.moveServices(ctx); err != nil {
 			return false, err
 		}
 		name, err := j.findUnserved(ctx)
-		if err == nil && name != "" && j.now().After(end) {
-			err = fmt.Errorf("no ready new member is behind Service %s: stop the tool that writes it, or repair the members", name)
+		if err == nil && name != "" && j.now().After(deadline) {
+			err = fmt.Errorf("the Service %s routes to no ready new member: stop the tool that overwrites it, or repair the members", name)
 		}
 		return name == "", err
 	})
 }
 
-// findUnserved returns the name of a moved Service that does not lead to ready new members, or an empty string.
+// findUnserved returns the name of a moved Service that does not route to ready new members, or an empty string.
 func (j *joining) findUnserved(ctx context.Context) (string, error) {
 	for i, s := range j.services() {
 		service := &corev1.Service{}
@@ -85,13 +86,13 @@ func (j *joining) hasNewEndpoints(ctx context.Context, service client.ObjectKey)
 	return isServed, err
 }
 
-// isConcluded reports whether --finish has run to its end. The annotations alone prove nothing: users can edit them.
+// isConcluded reports whether --finish has completed. The annotations alone prove nothing: users can edit them.
 func (j *joining) isConcluded() bool {
 	isOver := j.cluster.Spec.Join == nil && resource.HasJoined(j.cluster)
 	return isOver && j.cluster.Annotations[annotationJoin] == ""
 }
 
-// findReleasedServices finds the recorded Services whose label a person has removed, to use them for something else.
+// findReleasedServices finds the recorded Services whose label a user has removed, to use them for something else.
 func (j *joining) findReleasedServices(ctx context.Context) error {
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
@@ -104,42 +105,43 @@ func (j *joining) findReleasedServices(ctx context.Context) error {
 		}
 		j.foreign = append(j.foreign, s.Name)
 		if service.Name != "" && label == "" {
-			printNotes(j.Out, fmt.Sprintf(`Service %s has lost its label, so it stays as it is. To repair it too, first run `+
+			printNotes(j.Out, fmt.Sprintf(`Service %s has lost its label, so it is left unchanged. To repair it too, first run `+
 				`"kubectl label service %[1]s -n %s %s=%s"`, service.Name, service.Namespace, v1alpha2.LabelJoinedInto, j.cluster.UID))
 		}
 	}
 	return nil
 }
 
-// repair is --finish for a cluster without spec.join: after the move, or after a recovery that has ended it.
+// repair is --finish for a cluster without spec.join: after the migration, or after a recovery that has aborted the join.
 func (j *joining) repair(ctx context.Context) error {
 	if err := j.dropForeignRelease(ctx); err != nil {
 		return err
 	}
-	if j.changesNamespace() && j.isConcluded() && !j.isLabelled(j.old.set) { // nothing but the record speaks for the source
+	if j.changesNamespace() && j.isConcluded() && !j.isLabelled(j.old.set) { // only the untrusted record names the source
 		j.record.Release = client.ObjectKey{}
 		j.old = oldEtcd{}
 	}
 	var steps []step
 	if j.record.Source.Kind != kindMachines {
 		steps = []step{
-			{"lead the old Services to the new members", j.ensureServices},
-			{"lead the names of the old Pods to them", j.ensureNames},
-			{"take the old Services out of their release, and away from their owners", j.keepServices},
+			{"switch the old Services to the new members", j.ensureServices},
+			{"point the old Pod DNS names to the new members", j.ensureNames},
+			{"detach the old Services from their Helm release and their owners", j.keepServices},
 		}
 	}
 	if !j.isConcluded() {
 		steps = append(steps, j.markSource("remove the annotation from the source", false)...)
-		steps = append(steps, step{"record the end of the join", j.conclude})
+		steps = append(steps, step{"mark the join as complete", j.conclude})
 	}
-	closing := "The old Services with the label of the cluster lead to its members."
+	closing := "The old Services with the cluster's label route to its members."
 	if j.old.set != nil {
 		closing += "\n" + j.removalAdvice()
 	}
 	return j.perform(ctx, steps, closing)
 }
 
-// ensureNames moves the names of all old members, unless some run again: they may have joined etcd, and need their names to vote.
+// ensureNames redirects the DNS names of all old members. It fails if some are running again: they may have rejoined etcd, and need
+// their names for peer traffic.
 func (j *joining) ensureNames(ctx context.Context) error {
 	if j.old.set != nil {
 		set := &appsv1.StatefulSet{}
@@ -158,18 +160,19 @@ func (j *joining) ensureNames(ctx context.Context) error {
 // all at once could cost the quorum.
 func (j *joining) startedAgain(replicas int32) error {
 	source := j.record.Source
-	return fmt.Errorf(`old members run again: stop one with "kubectl scale statefulset %s -n %s --replicas=%d", and if "etcdctl member `+
-		`list" still shows it, remove it with "etcdctl member remove"`, printable.ShellWord(source.Name), source.Namespace, replicas-1)
+	return fmt.Errorf(`old members are running again: stop one with "kubectl scale statefulset %s -n %s --replicas=%d", `+
+		`and if "etcdctl member list" still shows it, remove it with "etcdctl member remove"`,
+		printable.ShellWord(source.Name), source.Namespace, replicas-1)
 }
 
-// reopen sets spec.join again. A person has removed it during a loss of quorum, and the old members may be back.
+// reopen sets spec.join again. A user has removed it during a loss of quorum, and the old members may be back.
 func (j *joining) reopen(ctx context.Context, args []string) error {
 	if err := j.loadRecord(ctx, args); err != nil {
 		return err
 	}
 	if j.record.Source.Kind != kindMachines && len(j.old.pods) == 0 {
 		return fmt.Errorf(`spec.join was removed, and no old member runs: start them again with their data, or run "kubectl etcd recover %s `+
-			`-n %s --force" and the command that it prints. Then run this one again`, j.cluster.Name, j.cluster.Namespace)
+			`-n %s --force" and the command that it prints. Then rerun this command`, j.cluster.Name, j.cluster.Namespace)
 	}
 	stage, err := j.formerStage(ctx)
 	if err != nil {
@@ -185,13 +188,13 @@ func (j *joining) reopen(ctx context.Context, args []string) error {
 	write := func(ctx context.Context) error {
 		return change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) { o.Spec.Join = cmp.Or(o.Spec.Join, join) })
 	}
-	if err := j.perform(ctx, []step{{"set spec.join again", write}}, "The join is open again."); err != nil || !j.apply {
+	if err := j.perform(ctx, []step{{"set spec.join again", write}}, "The join is resumed."); err != nil || !j.apply {
 		return err
 	}
 	return fmt.Errorf(`run the command again when "kubectl etcd status %s -n %s" shows a quorum`, j.cluster.Name, j.cluster.Namespace)
 }
 
-// formerStage returns the stage of a join whose spec is gone. In doubt it is not Own, in which the operator removes members that are down.
+// formerStage infers the stage after spec.join was removed. In doubt it avoids Own, in which the operator removes members that are down.
 func (j *joining) formerStage(ctx context.Context) (v1alpha2.JoinStage, error) {
 	isVoter := func(m v1alpha2.MemberSummary) bool { return m.Role == v1alpha2.MemberRoleVoter }
 	switch {

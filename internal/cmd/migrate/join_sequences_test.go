@@ -178,7 +178,7 @@ func TestUndoIsRefusedWhileTheLearnerHasTheOnlyCopy(t *testing.T) {
 			o.Status.QuorumLoss = &v1alpha2.QuorumLossStatus{Token: "token"}
 		})
 		w.scaleOld(0)
-		if expectText(t, w.run("finish"), "If the quorum is lost"); strings.Contains(w.out.String(), `go back with "etcd-migrate join`) {
+		if expectText(t, w.run("finish"), "If the quorum is lost"); strings.Contains(w.out.String(), `roll back with "etcd-migrate join`) {
 			t.Error("--finish advises --undo, although no old member is left")
 		}
 		err := w.run("undo")
@@ -214,7 +214,7 @@ func TestAdviceTurnsOffNoSubchartThatAlsoRunsTheApplication(t *testing.T) {
 		s.chart = []byte(`{"metadata": {"version": "2.0.0", "dependencies": [{"name": "gateway", "condition": "gateway.enabled"}]}}`)
 	})
 	if w.must(w.run("plan")); strings.Contains(w.out.String(), "gateway:\n      enabled: false") {
-		_, advice, _ := strings.Cut(w.out.String(), "After the move")
+		_, advice, _ := strings.Cut(w.out.String(), "After the migration")
 		t.Error(advice)
 	}
 }

@@ -28,7 +28,7 @@ type oldService struct {
 	Selector   map[string]string    `json:"selector"`
 	Ports      []corev1.ServicePort `json:"ports,omitempty"`
 	Unready    bool                 `json:"unready,omitempty"`  // publishNotReadyAddresses
-	NewPorts   []corev1.ServicePort `json:"newPorts,omitempty"` // the same ports, leading to new members
+	NewPorts   []corev1.ServicePort `json:"newPorts,omitempty"` // the same ports, with the new members' target ports
 }
 
 func (s oldService) isHeadless() bool { return slices.Contains(s.ClusterIPs, corev1.ClusterIPNone) }
@@ -52,7 +52,7 @@ func (j *joining) findServices(ctx context.Context) error {
 		switch {
 		case !slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return service.selects(pod.Labels) }):
 		case o.Name != j.old.pods[0].Spec.Subdomain && !slices.ContainsFunc(service.NewPorts, leadsToClientPort):
-			j.note("Service %s has no port for clients, and does not move", o.Name)
+			j.note("Service %s has no client port, and is not switched to the new members", o.Name)
 		default:
 			j.record.Services = append(j.record.Services, service)
 			j.checkUnlocked(&o)
@@ -104,26 +104,27 @@ func (j *joining) checkSelector(s oldService, all []corev1.Pod) {
 	}
 	for _, pod := range all {
 		if !j.old.has(&pod) && !hasEnded(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
-			j.refuse("Service %s also selects Pod %s, which is no member: add a label of the old Pods to its selector", s.Name, pod.Name)
+			j.refuse("Service %s also selects Pod %s, which is not a member: add a label of the old Pods to its selector", s.Name, pod.Name)
 		}
 	}
 }
 
 func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
 	if s.isHeadless() {
-		who := "a client that knows only one of them"
+		who := "a client that uses only one of these names"
 		if len(j.old.pods) == 1 {
-			who = "there is only one, so each client that uses it"
+			who = "there is only one name, so each client that uses it"
 		}
-		j.note("the names under Service %s will lead to Service %s; %s pauses for up to %.0f s, and loses shorter leases. "+
-			"Give it a Service with an IP address first", s.Name, resource.ClientServiceName(j.cluster.Name), who, defaultDNSWait.Seconds())
+		j.note("the Pod DNS names of Service %s will resolve to Service %s; %s pauses for up to %.0f s, and loses leases with a shorter TTL. "+
+			"Point such clients to a ClusterIP Service first", s.Name, resource.ClientServiceName(j.cluster.Name), who, defaultDNSWait.Seconds())
 		return
 	}
 	for _, m := range j.old.list.Members {
 		host, _ := splitURL(m.PeerURLs[0])
-		if strings.HasPrefix(s.Name+"."+j.record.Source.Namespace+".svc.", host+".") || slices.Contains(s.ClusterIPs, host) ||
-			strings.HasPrefix(host, s.Name+"."+j.record.Source.Namespace+".svc.") {
-			j.refuse("members reach each other through Service %s, so it cannot move: name endpoints as the source", s.Name)
+		fullName := s.Name + "." + j.record.Source.Namespace + ".svc."
+		namesService := strings.HasPrefix(fullName, host+".") || strings.HasPrefix(host, fullName)
+		if namesService || slices.Contains(s.ClusterIPs, host) {
+			j.refuse("members reach each other through Service %s, so it cannot be switched: use endpoints as the source", s.Name)
 		}
 	}
 	if !j.changesNamespace() {
@@ -132,7 +133,7 @@ func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
 	port := resource.ClientService(j.cluster).Spec.Ports[0].Port
 	if kind != corev1.ServiceTypeClusterIP ||
 		slices.ContainsFunc(s.NewPorts, func(p corev1.ServicePort) bool { return leadsToClientPort(p) && p.Port != port }) {
-		j.refuse("Service %s can lead to another namespace only with the type ClusterIP and the port %d: change it, or stay in namespace %s",
+		j.refuse("Service %s can route to another namespace only with the type ClusterIP and the port %d: change it, or stay in namespace %s",
 			s.Name, port, j.record.Source.Namespace)
 	}
 	j.note("Service %s becomes an ExternalName in the DNS domain %s (--cluster-domain), and its IP address moves to namespace %s",
@@ -144,7 +145,7 @@ func (j *joining) changeService(ctx context.Context, s oldService, edit func(*co
 	return client.IgnoreNotFound(change(ctx, j.reader, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)}, edit))
 }
 
-// moveServices leads new connections to the new members. Headless Services stay, because the old members need them.
+// moveServices routes new connections to the new members. Headless Services stay, because the old members need them.
 func (j *joining) moveServices(ctx context.Context) error {
 	voters := resource.ClientService(j.cluster).Spec.Selector
 	for i, s := range j.services() {
@@ -167,7 +168,7 @@ func (j *joining) moveServices(ctx context.Context) error {
 	return nil
 }
 
-// addressHolder returns the Service that takes the IP address of an old one into the new namespace. Clients may have it in a cache.
+// addressHolder returns the Service in the new namespace that takes over an old Service's cluster IP, which clients may have cached.
 func (j *joining) addressHolder(index int) *corev1.Service {
 	s := j.record.Services[index]
 	o := &corev1.Service{
@@ -183,7 +184,8 @@ func (j *joining) own(o client.Object) {
 	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
 }
 
-// moveAcross moves a Service to another namespace, where its selector cannot reach.
+// moveAcross routes a Service to another namespace. A selector cannot do that, so the Service becomes an ExternalName, and holder
+// takes over its cluster IP.
 func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.Service) error {
 	err := j.changeService(ctx, s, func(o *corev1.Service) {
 		name := fmt.Sprintf("%s.%s.svc.%s", resource.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
@@ -213,14 +215,15 @@ func setAddresses(o *corev1.Service, addresses []string) {
 	}
 }
 
-// withAddresses writes a Service with the IP addresses that another one has just given up. If a third has taken them, any address does.
+// withAddresses calls write with the cluster IPs of s, and retries until Kubernetes has released them. If another Service has taken
+// them, it lets Kubernetes allocate new ones.
 func (j *joining) withAddresses(ctx context.Context, s oldService, write func(addresses []string) error) error {
-	end := j.now().Add(answerTimeout)
+	deadline := j.now().Add(answerTimeout)
 	return everySecond.Await(ctx, func() (bool, error) {
 		if err := write(s.ClusterIPs); !apierrors.IsInvalid(err) {
 			return true, err
 		}
-		if j.now().Before(end) {
+		if j.now().Before(deadline) {
 			return false, nil
 		}
 		printNotes(j.Out, "the IP address of Service "+s.Name+" is taken, so only its name still works")
@@ -268,18 +271,19 @@ func (j *joining) returnService(ctx context.Context, s oldService, holder *corev
 	})
 }
 
+// nameSlice returns the EndpointSlice that keeps the Pod DNS names of a headless Service resolvable.
 func (j *joining) nameSlice(s oldService) *discoveryv1.EndpointSlice {
 	return &discoveryv1.EndpointSlice{ObjectMeta: named(j.record.Source.Namespace, s.Name+"-moved")}
 }
 
-// moveNames lets the DNS names of stopped members lead to the new client Service, whose address outlasts every Pod.
-func (j *joining) moveNames(ctx context.Context, left []retiree) error {
+// moveNames points the DNS names of stopped members, such as etcd-2.etcd-headless, to the new client Service's stable cluster IP.
+func (j *joining) moveNames(ctx context.Context, stopped []retiree) error {
 	clients := &corev1.Service{}
 	if err := j.reader.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {
 		return err
 	}
 	var endpoints []discoveryv1.Endpoint
-	for _, m := range left {
+	for _, m := range stopped {
 		e := discoveryv1.Endpoint{Addresses: []string{clients.Spec.ClusterIP}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)}}
 		if m.Hostname != "" {
 			e.Hostname = &m.Hostname
@@ -291,7 +295,7 @@ func (j *joining) moveNames(ctx context.Context, left []retiree) error {
 			continue
 		}
 		if err := j.writeNames(ctx, s, endpoints); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("move the names under Service %s: %w", s.Name, err)
+			return fmt.Errorf("redirect the Pod DNS names of Service %s: %w", s.Name, err)
 		}
 	}
 	return nil
@@ -323,19 +327,19 @@ func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []disc
 	return j.reader.Create(ctx, slice)
 }
 
-// checkNameRight refuses a user who may not create EndpointSlices. The roles edit and admin lack that right.
+// checkNameRight refuses a user who may not create EndpointSlices. The ClusterRoles edit and admin lack that permission.
 func (j *joining) checkNameRight(ctx context.Context) {
 	if i := slices.IndexFunc(j.record.Services, oldService.isHeadless); i >= 0 {
 		slice := j.nameSlice(j.record.Services[i])
 		slice.AddressType = discoveryv1.AddressTypeIPv4
 		if err := j.reader.Create(ctx, slice, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
-			j.refuse("the old names of the Pods need an EndpointSlice: ask for the right to manage these (%v)", err)
+			j.refuse("cannot create the EndpointSlice for the old Pod DNS names: request the RBAC permissions to manage EndpointSlices (%v)", err)
 		}
 	}
 }
 
-// keepServices takes the old Services away from their owners, so that they outlast the rest of the old etcd. The release loses them
-// first, because the change of a Service lets upgrades in again.
+// keepServices detaches the old Services from their owners, so that they outlive the old etcd. It edits the Helm release first,
+// because patching a Service lifts the lock against upgrades.
 func (j *joining) keepServices(ctx context.Context) error {
 	if j.record.Release.Name != "" {
 		err := j.reader.takeOutOfRelease(ctx, j.record.Release, func(d document) bool {
@@ -361,7 +365,8 @@ func (j *joining) keepServices(ctx context.Context) error {
 	return nil
 }
 
-// disown removes the marks of owners. Helm then refuses an upgrade that would bring the old etcd back, before any hook runs.
+// disown removes owner references and ownership metadata. Helm then refuses an upgrade that would bring the old etcd back, before any hook
+// runs.
 func disown(o *corev1.Service) {
 	o.OwnerReferences = nil
 	o.Annotations = merged(o.Annotations, map[string]string{

@@ -26,10 +26,10 @@ const (
 	kindStatefulSet = "statefulset"
 	kindPods        = "pods"
 	kindCluster     = "etcdcluster"
-	kindMachines    = "machines"
+	kindMachines    = "machines" // members outside Kubernetes, given by their endpoints
 )
 
-// sourceKinds has the names that kubectl accepts, too.
+// sourceKinds maps the spellings that kubectl accepts to a kind.
 var sourceKinds = map[string]string{
 	kindStatefulSet: kindStatefulSet, "statefulsets": kindStatefulSet, "statefulset.apps": kindStatefulSet, "sts": kindStatefulSet,
 	kindPods: kindPods, "pod": kindPods, kindCluster: kindCluster, "etcdclusters": kindCluster, "etcd": kindCluster,
@@ -74,7 +74,7 @@ func (j *joining) parseSource(args []string) (joinSource, error) {
 	}
 	endpoints := j.access.urls(args)
 	if len(endpoints) == 0 || slices.ContainsFunc(endpoints, func(e string) bool { _, port := splitURL(e); return port == 0 }) {
-		return joinSource{}, fmt.Errorf("%q is no source: use %s", text, forms)
+		return joinSource{}, fmt.Errorf("%q is not a valid source: use %s", text, forms)
 	}
 	return joinSource{Kind: kindMachines, Name: strings.Join(endpoints, ",")}, nil
 }
@@ -113,7 +113,8 @@ func (j *joining) readWorkload(ctx context.Context) (w workload, err error) {
 		return workload{}, fmt.Errorf("read %s: %w", source, err)
 	}
 	w.pods = slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
-		return hasEnded(&pod) || j.isNewPod(&pod) || w.set != nil && !metav1.IsControlledBy(&pod, w.set)
+		hasOtherOwner := w.set != nil && !metav1.IsControlledBy(&pod, w.set)
+		return hasEnded(&pod) || j.isNewPod(&pod) || hasOtherOwner
 	})
 	slices.SortFunc(w.pods, func(a, b corev1.Pod) int { // a StatefulSet stops its highest ordinal first
 		return cmp.Or(cmp.Compare(len(b.Name), len(a.Name)), cmp.Compare(b.Name, a.Name))
@@ -129,7 +130,7 @@ func (j *joining) isNewPod(pod *corev1.Pod) bool {
 	return j.cluster.UID != "" && pod.Labels[v1alpha2.LabelClusterUID] == string(j.cluster.UID)
 }
 
-// isStopped reports whether the old member with this index is stopping or gone. For a machine, only its silence shows that.
+// isStopped reports whether the old member with this index is stopping or gone. A machine counts as stopped when it is unhealthy.
 func (j *joining) isStopped(ctx context.Context, index int) (bool, error) {
 	source, m := j.record.Source, j.record.Members[index]
 	switch source.Kind {
@@ -158,18 +159,19 @@ func (j *joining) stop(ctx context.Context, index int) error {
 	return client.IgnoreNotFound(j.reader.Delete(ctx, &corev1.Pod{ObjectMeta: named(source.Namespace, m.Pod)}))
 }
 
-var errScaledUp = errors.New("something has started the stopped members again, such as an upgrade of their chart")
+var errScaledUp = errors.New("the old StatefulSet was scaled up again, for example by a Helm upgrade")
 
-// shrink scales the StatefulSet down by one. Members that were stopped before may be back as voters, and must not stop together.
+// shrink scales the StatefulSet down by exactly one. If it was scaled up, stopped members may be voters again, and stopping several
+// at once could lose the quorum.
 func (j *joining) shrink(ctx context.Context, replicas int32) error {
 	var refusal error
 	set := &appsv1.StatefulSet{ObjectMeta: named(j.record.Source.Namespace, j.record.Source.Name)}
 	err := change(ctx, j.reader, set, func(o *appsv1.StatefulSet) {
-		switch now := ptr.Deref(o.Spec.Replicas, 1); {
-		case now <= replicas:
+		switch current := ptr.Deref(o.Spec.Replicas, 1); {
+		case current <= replicas:
 		case resource.HasJoined(j.cluster):
-			refusal = j.startedAgain(now)
-		case now > replicas+1:
+			refusal = j.startedAgain(current)
+		case current > replicas+1:
 			refusal = errScaledUp
 		default:
 			o.Spec.Replicas = &replicas
@@ -178,7 +180,8 @@ func (j *joining) shrink(ctx context.Context, replicas int32) error {
 	return cmp.Or(err, refusal)
 }
 
-// holdSource returns the step after which the operator ignores the old EtcdCluster, or cares for it again. Only one side may decide.
+// holdSource returns the step that disables or enables reconciliation of the old EtcdCluster. Only one of the two EtcdClusters may
+// manage the membership.
 func (j *joining) holdSource(does string, held bool) []step {
 	source := j.record.Source
 	if source.Kind != kindCluster {
@@ -191,7 +194,8 @@ func (j *joining) holdSource(does string, held bool) []step {
 
 func (j *joining) setHeld(ctx context.Context, c *v1alpha2.EtcdCluster, held bool) error {
 	return change(ctx, j.reader, c, func(o *v1alpha2.EtcdCluster) {
-		if delete(o.Annotations, v1alpha2.AnnotationReconcile); held {
+		delete(o.Annotations, v1alpha2.AnnotationReconcile)
+		if held {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
 		}
 	})

@@ -37,7 +37,7 @@ func (j *joining) begin(ctx context.Context) error {
 		if !j.backup.skip {
 			steps = append(steps, step{"save a snapshot", j.saveSnapshot})
 		}
-		steps = append(steps, step{"create the EtcdCluster, which the operator leaves alone for now", j.createCluster})
+		steps = append(steps, step{"create the EtcdCluster, with reconciliation disabled", j.createCluster})
 	} else {
 		j.cluster = existing
 		j.checkSecrets(ctx, j.reader)
@@ -45,14 +45,14 @@ func (j *joining) begin(ctx context.Context) error {
 	if err := j.printPlan(); err != nil {
 		return err
 	}
-	steps = append(steps, j.markSource("annotate the source, so that it confirms this join to later commands", true)...)
+	steps = append(steps, j.markSource("annotate the source, so that later commands can verify this join", true)...)
 	steps = append(steps, j.lockStep()...)
-	steps = append(steps, j.holdSource("let the operator ignore the old EtcdCluster", true)...)
-	steps = append(steps, step{"create its Secrets, and give the new EtcdCluster to the operator", j.release}, j.learnStep())
+	steps = append(steps, j.holdSource("disable reconciliation of the old EtcdCluster", true)...)
+	steps = append(steps, step{"create the Secrets, and enable reconciliation of the new EtcdCluster", j.release}, j.learnStep())
 	return j.perform(ctx, steps, j.afterLearning())
 }
 
-// printPlan prints the obstacles last, so that users see the whole move before they pay for a remedy.
+// printPlan prints the obstacles last, so that users see the whole plan before they start fixing obstacles.
 func (j *joining) printPlan() error {
 	status := j.old.answers[0]
 	fmt.Fprintf(j.Out, "%s, %s\n", headline(len(j.record.Members), status.Version, status.ClusterID), bytesize.Format(status.DBSize))
@@ -60,7 +60,7 @@ func (j *joining) printPlan() error {
 		return err
 	}
 	if j.old.release != nil {
-		fmt.Fprintf(j.Out, "After the move: %s\n\n", j.releaseAdvice())
+		fmt.Fprintf(j.Out, "After the migration: %s\n\n", j.releaseAdvice())
 	}
 	return j.printObstacles(j.Out)
 }
@@ -74,7 +74,8 @@ func (j *joining) saveSnapshot(ctx context.Context) error {
 	return err
 }
 
-// createCluster holds the operator back, which would otherwise create a CA of its own.
+// createCluster creates the EtcdCluster with reconciliation disabled. Otherwise the operator would create its own CA before the old one is
+// copied.
 func (j *joining) createCluster(ctx context.Context) error {
 	text, err := json.Marshal(j.record)
 	if err != nil {
@@ -88,7 +89,7 @@ func (j *joining) createCluster(ctx context.Context) error {
 
 func (j *joining) release(ctx context.Context) error {
 	for _, secret := range j.secrets {
-		j.own(secret) // until the end of the move, so that --undo leaves none behind
+		j.own(secret) // until the end of the migration, so that --undo leaves none behind
 	}
 	if err := j.addAuthorities(); err != nil {
 		return err
@@ -104,7 +105,7 @@ func (j *joining) learnStep() step {
 }
 
 func (j *joining) afterLearning() string {
-	return fmt.Sprintf("Clients and the quorum are unchanged.\nContinue with %s, or go back with --undo.", j.commandWith("--finish"))
+	return fmt.Sprintf("Clients and the quorum are unchanged.\nContinue with %s, or roll back with --undo.", j.commandWith("--finish"))
 }
 
 // complete is --finish.
@@ -116,25 +117,25 @@ func (j *joining) complete(ctx context.Context) error {
 		return err
 	}
 	printNotes(j.Out, j.notes...)
-	steps := append(j.lockStep(), step{"let all new members vote, and compare a small database with that of the old ones", j.vote})
+	steps := append(j.lockStep(), step{"make all new members voters, and compare old and new data if the database is small", j.vote})
 	if j.record.Source.Kind == kindMachines {
-		steps = append(steps, step{"wait while you move the clients, and stop one old member after the other", j.awaitMachines})
+		steps = append(steps, step{"wait while you move the clients, and stop the old members one at a time", j.awaitMachines})
 	} else {
 		steps = append(steps,
-			step{"lead the old Services to the new members", j.ensureServices},
-			step{"stop and remove one old member after the other; after the last one, there is no way back", j.retire},
+			step{"switch the old Services to the new members", j.ensureServices},
+			step{"stop and remove the old members one at a time; after the last one, --undo is impossible", j.retire},
 			j.keepStep(),
-			step{"check that the old Services and names lead to ready members", j.checkClientsView})
+			step{"check that the old Services and DNS names route to ready members", j.checkClientsView})
 	}
 	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
-	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator runs the cluster.\n"+j.removalAdvice())
+	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator now manages the cluster.\n"+j.removalAdvice())
 }
 
 func (j *joining) keepStep() step {
 	if j.record.Release.Name == "" {
-		return step{"take the old Services away from their owners", j.keepServices}
+		return step{"detach the old Services from their owners", j.keepServices}
 	}
-	return step{"take the old Services out of their release, and away from their owners", j.keepServices}
+	return step{"detach the old Services from their Helm release and their owners", j.keepServices}
 }
 
 func (j *joining) vote(ctx context.Context) error {
@@ -147,7 +148,7 @@ func (j *joining) vote(ctx context.Context) error {
 	if err := j.reachStage(ctx, v1alpha2.JoinVote); err != nil {
 		return err
 	}
-	if err := j.checkSameMembers(); err != nil { // only now does the operator record no more of them
+	if err := j.checkSameMembers(); err != nil { // again: the operator's list of old members is final only now
 		return err
 	}
 	return j.await(ctx, func() (bool, error) { return j.areNewPodsReady(ctx) })
@@ -162,12 +163,12 @@ func (j *joining) updateRecord(ctx context.Context) error {
 	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && o.Spec.Join.Stage == v1alpha2.JoinLearn {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotationJoin, string(text))
-			j.keepSignedTokens(&o.Spec) // an earlier version of the command has not
+			j.keepSignedTokens(&o.Spec) // in case an older etcd-migrate began the join
 		}
 	})
 }
 
-// areNewPodsReady asks Kubernetes, because the status of the EtcdCluster gets old while no operator runs.
+// areNewPodsReady reads the Pods, because the EtcdCluster's status goes stale while the operator is down.
 func (j *joining) areNewPodsReady(ctx context.Context) (bool, error) {
 	ready, err := j.readyNewPods(ctx)
 	return len(ready) >= int(ptr.Deref(j.cluster.Spec.Replicas, 3)), err
@@ -212,12 +213,13 @@ func (j *joining) waitsForDNS() bool {
 	return j.dnsWait > 0 && len(j.record.Members) > 1 && slices.ContainsFunc(j.record.Services, oldService.isHeadless)
 }
 
-// isRemoved is false during an obstacle, because a member that has only changed its peer URL is unlisted, too.
+// isRemoved reports whether an old member has left etcd. It is false while the operator reports an obstacle, because a member that has
+// only changed its peer URL is unlisted, too.
 func (j *joining) isRemoved(m retiree) bool {
 	return j.statusOf(m).Role == v1alpha2.MemberRoleUnlisted && j.progress().Obstacle == ""
 }
 
-// stopWhenAllowed stops an old member if it may, and reports whether it is stopping or gone.
+// stopWhenAllowed stops an old member once the operator allows it, and reports whether it is stopping or gone.
 func (j *joining) stopWhenAllowed(ctx context.Context, index int, isEarly bool) (bool, error) {
 	m := j.record.Members[index]
 	switch stopped, err := j.isStopped(ctx, index); {
@@ -231,7 +233,7 @@ func (j *joining) stopWhenAllowed(ctx context.Context, index int, isEarly bool) 
 	if err := j.ensureServices(ctx); err != nil {
 		return false, err
 	}
-	if err := j.refresh(ctx); err != nil || !j.isAt(v1alpha2.JoinOwn) || !j.statusOf(m).MayStop { // that may have taken a minute
+	if err := j.refresh(ctx); err != nil || !j.isAt(v1alpha2.JoinOwn) || !j.statusOf(m).MayStop { // ensureServices may have taken a minute
 		return false, err
 	}
 	if ready, err := j.areNewPodsReady(ctx); err != nil || !ready {
@@ -257,7 +259,7 @@ func (j *joining) awaitMachines(ctx context.Context) error {
 		i := slices.IndexFunc(j.record.Members, func(m retiree) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })
 		if i >= 0 && asked != j.record.Members[i] && j.statusOf(j.record.Members[i]).MayStop {
 			asked = j.record.Members[i]
-			fmt.Fprintf(j.Out, "     STOP NOW, and keep from starting again: %s (%s)\n", asked.Name, asked.PeerURL)
+			fmt.Fprintf(j.Out, "     STOP NOW, and prevent from restarting: %s (%s)\n", asked.Name, asked.PeerURL)
 		}
 		return j.progress().Reached == v1alpha2.JoinOwn, nil
 	})
@@ -298,7 +300,7 @@ func (j *joining) statusOf(m retiree) v1alpha2.OutsideMember {
 	return v1alpha2.OutsideMember{}
 }
 
-var errOtherRun = errors.New("something else has changed spec.join, such as another run of this command")
+var errOtherRun = errors.New("spec.join was changed concurrently, for example by another run of this command")
 
 // setStage changes the stage, unless it has changed since the command read it.
 func (j *joining) setStage(ctx context.Context, stage v1alpha2.JoinStage) error {
@@ -328,15 +330,18 @@ func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) erro
 	return j.await(ctx, func() (bool, error) { return j.progress().Reached == stage, nil })
 }
 
-// obstaclePatience is how long the command waits with an obstacle. Some vanish by themselves, such as a name that DNS lacks.
+// obstaclePatience is how long the command tolerates an obstacle. Some are transient, such as a missing DNS record.
 const obstaclePatience = time.Minute
 
-// manualReasons have messages that ask a person for what this command does. Someone who followed them would stop a second member.
-var manualReasons = []string{reasons.Learning, reasons.Voting, reasons.AwaitingStop, reasons.Joined, reasons.Left, reasons.ReconcilingDisabled}
+// manualReasons are not printed. Their messages tell a user to do what this command does, and following them would stop a second member.
+var manualReasons = []string{
+	reasons.Learning, reasons.Voting, reasons.AwaitingStop, reasons.Joined, reasons.Left, reasons.ReconcilingDisabled,
+}
 
-// await shows the operator's progress until isDone. It calls isDone only with a status for the present spec.
+// await shows the operator's progress until isDone. It calls isDone only with a status for the current generation.
 func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {
-	stage, lastFree := j.cluster.Spec.Join.Stage, j.now()
+	stage := j.cluster.Spec.Join.Stage
+	lastUnblocked := j.now()
 	return everySecond.Await(ctx, func() (bool, error) {
 		switch err := j.refresh(ctx); {
 		case err != nil:
@@ -347,8 +352,8 @@ func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error 
 			j.report("     waiting for the operator")
 			return false, nil
 		case j.progress().Obstacle == "":
-			lastFree = j.now()
-		case j.now().Sub(lastFree) > obstaclePatience:
+			lastUnblocked = j.now()
+		case j.now().Sub(lastUnblocked) > obstaclePatience:
 			return false, errors.New(j.progress().Obstacle)
 		}
 		ready := meta.FindStatusCondition(j.cluster.Status.Conditions, v1alpha2.ConditionReady)

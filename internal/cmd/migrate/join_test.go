@@ -58,7 +58,7 @@ func TestKilledJoinHasTheSameEnd(t *testing.T) {
 				expectEqual(t, "objects after "+mode, killed.objects(), whole.objects())
 			}
 			expectEqual(t, "removed members", len(killed.removed), 3)
-			expectText(t, whole.run("undo"), "there is no way back")
+			expectText(t, whole.run("undo"), "cannot undo")
 		})
 	}
 }
@@ -74,7 +74,7 @@ func TestJoinIsUndoneAfterEachWriteWhileAnOldMemberRuns(t *testing.T) {
 				}
 				if !w.isRunning(0, "etcd-0") {
 					w.writesLeft = 0
-					expectText(t, w.run("undo"), "no way back")
+					expectText(t, w.run("undo"), "cannot undo")
 					return
 				}
 				w.runKilled("undo")
@@ -90,8 +90,8 @@ func TestPlanOfAJoinHasTheOldSettingsAndChangesNothing(t *testing.T) {
 	w.writesLeft = 0
 	w.must(w.run("plan"))
 	expectText(t, &w.out, "version: 3.6.16", "quotaBackendBytes: 2147483648", "autoCompactionRetention: 1h", "size: 4Gi", "clusterID: c1",
-		"acceptPlaintext: true", "- http://etcd-1.etcd-headless.shop.svc.cluster.local:2379", "have to log in again", "main-root-credentials",
-		"leave out --cluster of etcdctl")
+		"acceptPlaintext: true", "- http://etcd-1.etcd-headless.shop.svc.cluster.local:2379", "must re-authenticate", "main-root-credentials",
+		"do not use etcdctl --cluster")
 	if strings.Contains(w.out.String(), w.password) {
 		t.Error("the plan shows the password")
 	}
@@ -173,51 +173,51 @@ func TestObstaclesOfAJoinAreNamedWithTheirRemedy(t *testing.T) {
 		"cert-manager renews the CA": func(s *scene) {
 			s.useCertificates(0).Annotations = map[string]string{"cert-manager.io/certificate-name": "ca"}
 		},
-		"is an intermediate one": useIntermediateCA,
+		"is an intermediate CA": useIntermediateCA,
 		`{"whenScaled":"Retain"}`: func(s *scene) {
 			s.set.Spec.PersistentVolumeClaimRetentionPolicy = &appsv1.StatefulSetPersistentVolumeClaimRetentionPolicy{WhenScaled: "Delete"}
 		},
 		"Service etcd would select old and new": withSpec("{additionalMetadata: {labels: {app: etcd}}}"),
-		"Service etcd-headless, which exists":   withSpec("{headlessService: etcd-headless}"),
+		"Service etcd-headless already exists":  withSpec("{headlessService: etcd-headless}"),
 		"quotaBackendBytes to at least 2147":    withSpec("{options: {quotaBackendBytes: 1500000000}}"),
 		"enlarge the volumes":                   withSpec("{storage: {size: 2Gi}}"),
 		"use one minor version":                 withSpec("{version: 3.7.4}"),
 		"set tls.client.acceptPlaintext":        withSpec("{tls: {client: {auto: {}}}}"),
-		"the same kind of TLS":                  withSpec("{tls: {peer: {auto: {}}}}"),
+		"the same kind of peer TLS":             withSpec("{tls: {peer: {auto: {}}}}"),
 		"set auth.enabled in --file":            withSpec("{auth: {enabled: false}}"),
 
-		"Service etcd, which exists": func(s *scene) { s.to = "shop/etcd" },
+		"Service etcd already exists": func(s *scene) { s.to = "shop/etcd" },
 		"PodDisruptionBudget main": func(s *scene) {
 			s.more = append(s.more, &policyv1.PodDisruptionBudget{ObjectMeta: named("shop", "main")})
 		},
-		"flux suspend":               func(s *scene) { s.set.Labels = map[string]string{"helm.toolkit.fluxcd.io/name": "etcd"} },
-		"resource-policy=keep":       func(s *scene) { s.set.Annotations[helmReleaseName] = "elsewhere" },
-		"--replicas=3":               func(s *scene) { s.set.Spec.Replicas = new(int32(4)) },
-		`use "etcd-migrate from"`:    func(s *scene) { s.status.Version = "3.4.30" },
-		"etcdctl defrag":             func(s *scene) { s.status.DBSize = 2 << 30 },
-		"etcdctl alarm disarm":       func(s *scene) { s.status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} },
-		"belongs to another etcd":    func(s *scene) { s.status.ClusterID = 7 },
-		"etcdctl member remove ff":   func(s *scene) { s.extraMembers = []etcd.Member{{ID: 255, PeerURLs: []string{"http://a:1"}}} },
-		"is a learner":               func(s *scene) { s.extraMembers = []etcd.Member{{Learner: true, PeerURLs: []string{"http://a:1"}}} },
-		"etcdctl member update 1":    func(s *scene) { s.peerURL = "http://localhost:238%d" },
-		"through Service etcd":       func(s *scene) { s.peerURL = "http://etcd.shop:238%d" },
-		"is not ready":               func(s *scene) { s.pod.Status.Conditions = nil },
-		"rejects the user or":        func(s *scene) { s.password = "changed" },
-		"add --user root":            func(s *scene) { s.pod.Spec.Containers[0].Env = nil },
-		"exists with other data":     func(s *scene) { s.addSecret("main-root-credentials", nil) },
-		"add --ca-key":               func(s *scene) { delete(s.useCertificates(0).Data, "ca.key") },
-		"--peer-ca-key":              func(s *scene) { s.peerURL = "https://etcd-%d.a.b:2380" },
-		"replace it during the move": func(s *scene) { s.useCertificates(3645 * 24 * time.Hour) },
-		"a certain name in peer":     func(s *scene) { s.useCertificates(0); s.addArgs("--peer-cert-allowed-cn=etcd") },
-		"issue it again":             func(s *scene) { s.useCertificates(0); withSpec("{tls: {peer: {secretRef: {name: certs}}}}")(s) },
-		`{"paused":true}`:            func(s *scene) { s.useBarePods("etcd.database.coreos.com", false) },
-		"scale its Deployment to 0":  func(s *scene) { s.useBarePods("operator.etcd.io", false) },
-		"would start its Pod again":  func(s *scene) { s.source, s.force = "shop/pods/app=etcd", true },
-		"has to list store=shop":     func(s *scene) { useOwnCluster(s); s.addOperator("--join-allow=other=shop,*=192.0.2.0/24") },
-		"has to list shop=CIDR":      func(s *scene) { useMachines(s); s.addOperator() },
-		"only with the type":         func(s *scene) { s.to, s.clients.Spec.Type = "store/main", corev1.ServiceTypeLoadBalancer },
-		`"shop/etcd" is no source`:   func(s *scene) { s.source = "shop/etcd" },
-		`"" is no source`:            func(s *scene) { s.source = "" },
+		"flux suspend":                       func(s *scene) { s.set.Labels = map[string]string{"helm.toolkit.fluxcd.io/name": "etcd"} },
+		"resource-policy=keep":               func(s *scene) { s.set.Annotations[helmReleaseName] = "elsewhere" },
+		"--replicas=3":                       func(s *scene) { s.set.Spec.Replicas = new(int32(4)) },
+		`use "etcd-migrate from"`:            func(s *scene) { s.status.Version = "3.4.30" },
+		"etcdctl defrag":                     func(s *scene) { s.status.DBSize = 2 << 30 },
+		"etcdctl alarm disarm":               func(s *scene) { s.status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} },
+		"belongs to a different etcd":        func(s *scene) { s.status.ClusterID = 7 },
+		"etcdctl member remove ff":           func(s *scene) { s.extraMembers = []etcd.Member{{ID: 255, PeerURLs: []string{"http://a:1"}}} },
+		"is a learner":                       func(s *scene) { s.extraMembers = []etcd.Member{{Learner: true, PeerURLs: []string{"http://a:1"}}} },
+		"etcdctl member update 1":            func(s *scene) { s.peerURL = "http://localhost:238%d" },
+		"through Service etcd":               func(s *scene) { s.peerURL = "http://etcd.shop:238%d" },
+		"is not ready":                       func(s *scene) { s.pod.Status.Conditions = nil },
+		"rejects the user or":                func(s *scene) { s.password = "changed" },
+		"add --user root":                    func(s *scene) { s.pod.Spec.Containers[0].Env = nil },
+		"exists with different data":         func(s *scene) { s.addSecret("main-root-credentials", nil) },
+		"add --ca-key":                       func(s *scene) { delete(s.useCertificates(0).Data, "ca.key") },
+		"--peer-ca-key":                      func(s *scene) { s.peerURL = "https://etcd-%d.a.b:2380" },
+		"rotate it during the migration":     func(s *scene) { s.useCertificates(3645 * 24 * time.Hour) },
+		"a specific CN or hostname, in peer": func(s *scene) { s.useCertificates(0); s.addArgs("--peer-cert-allowed-cn=etcd") },
+		"issue it again":                     func(s *scene) { s.useCertificates(0); withSpec("{tls: {peer: {secretRef: {name: certs}}}}")(s) },
+		`{"paused":true}`:                    func(s *scene) { s.useBarePods("etcd.database.coreos.com", false) },
+		"scale its Deployment to 0":          func(s *scene) { s.useBarePods("operator.etcd.io", false) },
+		"would recreate its Pod":             func(s *scene) { s.source, s.force = "shop/pods/app=etcd", true },
+		"join.allow to include store=shop":   func(s *scene) { useOwnCluster(s); s.addOperator("--join-allow=other=shop,*=192.0.2.0/24") },
+		"join.allow to include shop=CIDR":    func(s *scene) { useMachines(s); s.addOperator() },
+		"only with the type":                 func(s *scene) { s.to, s.clients.Spec.Type = "store/main", corev1.ServiceTypeLoadBalancer },
+		`"shop/etcd" is not a valid source`:  func(s *scene) { s.source = "shop/etcd" },
+		`"" is not a valid source`:           func(s *scene) { s.source = "" },
 	} {
 		t.Run(want, func(t *testing.T) {
 			w := newJoinWorld(t, change)

@@ -24,10 +24,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Both sides have to accept each other's certificates, and clients must not need new ones. So the new cluster gets the old CA with its
-// key, and the operator issues from it as from a CA of its own.
+// Old and new members have to accept each other's certificates, and clients must not need new ones. So the new cluster gets the old CA with
+// its key, and the operator issues from it as from a CA of its own.
 
-// oldPlane has the certificates of the old members for clients, or for each other.
+// oldPlane has the old members' certificates for one plane: client traffic or peer traffic.
 type oldPlane struct {
 	chains    [][]*x509.Certificate // of the members, as far as they are known
 	trusted   pki.Bundle            // members accept certificates of these CAs
@@ -41,7 +41,8 @@ func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0]
 
 func (j *joining) hasSelfSignedPeers() bool {
 	s := j.old.first()
-	return j.old.hasPeerTLS() && (j.peerAutoTLS || s.isOn("peer-auto-tls") && s.flags["peer-cert-file"] == "")
+	usesAutoTLS := s.isOn("peer-auto-tls") && s.flags["peer-cert-file"] == ""
+	return j.old.hasPeerTLS() && (j.peerAutoTLS || usesAutoTLS)
 }
 
 func (j *joining) readCertificates(ctx context.Context) error {
@@ -51,14 +52,14 @@ func (j *joining) readCertificates(ctx context.Context) error {
 		return fmt.Errorf("read the old certificates: %w", err)
 	}
 	if clients.signsItself() || peers.signsItself() {
-		return errors.New("the old members have self-signed certificates that cannot sign others, as the official operator creates by " +
-			`default, so they would accept no new member: copy the data with "etcd-migrate from"`)
+		return errors.New("the old members would accept no new member: they have self-signed certificates that cannot sign others " +
+			`(the official operator's default); copy the data with "etcd-migrate from"`)
 	}
 	j.old.planes = map[resource.Plane]*oldPlane{resource.ClientPlane: clients, resource.PeerPlane: peers}
 	return nil
 }
 
-// signsItself reports whether the certificate of a member is its own issuer, and no CA.
+// signsItself reports whether a member's certificate is self-signed, but not a CA.
 func (p *oldPlane) signsItself() bool {
 	return slices.ContainsFunc(p.chains, func(chain []*x509.Certificate) bool {
 		leaf := chain[0]
@@ -66,7 +67,7 @@ func (p *oldPlane) signsItself() bool {
 	})
 }
 
-// readPlane reads the certificates that the flags with this prefix name, and those in the user's files.
+// readPlane reads the certificates in etcd's flags with this prefix ("" or "peer-"), and those in the user's files.
 func (j *joining) readPlane(ctx context.Context, prefix, caFile, keyFile string) (*oldPlane, error) {
 	p := &oldPlane{}
 	if caFile != "" {
@@ -97,14 +98,15 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 	// Each file may be missing. The checks then ask for the flag that replaces it.
 	issuers, _ := pki.ParseBundle(beside)
 	accepted, _ := pki.ParseBundle(trusted)
-	p.trusted, p.roots = p.trusted.With(accepted), p.roots.With(issuers).With(accepted)
+	p.trusted = p.trusted.With(accepted)
+	p.roots = p.roots.With(issuers).With(accepted)
 	if m, _ := pki.Parse(map[string][]byte{pki.ChainEntry: chain}); len(m.Chain) > 0 {
 		p.chains = append(p.chains, m.Chain)
 	}
 	return errors.Join(chainErr, besideErr, trustedErr)
 }
 
-// findKey looks for the key of the CA in a file, and then in the Secrets beside the old members.
+// findKey looks for the key of the CA in a file, and then in the Secrets of the source namespace.
 func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
 	if file != "" {
 		text, err := os.ReadFile(file)
@@ -142,12 +144,12 @@ func (p *oldPlane) tryKey(key []byte, from string) {
 	}
 }
 
-// secureAccess gives target the old CA and, if members ask for one, a short-lived certificate for root.
+// secureAccess gives target the old CA and, if members require one, a short-lived certificate for root.
 func (j *joining) secureAccess(target *etcd.Target) error {
 	p, s := j.old.planes[resource.ClientPlane], j.old.first()
 	switch {
 	case s.isOn("auto-tls") && s.flags["cert-file"] == "":
-		return errors.New("the old members run with --auto-tls, so the operator cannot verify them: give them certificates of a CA first")
+		return errors.New("the old members run with --auto-tls, so the operator cannot verify them: give them CA-signed certificates first")
 	case p.roots.Len() == 0:
 		return errors.New("no known CA verifies the certificates of the old members: add --cacert, or renew them if they have expired")
 	}
@@ -157,7 +159,7 @@ func (j *joining) secureAccess(target *etcd.Target) error {
 		return nil
 	}
 	if p.authority == nil || !p.trustsAuthority() {
-		return errors.New("the old members ask for a client certificate: add --ca-key, or --cert and --key")
+		return errors.New("the old members require a client certificate: add --ca-key, or --cert and --key")
 	}
 	own, err := p.authority.Issue(pki.LeafRequest{
 		CommonName: etcd.Root, Usages: pki.ClientUsages(), Life: 24 * time.Hour, Now: j.now(), Random: rand.Reader,
@@ -181,7 +183,7 @@ func (j *joining) draftTLS() {
 	case old.authentication:
 		j.secureClients(old.target)
 		j.note("passwords still travel unencrypted. The new members also offer TLS, and advertise only that. So from --apply on, " +
-			`clients fail that ask etcd for its endpoints: turn off auto-sync, and leave out --cluster of etcdctl`)
+			`clients that discover endpoints through etcd fail: turn off auto-sync, and do not use etcdctl --cluster`)
 	}
 	switch {
 	case j.hasSelfSignedPeers():
@@ -193,7 +195,9 @@ func (j *joining) draftTLS() {
 }
 
 func (j *joining) draftClientTLS() {
-	p, spec, flags := j.old.planes[resource.ClientPlane], &j.cluster.Spec, j.old.first().flags
+	p := j.old.planes[resource.ClientPlane]
+	spec := &j.cluster.Spec
+	flags := j.old.first().flags
 	clients := j.secureClients(j.old.target)
 	if flags["cert-file"] != "" && flags["trusted-ca-file"] == "" { // whether or not the user has a certificate
 		clients.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
@@ -211,7 +215,7 @@ func (j *joining) draftClientTLS() {
 	}
 }
 
-// certifiedHosts returns the names that clients can have verified so far. A wildcard stands for the names of the Pods.
+// certifiedHosts returns the SANs of the old server certificates. Pod DNS names are replaced by a wildcard.
 func (o *oldEtcd) certifiedHosts() (hosts []string) {
 	for _, chain := range o.planes[resource.ClientPlane].chains {
 		names := slices.Clone(chain[0].DNSNames)
@@ -245,16 +249,16 @@ func (j *joining) checkTLS(ctx context.Context) {
 		j.refuse("the clients use no TLS: set tls.client.acceptPlaintext in --file")
 	}
 	if (planes.Peer != nil) != (j.old.hasPeerTLS() && !j.hasSelfSignedPeers()) {
-		j.refuse("old and new members need the same kind of TLS among each other: change tls.peer after the move")
+		j.refuse("old and new members need the same kind of peer TLS: change tls.peer after the migration")
 	} else if planes.Peer != nil {
 		j.checkIssuer(ctx, resource.PeerPlane, planes.Peer.SecretRef, nil)
 	}
 }
 
-// authorityMargin is how long before its replacement a CA is too old for a join. The old members would not trust the next one.
+// authorityMargin is the least time that must remain until the CA's rotation. The old members would not trust the next CA.
 const authorityMargin = 7 * 24 * time.Hour
 
-const otherIssuer = "name certificates or issuers of the old CAs in tls of --file"
+const otherIssuer = "set spec.tls in --file to certificates or issuers of the old CAs"
 
 // checkIssuer checks that the new certificates of a plane come from the old CA. secret is nil unless the user provides them.
 func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
@@ -271,28 +275,28 @@ func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret 
 	case !slices.Contains(autoPlanes(j.cluster), plane):
 		j.note("the issuer for %s connections has to use the old CA, or the learner does not start", plane)
 	case p.authority == nil:
-		remedy := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
-		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, remedy[plane], otherIssuer)
+		keyFlags := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
+		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, keyFlags[plane], otherIssuer)
 	case !p.trustsAuthority(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
-		j.refuse("the old members demand another CA or a certain name in %s certificates: %s", plane, otherIssuer)
+		j.refuse("the old members require another CA, or a specific CN or hostname, in %s certificates: %s", plane, otherIssuer)
 	default:
 		j.checkCopy(plane)
 	}
 }
 
-// checkCopy checks that a copy of the old CA serves as well as the original.
+// checkCopy checks that the operator can safely issue certificates from a copy of the old CA.
 func (j *joining) checkCopy(plane resource.Plane) {
 	p := j.old.planes[plane]
 	ca := p.authority.Certificate()
-	j.note("Secret %s gets the old CA, with the key in %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)
+	j.note("Secret %s gets a copy of the old CA, with the key from %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)
 	switch end := pki.LastRenewal(ca); {
 	case j.now().Add(authorityMargin).After(end):
-		j.refuse("the CA for %s connections is so old that the operator would replace it during the move: %s", plane, otherIssuer)
+		j.refuse("the CA for %s connections expires so soon that the operator would rotate it during the migration: %s", plane, otherIssuer)
 	case plane == resource.PeerPlane:
 	case !bytes.Equal(ca.RawIssuer, ca.RawSubject):
-		j.refuse("the old CA is an intermediate one, and clients that know only its root would reject the new members: %s", otherIssuer)
+		j.refuse("the old CA is an intermediate CA, and clients that know only its root would reject the new members: %s", otherIssuer)
 	case p.renewed:
-		j.refuse("cert-manager renews the CA in %s, and a copy would not follow: %s, or give the key with --ca-key", p.keyFrom, otherIssuer)
+		j.refuse("cert-manager renews the CA in %s, and a copy would go stale: %s, or give the key with --ca-key", p.keyFrom, otherIssuer)
 	default:
 		j.note("clients need a new CA on %s, because the old one expires", end.Format(time.DateOnly))
 	}

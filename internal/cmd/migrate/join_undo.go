@@ -25,16 +25,16 @@ func (j *joining) giveUp(ctx context.Context) error {
 	}
 	mayVote := len(j.progress().Members) > 0 && (j.isAt(v1alpha2.JoinVote) || j.isAt(v1alpha2.JoinOwn))
 	if running == 0 && mayVote {
-		return fmt.Errorf("no old member serves, so there is no way back: continue with %s", j.commandWith("--finish"))
+		return fmt.Errorf("cannot undo: no old member is serving: continue with %s", j.commandWith("--finish"))
 	}
 	var steps []step
 	if !j.isUnstarted() && j.cluster.DeletionTimestamp == nil {
 		steps = []step{
-			{"lead the old Services to the old members", j.returnClients},
+			{"switch the old Services back to the old members", j.returnClients},
 			{"remove the new members", j.leave},
 		}
 	}
-	steps = append(steps, j.holdSource("give the old EtcdCluster back to the operator", false)...)
+	steps = append(steps, j.holdSource("enable reconciliation of the old EtcdCluster", false)...)
 	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
 	locked, err := j.findLocked(ctx)
 	if err != nil {
@@ -47,7 +47,7 @@ func (j *joining) giveUp(ctx context.Context) error {
 	return j.perform(ctx, slices.Concat(steps, j.unlockStep(locked), []step{{"delete the new EtcdCluster", j.deleteCluster}}), closing)
 }
 
-// afterUndo tells members that etcd has removed from those that are only down. Those still need their data.
+// afterUndo returns the closing message. It distinguishes removed members from members that are only down, and still need their data.
 func (j *joining) afterUndo(ctx context.Context) (string, error) {
 	var removed, down []string
 	for i, m := range j.record.Members {
@@ -65,7 +65,7 @@ func (j *joining) afterUndo(ctx context.Context) (string, error) {
 	}
 	closing := "The old etcd is on its own again."
 	if len(down) > 0 {
-		closing += " These members do not serve, but still vote. Start them with their data: " + strings.Join(down, ", ") + "."
+		closing += " These members are down, but still voters. Start them with their data: " + strings.Join(down, ", ") + "."
 	}
 	if len(removed) > 0 {
 		closing += " These members were removed. Add them as new ones, without their old data: " + strings.Join(removed, ", ") + "."
@@ -73,7 +73,7 @@ func (j *joining) afterUndo(ctx context.Context) (string, error) {
 	return printable.Line(closing), nil
 }
 
-// countOld counts the old members that go on serving, and those that were stopped but still have a vote.
+// countOld counts the old members that are still serving, and those that were stopped but still have a vote.
 func (j *joining) countOld(ctx context.Context) (running, leaving int, err error) {
 	for i, m := range j.record.Members {
 		switch stopped, err := j.isStopped(ctx, i); {
@@ -89,13 +89,14 @@ func (j *joining) countOld(ctx context.Context) (running, leaving int, err error
 	return running, leaving, nil
 }
 
-// returnClients first lets the operator remove a member that was just stopped. The old etcd would count on its vote.
+// returnClients switches the Services back. First it waits until the operator has removed any member that was just stopped, because
+// that member would still count towards the old etcd's quorum.
 func (j *joining) returnClients(ctx context.Context) error {
 	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
 		err := j.await(ctx, func() (bool, error) {
 			running, leaving, err := j.countOld(ctx)
 			if err == nil && running == 0 {
-				err = errors.New("no old member serves")
+				err = errors.New("no old member is serving")
 			}
 			return leaving == 0 && err == nil, err
 		})
@@ -106,7 +107,7 @@ func (j *joining) returnClients(ctx context.Context) error {
 	return j.returnServices(ctx)
 }
 
-// dropProtection lets the new volumes go with their members. They would be in the way of another attempt.
+// dropProtection lets the new PVCs be deleted with their members. Leftover PVCs would block another attempt.
 func (j *joining) dropProtection(ctx context.Context) error {
 	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && (o.Spec.Join.Stage == v1alpha2.JoinLeave || j.isUnstarted()) {
@@ -126,7 +127,7 @@ func (j *joining) leave(ctx context.Context) error {
 	if err := j.reachStage(ctx, v1alpha2.JoinLeave); err != nil {
 		return err
 	}
-	return j.returnServices(ctx) // again: a --finish that still ran may have moved them before it saw the stage
+	return j.returnServices(ctx) // again: a concurrent --finish may have moved them before it saw the stage
 }
 
 func (j *joining) deleteCluster(ctx context.Context) error {

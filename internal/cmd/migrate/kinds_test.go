@@ -236,7 +236,7 @@ func TestSharedVolumeIsRefused(t *testing.T) {
 	for i := range s.Pods {
 		s.Pods[i].Spec.Volumes[0].PersistentVolumeClaim.ClaimName = "shared"
 	}
-	if got := strings.Join(check(s, answers, false), "\n"); !strings.Contains(got, "the members share the volume shared") {
+	if got := strings.Join(check(s, answers, false), "\n"); !strings.Contains(got, "the members share the PVC shared") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -251,7 +251,7 @@ func TestThePlanNamesWhatMembersLose(t *testing.T) {
 	})
 	notes := strings.Join(w.plan().target.Notes, "\n")
 	for _, want := range []string{
-		"asks for 5 members, but 3 run", "lose these settings of the Pod template when they restart: serviceAccountName, env",
+		"specifies 5 members, but 3 are running", "lose these settings of the Pod template when they restart: serviceAccountName, env",
 	} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the notes lack %q: %s", want, notes)

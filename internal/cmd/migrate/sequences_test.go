@@ -83,7 +83,7 @@ func TestMigrationIsRefusedUntilAnInterruptedUndoIsFinished(t *testing.T) {
 		if state, _ := w.plan().state(t.Context()); state == "" {
 			continue // --undo has restored everything, and a new migration may begin
 		}
-		if err := w.plan().run(t.Context()); err == nil || !strings.Contains(err.Error(), "finish that first with --undo") {
+		if err := w.plan().run(t.Context()); err == nil || !strings.Contains(err.Error(), "run --undo again first") {
 			t.Errorf("after %d writes: %v", writes, err)
 		}
 		kubetest.Must(t, w.plan().undo(t.Context()))

@@ -23,22 +23,22 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// settings say how the etcd in a Pod was started.
+// settings are the effective flags of the etcd in a Pod, from its environment, command line and configuration file.
 type settings struct {
 	reader    reader
 	pod       *corev1.Pod
 	container *corev1.Container
-	flags     map[string]string // by their names without dashes in front; the variable ETCD_DATA_DIR is data-dir
+	flags     map[string]string // by name, without the leading dashes; the variable ETCD_DATA_DIR is data-dir
 	secrets   []string          // names of the Secrets that were read
 }
 
-// readSettings reads the variables, the arguments and the configuration file of etcd.
+// readSettings reads the environment, the arguments and the configuration file of etcd.
 func (r reader) readSettings(ctx context.Context, pod *corev1.Pod) (*settings, error) {
 	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return strings.HasSuffix(c.Name, resource.EtcdContainer) })
 	s := &settings{reader: r, pod: pod, container: &pod.Spec.Containers[max(i, 0)], flags: map[string]string{}}
 	variables, err := s.readVariables(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("read the variables of Pod %s: %w", pod.Name, err)
+		return nil, fmt.Errorf("read the environment variables of Pod %s: %w", pod.Name, err)
 	}
 	for name, value := range variables {
 		if flag, found := strings.CutPrefix(name, "ETCD_"); found && value != "" {
@@ -90,7 +90,8 @@ func (s *settings) readVariables(ctx context.Context) (map[string]string, error)
 		case from.FieldRef != nil:
 			all[v.Name] = fields[from.FieldRef.FieldPath]
 		default:
-			secret, config := cmp.Or(from.SecretKeyRef, &corev1.SecretKeySelector{}), cmp.Or(from.ConfigMapKeyRef, &corev1.ConfigMapKeySelector{})
+			secret := cmp.Or(from.SecretKeyRef, &corev1.SecretKeySelector{})
+			config := cmp.Or(from.ConfigMapKeyRef, &corev1.ConfigMapKeySelector{})
 			data, err := s.readData(ctx, secret.Name, config.Name)
 			if err != nil {
 				return nil, err
@@ -148,8 +149,10 @@ func (s *settings) readConfiguration(ctx context.Context) error {
 func (s *settings) readFile(ctx context.Context, file string) ([]byte, error) {
 	volume, name := s.volumeOf(file)
 	for _, source := range projections(volume) {
-		secret, config := cmp.Or(source.Secret, &corev1.SecretProjection{}), cmp.Or(source.ConfigMap, &corev1.ConfigMapProjection{})
-		key, items := name, slices.Concat(secret.Items, config.Items)
+		secret := cmp.Or(source.Secret, &corev1.SecretProjection{})
+		config := cmp.Or(source.ConfigMap, &corev1.ConfigMapProjection{})
+		key := name
+		items := slices.Concat(secret.Items, config.Items)
 		if i := slices.IndexFunc(items, func(item corev1.KeyToPath) bool { return item.Path == name }); i >= 0 {
 			key = items[i].Key
 		} else if len(items) > 0 {
@@ -201,7 +204,7 @@ var scriptSettings = []string{
 	"init-snapshot-filename", "init-snapshots-dir",
 }
 
-// options returns spec.options, and the names of the flags that it has no field for. Their values may be secret.
+// options returns spec.options, and the names of the flags that it has no field for. Their values are left out, because they may be secret.
 func (s *settings) options() (options *v1alpha2.EtcdOptions, lost []string) {
 	command := []string{"etcd"}
 	for _, name := range slices.Sorted(maps.Keys(s.flags)) {
@@ -227,7 +230,7 @@ func (s *settings) port(flag string, otherwise int32) int32 {
 	return otherwise
 }
 
-// endpoint returns a URL that leads to this member only. It prefers the advertised one, which the certificate covers.
+// endpoint returns a URL that reaches this member only. It prefers the advertised one, which the certificate covers.
 func (s *settings) endpoint() string {
 	spec, host := s.pod.Spec, s.pod.Status.PodIP
 	if spec.Hostname != "" && spec.Subdomain != "" {

@@ -22,11 +22,12 @@ var everySecond = kube.Poll{Clock: clock.RealClock{}, Interval: time.Second}
 
 // awaitGone waits until the object with this UID is deleted. A new object with the same name does not prolong the wait.
 func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UID) error {
-	limited, end := context.WithTimeout(ctx, patience)
-	defer end()
+	limited, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	err := everySecond.Await(limited, func() (bool, error) {
 		err := m.Get(limited, client.ObjectKeyFromObject(o), o)
-		return apierrors.IsNotFound(err) || err == nil && o.GetUID() != uid, client.IgnoreNotFound(err)
+		recreated := err == nil && o.GetUID() != uid
+		return apierrors.IsNotFound(err) || recreated, client.IgnoreNotFound(err)
 	})
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -40,8 +41,8 @@ func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UI
 
 // awaitTakeOver waits until the operator reports that it has taken the cluster over.
 func (m *migration) awaitTakeOver(ctx context.Context) error {
-	ctx, end := context.WithTimeout(ctx, patience)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	c := m.target.Cluster.DeepCopy()
 	err := everySecond.Await(ctx, func() (bool, error) {
 		if err := m.Get(ctx, client.ObjectKeyFromObject(c), c); err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// list reads the EtcdBackups or EtcdBackupSchedules that the earlier operator, from which the cluster is migrated, has for it.
+// list reads the cluster's EtcdBackups or EtcdBackupSchedules, which are kinds of the earlier operator.
 // A missing CRD is no error, because only some versions of etcd.aenix.io have these kinds.
 func (r reader) list(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
@@ -82,7 +82,7 @@ func (t *Target) translateBackups(s *Source) {
 	}
 }
 
-// earlierMount is where the Jobs of the earlier operator had the volume for backups.
+// earlierMount is where the Jobs of the earlier operator mounted the backup volume.
 const earlierMount = "file:///backup/data/"
 
 var errIncomplete = errors.New("the backup is not complete")
@@ -131,17 +131,17 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 // createSnapshots creates the EtcdSnapshots for existing backups, and marks them as complete. It runs before the new
 // EtcdCluster exists. Otherwise the operator could start to take a new snapshot between these two writes.
 func (m *migration) createSnapshots(ctx context.Context) error {
-	for _, wanted := range m.target.Snapshots {
-		snapshot := wanted.DeepCopy()
+	for _, desired := range m.target.Snapshots {
+		snapshot := desired.DeepCopy()
 		if err := m.Create(ctx, snapshot); apierrors.IsInvalid(err) {
-			fmt.Fprintf(m.out, "  skipping the backup %s: the API server refuses an EtcdSnapshot for it: %v\n", wanted.Status.Artifact.URI, err)
+			fmt.Fprintf(m.out, "  skipping the backup %s: the API server refuses an EtcdSnapshot for it: %v\n", desired.Status.Artifact.URI, err)
 			continue
 		} else if err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)
 		}
 		err := m.changeStatus(ctx, snapshot, func() {
-			if snapshot.Status.Artifact == nil && snapshot.Spec.ClusterRef == wanted.Spec.ClusterRef {
-				snapshot.Status = wanted.Status
+			if snapshot.Status.Artifact == nil && snapshot.Spec.ClusterRef == desired.Spec.ClusterRef {
+				snapshot.Status = desired.Status
 			}
 		})
 		if err != nil {
@@ -149,7 +149,7 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 		}
 		if of := snapshot.Spec.ClusterRef.Name; of != m.source.name() {
 			fmt.Fprintf(m.out, "  skipping the backup %s, because cluster %s already has an EtcdSnapshot named %s\n",
-				wanted.Status.Artifact.URI, of, snapshot.Name)
+				desired.Status.Artifact.URI, of, snapshot.Name)
 		}
 	}
 	return nil
@@ -180,14 +180,14 @@ func (m *migration) returnSchedules(ctx context.Context) error {
 		}
 	}
 	for _, schedule := range m.target.Schedules {
-		now := schedule.DeepCopy()
-		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef, &now.Spec.DeletionPolicy); err != nil {
+		current := schedule.DeepCopy()
+		if err := m.deleteOwn(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 		}
 	}
 	for _, snapshot := range m.target.Snapshots {
-		now := snapshot.DeepCopy()
-		if err := m.deleteOwn(ctx, now, &now.Spec.ClusterRef, &now.Spec.DeletionPolicy); err != nil {
+		current := snapshot.DeepCopy()
+		if err := m.deleteOwn(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshot %s: %w", snapshot.Name, err)
 		}
 	}

@@ -12,24 +12,25 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
-// checkAuthorities looks for CAs that members trust now, and that the Secret of their own certificate lacks.
+// checkAuthorities finds trusted CAs that are missing from ca.crt in the Secret of the members' certificate. The earlier operator has
+// separate Secrets for CAs, but this operator reads that ca.crt.
 func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
-	const ofClients = "clientTrustedCASecret"
+	const clientCAField = "clientTrustedCASecret"
 	for _, pair := range [][2]string{
-		{"serverSecret", ofClients}, {"serverSecret", "serverTrustedCASecret"}, {"peerSecret", "peerTrustedCASecret"},
+		{"serverSecret", clientCAField}, {"serverSecret", "serverTrustedCASecret"}, {"peerSecret", "peerTrustedCASecret"},
 	} {
-		certificate, authority := pair[0], pair[1]
-		if s.secretName(certificate) == "" || s.secretName(authority) == "" {
+		certificate, caField := pair[0], pair[1]
+		if s.secretName(certificate) == "" || s.secretName(caField) == "" {
 			continue
 		}
 		var used, trusted corev1.Secret
 		if err := errors.Join(r.get(ctx, s.namespace(), s.secretName(certificate), &used),
-			r.get(ctx, s.namespace(), s.secretName(authority), &trusted)); err != nil {
+			r.get(ctx, s.namespace(), s.secretName(caField), &trusted)); err != nil {
 			return err
 		}
 		switch {
 		case bytes.Contains(used.Data[pki.BundleEntry], bytes.TrimSpace(trusted.Data[pki.BundleEntry])):
-		case authority == ofClients:
+		case caField == clientCAField:
 			s.ClientCA = trusted.Name
 		default:
 			s.conflicts = append(s.conflicts, fmt.Sprintf("members trust the CA in Secret %s, but the operator uses only ca.crt in Secret %s: "+
@@ -39,7 +40,7 @@ func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
 	return nil
 }
 
-// checkCoverage warns of certificates that name each Pod, because new members get other names.
+// checkCoverage warns of certificates that list each Pod instead of a wildcard, because new members get new names.
 func (r reader) checkCoverage(ctx context.Context, s *Source) error {
 	service := s.StatefulSet.Spec.ServiceName + "." + s.namespace() + ".svc"
 	for _, name := range slices.Compact([]string{s.secretName("serverSecret"), s.secretName("peerSecret")}) {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// fieldOwner is the name by which the chart's admission policy lets the command change the old Services of a join.
+// fieldOwner is the field manager that the operator's admission policy allows to change the old Services of a join.
 const fieldOwner = client.FieldOwner("etcd-migrate")
 
 // change reads the current state of o, applies edit, and writes the difference, if there is one. It retries after a conflict.
@@ -22,7 +22,8 @@ func change[T client.Object](ctx context.Context, c client.Client, o T, edit fun
 			return err
 		}
 		before, _ := o.DeepCopyObject().(client.Object)
-		if edit(o); equality.Semantic.DeepEqual(before, o) {
+		edit(o)
+		if equality.Semantic.DeepEqual(before, o) {
 			return nil
 		}
 		return kube.Patch(ctx, c, before, o, fieldOwner)

@@ -21,12 +21,12 @@ import (
 var (
 	clusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,54}[a-z0-9])?$`)
 	etcdVersion = regexp.MustCompile(`^3\.[5-9]\.[0-9]+$`)
-	// versionWithoutProbes matches etcd 3.5.0 to 3.5.10, which do not answer the operator's readiness probe. The API refuses new
+	// versionWithoutProbes matches etcd 3.5.0 to 3.5.10, which lack the endpoint for the operator's readiness probe. The API refuses new
 	// clusters with these versions.
 	versionWithoutProbes = regexp.MustCompile(`^3\.5\.([0-9]|10)$`)
 )
 
-// check returns the reasons not to migrate a cluster, each with advice for the user. answers has the reply of each Pod's etcd.
+// check returns the reasons not to migrate a cluster, each with advice for the user. answers has the status of each Pod's etcd.
 // The check runs only before the migration changes anything.
 func check(s *Source, answers map[string]answer, force bool) (reasons []string) {
 	refuse := func(format string, args ...any) {
@@ -47,7 +47,7 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 			"Kubernetes, and then use --force", s.manager)
 	}
 	if len(s.Pods) == 0 {
-		refuse("no member runs: scale the cluster up first")
+		refuse("no member is running: scale the cluster up first")
 	}
 	for _, pod := range s.Pods {
 		for _, reason := range checkPod(s, &pod, answers[pod.Name].status.Version) {
@@ -75,15 +75,15 @@ func (s *Source) runningVersion() string {
 // running version. It returns an empty string if the version is acceptable.
 func checkWantedVersion(s *Source) string {
 	from, known := etcdversion.Parse(s.runningVersion())
-	to, wanted := etcdversion.Parse(s.Version)
-	if known && wanted {
+	to, requested := etcdversion.Parse(s.Version)
+	if known && requested {
 		if refusal := etcdversion.CheckChange(from, to, false).Refusal; refusal != "" {
 			return refusal
 		}
 	}
 	if version := cmp.Or(s.Version, s.runningVersion()); versionWithoutProbes.MatchString(version) {
-		return fmt.Sprintf("the operator does not accept etcd %s, because this version does not answer readiness probes: add --version %s; "+
-			"the take-over still restarts no member, but the operator then restarts them one at a time with that version", version,
+		return fmt.Sprintf("the operator does not accept etcd %s, because this version does not support its readiness probe: add --version %s; "+
+			"the takeover still restarts no member, but the operator then restarts them one at a time with that version", version,
 			etcdversion.Minors[0].Newest())
 	}
 	return ""
@@ -99,7 +99,7 @@ func checkVolumes(s *Source) string {
 	}
 	for pvc, n := range users {
 		if n > 1 {
-			return fmt.Sprintf("the members share the volume %s, but the operator needs one for each member: move the data with a "+
+			return fmt.Sprintf("the members share the PVC %s, but the operator needs one for each member: move the data with a "+
 				"snapshot instead", pvc)
 		}
 	}
@@ -124,7 +124,7 @@ func checkMembers(s *Source, answers map[string]answer) (reasons []string) {
 func checkClusterIDs(s *Source, answers map[string]answer) string {
 	pods := map[uint64][]string{}
 	for _, pod := range s.Pods {
-		if id := answers[pod.Name].status.ClusterID; id != 0 { // it has answered
+		if id := answers[pod.Name].status.ClusterID; id != 0 { // the member has responded
 			pods[id] = append(pods[id], pod.Name)
 		}
 	}
@@ -143,7 +143,7 @@ func checkClusterIDs(s *Source, answers map[string]answer) string {
 func checkMember(s *Source, pod string, a answer) string {
 	switch m := s.member(pod); {
 	case a.err != nil:
-		return fmt.Sprintf("%s does not answer: repair it first (%v)", pod, a.err)
+		return fmt.Sprintf("%s does not respond: repair it first (%v)", pod, a.err)
 	case m == nil:
 		return fmt.Sprintf("etcd does not list %s as a member: add the member, or scale the StatefulSet down", pod)
 	case m.Learner:
@@ -167,7 +167,7 @@ func checkListed(s *Source, m etcd.Member) string {
 }
 
 // checkPod returns the reasons why the operator could not take a Pod over. running is the version that etcd reports, or
-// empty if it does not answer.
+// empty if it does not respond.
 func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 	refuse := func(format string, args ...any) { reasons = append(reasons, pod.Name+" "+fmt.Sprintf(format, args...)) }
 	if !kube.IsReady(pod) {
@@ -179,7 +179,7 @@ func checkPod(s *Source, pod *corev1.Pod, running string) (reasons []string) {
 		refuse("has other containers than etcd, which new members would lack: remove them first")
 	case !startsEtcd:
 		through := append(slices.Clone(c.Command), "the entrypoint of its image")[0]
-		refuse("starts etcd through %s, which hides its settings: set the command of the container to etcd first, or move the data with a "+
+		refuse("starts etcd through %s, which hides its flags: set the command of the container to etcd first, or move the data with a "+
 			"snapshot", through)
 	}
 	if version := cmp.Or(running, resource.VersionOf(pod)); version != "" && !etcdVersion.MatchString(version) {
@@ -200,7 +200,7 @@ func managedBy(o client.Object) string {
 	return gitOpsTool(o)
 }
 
-// gitOpsTool returns the tool that reverses changes of o, or an empty string.
+// gitOpsTool returns the tool that would revert changes to o, or an empty string.
 func gitOpsTool(o client.Object) string {
 	for key := range o.GetAnnotations() {
 		if strings.HasPrefix(key, "argocd.argoproj.io/") {

@@ -41,9 +41,9 @@ func (c *command) mayWrite(ctx context.Context) error {
 	}
 	if earlier != nil && earlier.Status.Replicas > 0 {
 		if ptr.Deref(earlier.Spec.Replicas, 1) == 0 {
-			return fmt.Errorf("a Pod of Deployment %s %w: wait until it has ended", earlier.Name, errLeaseHeld)
+			return fmt.Errorf("a Pod of Deployment %s %w: wait until it has terminated", earlier.Name, errLeaseHeld)
 		}
-		return fmt.Errorf("the earlier operator runs, and would undo every change: stop it with "+
+		return fmt.Errorf("the earlier operator is running, and would undo every change: stop it with "+
 			"\"kubectl scale deployment %s -n %s --replicas=0\"", earlier.Name, earlier.Namespace)
 	}
 	for _, from := range origins { // its Deployment may have another name
@@ -60,17 +60,17 @@ func (c *command) mayWrite(ctx context.Context) error {
 	return nil
 }
 
-// leaseLife is the age from which the Lease of an earlier operator counts as given up.
+// leaseLife is how long after its last renewal the earlier operator's Lease counts as expired.
 const leaseLife = 30 * time.Second
 
 var errLeaseHeld = errors.New("still holds its Lease")
 
 // awaitEarlierStopped is like mayWrite, but gives an operator that was just stopped the time to lose its Lease.
 func (c *command) awaitEarlierStopped(ctx context.Context) error {
-	end := c.now().Add(2 * leaseLife)
+	deadline := c.now().Add(2 * leaseLife)
 	return everySecond.Await(ctx, func() (bool, error) {
 		err := c.mayWrite(ctx)
-		if errors.Is(err, errLeaseHeld) && c.now().Before(end) {
+		if errors.Is(err, errLeaseHeld) && c.now().Before(deadline) {
 			c.report("waiting until the Lease of the earlier operator expires")
 			return false, nil
 		}

@@ -44,11 +44,11 @@ func (m *migration) printPlan(state string) error {
 		_, err := fmt.Fprintln(out, "  It has been migrated. To return it to the earlier operator, add --undo.")
 		return err
 	case stateBegun:
-		fmt.Fprintln(out, "  Its migration was interrupted, and continues. Steps that were taken do nothing the second time.")
+		fmt.Fprintln(out, "  Its migration was interrupted, and continues. Completed steps are safe to repeat.")
 	}
 	printSteps(out, m.steps())
 	printNotes(out, t.Notes...)
-	printNotes(out, fmt.Sprintf("a member that is replaced gets another name: let clients use a Service, not names of Pods such as %s.%s",
+	printNotes(out, fmt.Sprintf("replacement members get new names: point clients to a Service, not to Pod DNS names such as %s.%s",
 		s.Pods[0].Name, s.StatefulSet.Spec.ServiceName))
 	return printManifest(out, t.Cluster)
 }

@@ -20,12 +20,12 @@ import (
 // rootSecret returns the name of the Secret with the password of root.
 func (s *Source) rootSecret() string { return cmp.Or(s.RootSecret, s.name()+"-root-credentials") }
 
-// setRootPassword gives etcd's user root a password, because the operator logs in with one. The earlier operator
+// setRootPassword gives etcd's user root a password, because the operator authenticates with one. The earlier operator
 // created root without a password, and etcd lets no such user get one later. So root is created again, and
 // authentication is off for a moment. Clients still need their certificates during that time.
 func (m *migration) setRootPassword(ctx context.Context) error {
 	if done, err := m.hasSetRootPassword(ctx); err != nil || done {
-		return err // do not ask etcd again: the Pods may be gone by now
+		return err // do not query etcd again: the Pods may be gone by now
 	}
 	password, err := m.rootPassword(ctx)
 	if err != nil {

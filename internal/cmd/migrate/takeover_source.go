@@ -32,15 +32,15 @@ type Source struct {
 	StatefulSet appsv1.StatefulSet             `json:"statefulSet"`
 	Services    []corev1.Service               `json:"services"` // for clients, and the headless one
 	Budget      *policyv1.PodDisruptionBudget  `json:"budget,omitempty"`
-	State       *corev1.ConfigMap              `json:"state,omitempty"` // etcd's variables for the first start of a member
+	State       *corev1.ConfigMap              `json:"state,omitempty"` // etcd's environment for the first start of a member
 	Pods        []corev1.Pod                   `json:"pods"`
 	PVCs        []corev1.PersistentVolumeClaim `json:"claims"` // in the order of the Pods
 	Etcd        etcd.MemberList                `json:"etcd"`
-	Schedules   []unstructured.Unstructured    `json:"schedules,omitempty"` // of backups
+	Schedules   []unstructured.Unstructured    `json:"schedules,omitempty"` // EtcdBackupSchedules
 	// Backups are left out of the Secret: there may be thousands, and the migration does not change them.
 	Backups []unstructured.Unstructured `json:"-"`
 
-	Authentication bool   `json:"authentication,omitempty"` // clients have to log in
+	Authentication bool   `json:"authentication,omitempty"` // authentication is enabled
 	RootSecret     string `json:"rootSecret,omitempty"`     // Secret with the password that root gets
 	Version        string `json:"version,omitempty"`        // version of etcd from --version, or empty
 	Running        string `json:"running,omitempty"`        // version of etcd in the first Pod, as etcd reports it
@@ -53,19 +53,19 @@ type Source struct {
 	manager       string   // tool that would create the EtcdCluster again, or an empty string
 }
 
-// answer is what a member says about itself.
+// answer is a member's status, or the error of querying it.
 type answer struct {
 	status etcd.Status
 	err    error
 }
 
-// reader reads clusters of the earlier operator.
+// reader bundles the clients for Kubernetes and etcd.
 type reader struct {
 	client.Client
 	dialer etcd.Dialer
 }
 
-// read returns the objects of a cluster, and what its members answer, by the name of the Pod.
+// read returns the objects of a cluster, and the status of its members by Pod name.
 func (r reader) read(ctx context.Context, key types.NamespacedName) (*Source, map[string]answer, error) {
 	s := &Source{Cluster: &unstructured.Unstructured{}}
 	if err := r.findCluster(ctx, key, s.Cluster); err != nil {
@@ -105,7 +105,7 @@ func (r reader) load(ctx context.Context, stored *corev1.Secret) (*Source, error
 	}
 	key := types.NamespacedName{Namespace: stored.Namespace, Name: strings.TrimSuffix(stored.Name, secretName(""))}
 	if err := s.checkStored(key); err != nil {
-		return nil, fmt.Errorf("etcd-migrate has not written Secret %s, so find out who has: %w", stored.Name, err)
+		return nil, fmt.Errorf("the Secret %s was not written by etcd-migrate; find out who wrote it: %w", stored.Name, err)
 	}
 	return s, r.list(ctx, s, "EtcdBackup", &s.Backups)
 }
@@ -115,7 +115,8 @@ func (r reader) findCluster(ctx context.Context, key types.NamespacedName, into 
 	for _, from := range origins {
 		into.SetGroupVersionKind(from.kind)
 		err := r.Get(ctx, key, into)
-		if err == nil || !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
+		isMissing := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
+		if !isMissing {
 			return err
 		}
 		if missing == nil || apierrors.IsNotFound(err) { // one of the operators may never have been installed
@@ -227,7 +228,7 @@ func (r reader) clientTLS(ctx context.Context, s *Source) (*tls.Config, error) {
 	return config, nil
 }
 
-// target returns how to connect to the first member that answers.
+// target returns how to connect to the first member that responds.
 func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
 	secure, err := r.clientTLS(ctx, s)
 	if err != nil {
@@ -252,7 +253,8 @@ func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
 // authentication is on.
 func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[string]answer {
 	answers := map[string]answer{}
-	knowsAuth, authErr := false, error(nil) // one answer is enough, because the setting is the same for all members
+	knowsAuth := false // one response is enough, because the setting is the same for all members
+	var authErr error
 	for _, pod := range s.Pods {
 		member, err := r.dialer.Dial(etcd.Target{Endpoint: s.endpoint(pod.Name, secure != nil), TLS: secure})
 		if err != nil {
@@ -260,7 +262,8 @@ func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[stri
 			continue
 		}
 		var a answer
-		if a.status, a.err = member.Status(ctx); a.err == nil && len(s.Etcd.Members) == 0 {
+		a.status, a.err = member.Status(ctx)
+		if a.err == nil && len(s.Etcd.Members) == 0 {
 			s.Etcd, a.err = member.Members(ctx)
 		}
 		switch auth, err := member.AuthStatus(ctx); {
@@ -277,7 +280,7 @@ func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[stri
 		_ = member.Close()
 	}
 	if !knowsAuth && authErr != nil {
-		s.conflicts = append(s.conflicts, fmt.Sprintf("no member says whether authentication is on: try again when etcd is healthy (%v)",
+		s.conflicts = append(s.conflicts, fmt.Sprintf("no member reports whether authentication is on: try again when etcd is healthy (%v)",
 			authErr))
 	}
 	return answers

@@ -10,26 +10,26 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// errOutOfScope is a reason not to migrate one cluster. It does not end the command, so one tenant cannot hold up the others.
-var errOutOfScope = errors.New("the command would reach beyond this cluster")
+// errOutOfScope is a reason not to migrate one cluster. It does not abort the command, so one tenant cannot block the others.
+var errOutOfScope = errors.New("the command would touch objects outside this cluster")
 
 // checkStored fails unless a stored Source describes only the cluster with this key. Each user of the namespace can write such a Secret,
-// and the command creates and changes its objects with more rights than they have.
+// and the command creates and changes its objects with more RBAC permissions than they have.
 func (s *Source) checkStored(key types.NamespacedName) error {
 	switch {
 	case s.Cluster == nil || client.ObjectKeyFromObject(s.Cluster) != key || s.Cluster.GroupVersionKind() != s.origin().kind:
-		return fmt.Errorf("%w: it has no earlier EtcdCluster %s", errOutOfScope, key)
+		return fmt.Errorf("%w: the Secret has no earlier EtcdCluster %s", errOutOfScope, key)
 	case !s.hasAllMembers():
-		return fmt.Errorf("%w: its Pods, claims and members do not match", errOutOfScope)
+		return fmt.Errorf("%w: the stored Pods, PVCs and members do not match", errOutOfScope)
 	}
 	for _, o := range s.Schedules {
 		if o.GroupVersionKind() != s.origin().kind.GroupVersion().WithKind("EtcdBackupSchedule") {
-			return fmt.Errorf("%w: it has the %s %s", errOutOfScope, o.GetKind(), o.GetName())
+			return fmt.Errorf("%w: the Secret lists the %s %s", errOutOfScope, o.GetKind(), o.GetName())
 		}
 	}
 	for _, o := range s.objects() {
 		if o.GetNamespace() != key.Namespace {
-			return fmt.Errorf("%w: it has %s", errOutOfScope, client.ObjectKeyFromObject(o))
+			return fmt.Errorf("%w: the Secret lists %s", errOutOfScope, client.ObjectKeyFromObject(o))
 		}
 	}
 	return s.checkHosts()
@@ -49,7 +49,7 @@ func (s *Source) hasAllMembers() bool {
 	return len(s.Pods) > 0 && len(s.PVCs) == len(s.Pods)
 }
 
-// objects returns what a migration changes beside the earlier EtcdCluster.
+// objects returns what a migration changes besides the earlier EtcdCluster.
 func (s *Source) objects() []client.Object {
 	all := slices.Concat(objectsOf(s.Services), objectsOf(s.Pods), objectsOf(s.PVCs), objectsOf(s.Schedules))
 	all = append(all, &s.StatefulSet)
@@ -72,7 +72,7 @@ func objectsOf[T any, P interface {
 	return all
 }
 
-// checkHosts fails for a name with which the endpoint of a member would lead to a Pod in another namespace.
+// checkHosts rejects a name with dots or other characters that could make a member's endpoint resolve to another namespace.
 func (s *Source) checkHosts() error {
 	for _, pod := range s.Pods {
 		for _, name := range []string{pod.Name, s.StatefulSet.Spec.ServiceName} {

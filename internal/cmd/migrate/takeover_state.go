@@ -72,22 +72,21 @@ func (m *migration) findSuccessor(ctx context.Context, state string) (reason str
 	if state == "" || state == stateReturning {
 		return "", nil
 	}
-	now := &unstructured.Unstructured{}
-	err = m.reader.findCluster(ctx, client.ObjectKeyFromObject(m.source.Cluster), now)
+	current := &unstructured.Unstructured{}
+	err = m.reader.findCluster(ctx, client.ObjectKeyFromObject(m.source.Cluster), current)
 	isGone := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
 	if err != nil && !isGone {
 		return "", err
 	}
-	if isGone || now.GetUID() == m.source.Cluster.GetUID() {
+	if isGone || current.GetUID() == m.source.Cluster.GetUID() {
 		return m.findLoss(ctx, state, isGone)
 	}
-	return fmt.Sprintf("Secret %s records the migration of an older cluster with this name, and the earlier operator's EtcdCluster was "+
-		"created since: if it is a new cluster, delete that Secret; if a tool has created the migrated cluster again, delete this "+
-		"EtcdCluster, with %s",
-		secretName(m.source.name()), deletionOf(now.GroupVersionKind().Group, client.ObjectKeyFromObject(now))), nil
+	return fmt.Sprintf("the earlier operator's EtcdCluster was recreated after the migration that Secret %s records: "+
+		"if it is a new cluster, delete that Secret; if a tool has recreated the migrated cluster, delete this EtcdCluster, with %s",
+		secretName(m.source.name()), deletionOf(current.GroupVersionKind().Group, client.ObjectKeyFromObject(current))), nil
 }
 
-// findLoss returns a reason not to go on if people have deleted the cluster since its migration began, or have created another one with its
+// findLoss returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with its
 // name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
 func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
 	if state == stateComplete {
@@ -97,8 +96,8 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
 	switch {
 	case apierrors.IsNotFound(err) && isEarlierGone:
-		return fmt.Sprintf("the cluster was deleted after its migration had begun: delete Secret %s to end the migration, or try to bring the "+
-			"cluster back with --undo", secret), nil
+		return fmt.Sprintf("the cluster was deleted after its migration had begun: delete Secret %s to abandon the migration, "+
+			"or try to bring the cluster back with --undo", secret), nil
 	case err != nil:
 		return "", client.IgnoreNotFound(err)
 	case c.Annotations[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled,
@@ -106,7 +105,7 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 		return "", nil
 	}
 	return fmt.Sprintf("an EtcdCluster of %s with this name exists, but this migration did not create it: to keep it, delete Secret %s, "+
-		"which ends the migration; to continue the migration, delete that EtcdCluster, with %s", v1alpha2.GroupVersion.Group, secret,
+		"which abandons the migration; to continue the migration, delete that EtcdCluster, with %s", v1alpha2.GroupVersion.Group, secret,
 		deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
 }
 

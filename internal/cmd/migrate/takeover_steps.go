@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// step is one part of a migration. It can be repeated at any time, also after the steps that follow it.
+// step is one part of a migration. It is idempotent, even after the steps that follow it.
 type step struct {
 	does string
 	run  func(context.Context) error
@@ -59,11 +59,11 @@ func (m *migration) steps() []step {
 		steps = append(steps, step{fmt.Sprintf("create EtcdSnapshots for %d complete backups", len(m.target.Snapshots)), m.createSnapshots})
 	}
 	steps = append(steps,
-		step{"create the EtcdCluster, which the operator leaves alone for now", m.createCluster},
+		step{"create the EtcdCluster, with reconciliation disabled", m.createCluster},
 		step{"create an EtcdMember for each Pod", m.createMembers},
 		step{"make the new EtcdCluster the owner of the Services", m.moveServices},
 		step{"delete the earlier EtcdCluster and the StatefulSet, but not their Pods", m.deleteEarlier},
-		step{"make the EtcdMembers the owners of the Pods, and label the volumes", m.movePods},
+		step{"make the EtcdMembers the owners of the Pods, and label the PVCs", m.movePods},
 	)
 	if len(m.target.Schedules) > 0 {
 		steps = append(steps, step{"replace the EtcdBackupSchedules with EtcdSnapshotSchedules", m.replaceSchedules})
@@ -80,7 +80,7 @@ func (m *migration) run(ctx context.Context) error {
 	case state == stateComplete:
 		return m.checkComplete(ctx)
 	case state == stateReturning:
-		return errors.New("an interrupted --undo has begun to give the cluster back to the earlier operator: finish that first with --undo")
+		return errors.New("an earlier --undo was interrupted: run --undo again first")
 	case state == "":
 		if err := m.tryObjects(ctx); err != nil {
 			return fmt.Errorf("the migration would fail, so nothing was changed: %w", err)
@@ -221,8 +221,8 @@ func (m *migration) createMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, wanted := range m.target.Members {
-		member := wanted.DeepCopy()
+	for _, desired := range m.target.Members {
+		member := desired.DeepCopy()
 		member.OwnerReferences = []metav1.OwnerReference{owner}
 		if err := m.Create(ctx, member); err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("create EtcdMember %s: %w", member.Name, err)
@@ -230,14 +230,14 @@ func (m *migration) createMembers(ctx context.Context) error {
 		if err := m.Get(ctx, client.ObjectKeyFromObject(member), member); err != nil {
 			return fmt.Errorf("get EtcdMember %s: %w", member.Name, err)
 		}
-		now := metav1.GetControllerOf(member)
-		if now == nil { // it was not created by this program
+		controller := metav1.GetControllerOf(member)
+		if controller == nil { // it was not created by this program
 			return fmt.Errorf("EtcdMember %s exists without an EtcdCluster: find out what created it, and delete it", member.Name)
 		}
-		if now.UID != owner.UID { // the garbage collector will delete this EtcdMember, and with it the Pod that it would own
+		if controller.UID != owner.UID { // the garbage collector will delete this EtcdMember, and with it the Pod that it would own
 			return fmt.Errorf("EtcdMember %s belongs to an EtcdCluster that was deleted: wait until Kubernetes has deleted it, too", member.Name)
 		}
-		if err := m.changeStatus(ctx, member, func() { member.Status = wanted.Status }); err != nil {
+		if err := m.changeStatus(ctx, member, func() { member.Status = desired.Status }); err != nil {
 			return err
 		}
 	}
@@ -291,7 +291,7 @@ func (m *migration) deleteEarlier(ctx context.Context) error {
 	return nil
 }
 
-// movePods makes the EtcdMembers the owners of the Pods. The volumes get labels and no owner, because the earlier operator kept them when a
+// movePods makes the EtcdMembers the owners of the Pods. The PVCs get labels and no owner, because the earlier operator kept them when a
 // cluster was deleted. The Pods become the owners of the ConfigMap that they read, so it is deleted with the last of them.
 func (m *migration) movePods(ctx context.Context) error {
 	c := &v1alpha2.EtcdCluster{}

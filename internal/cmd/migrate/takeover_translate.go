@@ -30,7 +30,7 @@ type Target struct {
 	// Snapshots are the complete backups, and Schedules take new ones.
 	Snapshots []*v1alpha2.EtcdSnapshot
 	Schedules []*v1alpha2.EtcdSnapshotSchedule
-	Notes     []string // differences that people should know
+	Notes     []string // differences that the user should know
 }
 
 // translate derives the new objects from the Pods, because they show the settings that are really in use. The earlier
@@ -63,9 +63,10 @@ func translate(s *Source) *Target {
 	if resource.IsSelfSigned(pod) {
 		t.Notes = append(t.Notes, "members encrypt their connections, but do not verify each other; to change that, set spec.tls.peer later")
 	}
-	if wanted, found, _ := unstructured.NestedInt64(s.Cluster.Object, "spec", "replicas"); found && int(wanted) != len(s.Pods) {
-		t.Notes = append(t.Notes, fmt.Sprintf("the earlier EtcdCluster asks for %d members, but %d run: the new EtcdCluster asks for %[2]d",
-			wanted, len(s.Pods)))
+	if desired, found, _ := unstructured.NestedInt64(s.Cluster.Object, "spec", "replicas"); found && int(desired) != len(s.Pods) {
+		t.Notes = append(t.Notes, fmt.Sprintf("the earlier EtcdCluster specifies %d members, but %d are running: "+
+			"the new EtcdCluster specifies %[2]d",
+			desired, len(s.Pods)))
 	}
 	if lost := lostSettings(s); len(lost) > 0 {
 		t.Notes = append(t.Notes, "members lose these settings of the Pod template when they restart: "+strings.Join(lost, ", "))
@@ -231,7 +232,7 @@ var knownSettings = []string{
 	"livenessProbe", "readinessProbe", "startupProbe", "schedulerName",
 }
 
-// lostSettings returns the settings that people have added to the Pods, and that the new EtcdCluster does not get.
+// lostSettings returns the settings that users have added to the Pods, and that the new EtcdCluster does not get.
 func lostSettings(s *Source) (lost []string) {
 	pod, _, _ := unstructured.NestedMap(s.Cluster.Object, "spec", "podTemplate", "spec")
 	containers, _, _ := unstructured.NestedSlice(pod, "containers")
@@ -246,7 +247,7 @@ func lostSettings(s *Source) (lost []string) {
 	return lost
 }
 
-// addedMetadata returns the labels and annotations that people have added to the Pods.
+// addedMetadata returns the labels and annotations that users have added to the Pods.
 func addedMetadata(template *corev1.PodTemplateSpec) *v1alpha2.AdditionalMetadata {
 	added := v1alpha2.AdditionalMetadata{Annotations: template.Annotations}
 	for key, value := range template.Labels {
@@ -268,7 +269,8 @@ func changedLabels(before map[string]string, cluster string) (notes []string) {
 	after := merged(memberLabels(cluster, ""), resource.MemberPodLabels(""))
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if value, isOwn := after[key]; isOwn && value != before[key] {
-			notes = append(notes, fmt.Sprintf("the label %s of the Pods changes from %q to %q: correct what selects by it", key, before[key], value))
+			notes = append(notes, fmt.Sprintf("the label %s of the Pods changes from %q to %q: update the selectors that use it",
+				key, before[key], value))
 		}
 	}
 	return notes
@@ -277,9 +279,9 @@ func changedLabels(before map[string]string, cluster string) (notes []string) {
 // spaceWarnings returns what the operator will report about this quota on the volumes of spec.
 func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
 	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
-	for _, verdict := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
-		if verdict.Holds {
-			return []string{verdict.Message}
+	for _, condition := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
+		if condition.Holds {
+			return []string{condition.Message}
 		}
 	}
 	return nil

@@ -18,13 +18,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// undoSteps returns the steps of --undo, which gives a cluster back to the earlier operator (a "return"). The StatefulSet adopts
+// undoSteps returns the steps of --undo, which gives a cluster back to the earlier operator. The StatefulSet adopts
 // its Pods without a restart, because its template is the same. If isReturned, an earlier run has reached the last step, and
 // repeating the other steps would reverse what users have changed since.
 func (m *migration) undoSteps(isReturned bool) []step {
 	steps := []step{
 		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.returnCluster},
-		{"give the Pods and the volumes their earlier labels, so that the StatefulSet adopts the Pods", m.returnPods},
+		{"restore the labels of the Pods and PVCs, so that the StatefulSet adopts the Pods", m.returnPods},
 		{"create the StatefulSet again", m.returnStatefulSet},
 		{"create the EtcdBackupSchedules again, and delete the converted EtcdSnapshotSchedules and EtcdSnapshots", m.returnSchedules},
 		{"delete the new EtcdCluster", m.deleteCluster},
@@ -96,12 +96,12 @@ func (m *migration) hasSamePods(ctx context.Context) error {
 		return err
 	}
 	for _, pod := range m.source.Pods {
-		now := &corev1.Pod{}
-		err := m.Get(ctx, client.ObjectKeyFromObject(&pod), now)
+		current := &corev1.Pod{}
+		err := m.Get(ctx, client.ObjectKeyFromObject(&pod), current)
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get Pod %s: %w", pod.Name, err)
 		}
-		if err == nil && !resource.IsInheritedPod(now) {
+		if err == nil && !resource.IsInheritedPod(current) {
 			return fmt.Errorf("%s has a new Pod since the migration, which the earlier StatefulSet cannot adopt: %s", pod.Name, keepIt)
 		}
 	}
@@ -145,9 +145,9 @@ func (m *migration) mayHaveLeft(ctx context.Context) (bool, error) {
 	if state != stateBegun {
 		return state == stateComplete, nil
 	}
-	c := &v1alpha2.EtcdCluster{} // the command may have ended before the take-over did
+	c := &v1alpha2.EtcdCluster{} // the command may have exited before the takeover finished
 	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
-	if apierrors.IsNotFound(err) { // it was not created yet, or people have deleted it
+	if apierrors.IsNotFound(err) { // it was not created yet, or a user has deleted it
 		return m.isRecorded(ctx, annotationReleased)
 	}
 	if err != nil {
@@ -187,7 +187,7 @@ func (m *migration) returnPods(ctx context.Context) error {
 			return err
 		}
 		err = change(ctx, m, pvc.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, pvc) })
-		if client.IgnoreNotFound(err) != nil { // the StatefulSet also creates a missing volume
+		if client.IgnoreNotFound(err) != nil { // the StatefulSet also creates a missing PVC
 			return err
 		}
 	}
@@ -288,10 +288,10 @@ func (m *migration) returnStatefulSet(ctx context.Context) error {
 
 // createAgain creates o, or reads it if it still exists. If o is being deleted, createAgain first waits until it is gone.
 func (m *migration) createAgain(ctx context.Context, o client.Object) error {
-	now, _ := o.DeepCopyObject().(client.Object)
-	err := m.Get(ctx, client.ObjectKeyFromObject(o), now)
-	if err == nil && !now.GetDeletionTimestamp().IsZero() {
-		if err := m.awaitGone(ctx, now, now.GetUID()); err != nil {
+	current, _ := o.DeepCopyObject().(client.Object)
+	err := m.Get(ctx, client.ObjectKeyFromObject(o), current)
+	if err == nil && !current.GetDeletionTimestamp().IsZero() {
+		if err := m.awaitGone(ctx, current, current.GetUID()); err != nil {
 			return err
 		}
 	}

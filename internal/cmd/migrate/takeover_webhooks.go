@@ -20,7 +20,7 @@ import (
 const annotationWebhooks = "etcd-operator.cozystack.io/webhooks-required"
 
 // suspendWebhooks sets the failure policy of the earlier operator's webhooks to Ignore. That operator is stopped, so
-// its webhooks do not answer, and would block the deletion of its EtcdClusters.
+// its webhooks do not respond, and would block the deletion of its EtcdClusters.
 func (m *migration) suspendWebhooks(ctx context.Context) error {
 	_, err := m.setFailurePolicy(ctx, admissionv1.Ignore)
 	return err
@@ -86,7 +86,8 @@ func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicy
 	suspended := sets.New(strings.Fields(o.GetAnnotations()[annotationWebhooks])...)
 	for name, policy := range m.failurePolicies(o) {
 		if *policy != to && (to == admissionv1.Ignore || suspended.Has(name)) {
-			*policy, changed = to, true
+			*policy = to
+			changed = true
 			suspended.Insert(name)
 		}
 	}
