@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/types"
@@ -162,4 +163,35 @@ func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Sta
 	}
 	quota, _ := strconv.ParseFloat(string(found[1]), 64)
 	return max(int64(quota), 0)
+}
+
+// answerTimeout is how long to wait for the first response of an endpoint.
+const answerTimeout = 10 * time.Second
+
+// checkAccess reports whether authentication is on. If so, it fails unless the client has the role root, which a snapshot needs.
+func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, err error) {
+	if authentication, err = requiresLogin(ctx, member); authentication {
+		_, err = member.Users(ctx)
+	}
+	return authentication, err
+}
+
+// requiresLogin reports whether authentication is enabled. etcd before 3.5 lacks AuthStatus, so the fallback is to authenticate:
+// etcd checks the password only if authentication is enabled.
+func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
+	auth, err := member.AuthStatus(ctx)
+	switch {
+	case err == nil:
+		return auth.Enabled, nil
+	case errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission):
+		return true, nil
+	}
+	switch err := member.LogIn(ctx); {
+	case errors.Is(err, etcd.ErrAuthOff):
+		return false, nil
+	case err == nil || errors.Is(err, etcd.ErrAuthFailed):
+		return true, nil
+	default:
+		return false, fmt.Errorf("find out whether authentication is on: %w", err)
+	}
 }

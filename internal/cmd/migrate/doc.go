@@ -1,18 +1,21 @@
-// Package migrate is etcd-migrate. It takes over etcd clusters that the operators etcd.aenix.io/v1alpha1 and
-// operator.etcd.io/v1alpha1 run as StatefulSets. No member restarts. It also joins any other etcd, or copies its data
-// into a new cluster.
+// Package migrate is etcd-migrate. It has three ways to bring an existing etcd under this operator. Each has its own file prefix:
 //
-// To take a cluster over, it rewrites the objects so that they look as if version 0.5 of this operator had created them. The
-// operator then takes them over like any cluster of version 0.5: members keep their Pods, volumes, names and IDs.
+//   - takeover adopts the running Pods of the "earlier operator": etcd.aenix.io/v1alpha1 or operator.etcd.io/v1alpha1. No member restarts.
+//   - join adds new members to any running etcd, and then removes the old ones. join.go lists its files.
+//   - from copies the data of any etcd into a new cluster, through a snapshot.
 //
-//   - takeover_source.go reads the cluster and asks its members, takeover_check.go finds reasons not to begin.
+// A takeover rewrites the objects so that they look as if version 0.5 of this operator had created them. The operator then adopts
+// them like any cluster of version 0.5: members keep their Pods, PVCs, names and IDs. The original objects are stored in a Secret
+// before the first change, so an interrupted takeover continues with the same plan.
+//
+//   - takeover.go finds the clusters, and plans and runs the takeover of each.
+//   - takeover_source.go reads a cluster and queries its members. takeover_check.go has the preflight checks.
 //   - takeover_translate.go derives the new objects. It is a pure function of what was read.
-//   - takeover_steps.go has the writes in their order, takeover_undo.go those of --undo. Giving a cluster back to the earlier operator is called a return.
-//   - from.go copies data, by a snapshot.
-//   - join.go lets new members join a running etcd, and lists the other files of that command.
-//   - draft.go prepares and checks the new EtcdCluster of both. settings.go reads how an old member was started.
-//   - command.go is the command line, takeover_report.go what it prints.
+//   - takeover_steps.go has the writes in their order, and takeover_undo.go those of --undo.
 //
-// Everything that was read is stored in a Secret before the first change. So an interrupted migration goes on with the
-// same plan.
+// The files without a prefix are shared:
+//
+//   - command.go is the command line, and report.go prints plans and progress.
+//   - access.go and snapshot.go talk to the old etcd, and kubernetes.go to the API server. helm.go reads and edits Helm releases.
+//   - draft.go prepares the new EtcdCluster for join and from. Its inputs are an old member's flags (settings.go) and --file (manifest.go).
 package migrate

@@ -25,6 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -309,4 +310,15 @@ func (d *draft) printDraft(out io.Writer) error {
 	}
 	printNotes(out, d.notes...)
 	return printManifest(out, d.cluster)
+}
+
+// spaceWarnings returns what the operator will report about this quota on the volumes of spec.
+func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
+	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
+	for _, condition := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
+		if condition.Holds {
+			return []string{condition.Message}
+		}
+	}
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -131,9 +130,6 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	return nil
 }
 
-// answerTimeout is how long to wait for the first response of an endpoint.
-const answerTimeout = 10 * time.Second
-
 func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Status, err error) {
 	err = f.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) (err error) {
 		if f.authentication, err = checkAccess(ctx, member); err == nil {
@@ -142,34 +138,6 @@ func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Stat
 		return err
 	})
 	return status, err
-}
-
-// checkAccess reports whether authentication is on. If so, it fails unless the client has the role root, which a snapshot needs.
-func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, err error) {
-	if authentication, err = requiresLogin(ctx, member); authentication {
-		_, err = member.Users(ctx)
-	}
-	return authentication, err
-}
-
-// requiresLogin reports whether authentication is enabled. etcd before 3.5 lacks AuthStatus, so the fallback is to authenticate:
-// etcd checks the password only if authentication is enabled.
-func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
-	auth, err := member.AuthStatus(ctx)
-	switch {
-	case err == nil:
-		return auth.Enabled, nil
-	case errors.Is(err, etcd.ErrAuthRequired) || errors.Is(err, etcd.ErrPermission):
-		return true, nil
-	}
-	switch err := member.LogIn(ctx); {
-	case errors.Is(err, etcd.ErrAuthOff):
-		return false, nil
-	case err == nil || errors.Is(err, etcd.ErrAuthFailed):
-		return true, nil
-	default:
-		return false, fmt.Errorf("find out whether authentication is on: %w", err)
-	}
 }
 
 // copy saves a snapshot of the old etcd, creates the new cluster from it, and compares the keys of both. It fails if the old etcd got

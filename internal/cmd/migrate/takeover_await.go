@@ -8,17 +8,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
 // patience is how long the migration waits for Kubernetes, or for the operator.
 const patience = 5 * time.Minute
-
-var everySecond = kube.Poll{Clock: clock.RealClock{}, Interval: time.Second}
 
 // awaitGone waits until the object with this UID is deleted. A new object with the same name does not prolong the wait.
 func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UID) error {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
@@ -21,9 +20,6 @@ import (
 var (
 	clusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,54}[a-z0-9])?$`)
 	etcdVersion = regexp.MustCompile(`^3\.[5-9]\.[0-9]+$`)
-	// versionWithoutProbes matches etcd 3.5.0 to 3.5.10, which lack the endpoint for the operator's readiness probe. The API refuses new
-	// clusters with these versions.
-	versionWithoutProbes = regexp.MustCompile(`^3\.5\.([0-9]|10)$`)
 )
 
 // check returns the reasons not to migrate a cluster, each with advice for the user. answers has the status of each Pod's etcd.
@@ -198,23 +194,4 @@ func managedBy(o client.Object) string {
 		return "a Helm release"
 	}
 	return gitOpsTool(o)
-}
-
-// gitOpsTool returns the tool that would revert changes to o, or an empty string.
-func gitOpsTool(o client.Object) string {
-	for key := range o.GetAnnotations() {
-		if strings.HasPrefix(key, "argocd.argoproj.io/") {
-			return "Argo CD"
-		}
-	}
-	for key := range o.GetLabels() {
-		if strings.Contains(key, ".toolkit.fluxcd.io/") {
-			return "Flux"
-		}
-	}
-	// Argo CD may mark its objects only with the label app.kubernetes.io/instance, which many charts set, too.
-	if slices.ContainsFunc(o.GetManagedFields(), func(f metav1.ManagedFieldsEntry) bool { return strings.HasPrefix(f.Manager, "argocd-") }) {
-		return "Argo CD"
-	}
-	return ""
 }

@@ -59,12 +59,6 @@ type answer struct {
 	err    error
 }
 
-// reader bundles the clients for Kubernetes and etcd.
-type reader struct {
-	client.Client
-	dialer etcd.Dialer
-}
-
 // read returns the objects of a cluster, and the status of its members by Pod name.
 func (r reader) read(ctx context.Context, key types.NamespacedName) (*Source, map[string]answer, error) {
 	s := &Source{Cluster: &unstructured.Unstructured{}}
@@ -124,14 +118,6 @@ func (r reader) findCluster(ctx context.Context, key types.NamespacedName, into 
 		}
 	}
 	return missing
-}
-
-func (r reader) get(ctx context.Context, namespace, name string, into client.Object) error {
-	if err := r.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, into); err != nil {
-		return fmt.Errorf("get %s: %w", name, err)
-	}
-	into.SetManagedFields(nil)
-	return nil
 }
 
 // readOthers reads the Services, the ConfigMap and the PodDisruptionBudget. The last two may be missing.

@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
@@ -107,10 +106,4 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 	return fmt.Sprintf("an EtcdCluster of %s with this name exists, but this migration did not create it: to keep it, delete Secret %s, "+
 		"which abandons the migration; to continue the migration, delete that EtcdCluster, with %s", v1alpha2.GroupVersion.Group, secret,
 		deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
-}
-
-// deletionOf returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
-// delete the EtcdCluster of another operator.
-func deletionOf(group string, key types.NamespacedName) string {
-	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, printable.ShellWord(key.Name), key.Namespace)
 }

@@ -18,12 +18,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// step is one part of a migration. It is idempotent, even after the steps that follow it.
-type step struct {
-	does string
-	run  func(context.Context) error
-}
-
 // migration replaces the earlier operator's objects for one cluster (source) with those of this operator (target).
 type migration struct {
 	client.Client
@@ -341,4 +335,17 @@ func (m *migration) release(ctx context.Context) error {
 		return err
 	}
 	return change(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) { delete(o.Annotations, v1alpha2.AnnotationReconcile) })
+}
+
+// changeStatus reads the current state of o, calls edit, which changes the status of o, and writes the difference.
+func (m *migration) changeStatus(ctx context.Context, o client.Object, edit func()) error {
+	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		return fmt.Errorf("get %s: %w", o.GetName(), err)
+	}
+	before, _ := o.DeepCopyObject().(client.Object)
+	edit()
+	if err := m.Status().Patch(ctx, o, client.MergeFrom(before)); err != nil {
+		return fmt.Errorf("write the status of %s: %w", o.GetName(), err)
+	}
+	return nil
 }

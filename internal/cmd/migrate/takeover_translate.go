@@ -13,7 +13,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
-	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -274,15 +273,4 @@ func changedLabels(before map[string]string, cluster string) (notes []string) {
 		}
 	}
 	return notes
-}
-
-// spaceWarnings returns what the operator will report about this quota on the volumes of spec.
-func spaceWarnings(quota int64, spec *v1alpha2.EtcdClusterSpec) []string {
-	space := plan.Space{Quota: quota, Volume: spec.Storage.Size.Value()}
-	for _, condition := range []plan.Condition{plan.QuotaNearVolumeSize(space), plan.SmallVolume(space)} {
-		if condition.Holds {
-			return []string{condition.Message}
-		}
-	}
-	return nil
 }

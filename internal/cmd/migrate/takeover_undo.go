@@ -324,12 +324,3 @@ func (m *migration) forget(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.source.namespace(), Name: secretName(m.source.name())}}
 	return client.IgnoreNotFound(m.Delete(ctx, secret))
 }
-
-// clean removes the metadata that the API server sets, so that o can be created again.
-func clean(o client.Object) {
-	o.SetUID("")
-	o.SetResourceVersion("")
-	o.SetGeneration(0)
-	o.SetCreationTimestamp(metav1.Time{})
-	o.SetManagedFields(nil)
-}

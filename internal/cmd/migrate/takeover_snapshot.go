@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -14,8 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/cmd/upload"
-	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
 // backupFlags say where to save the snapshot that is taken before a migration changes anything. The default is a file on this machine.
@@ -74,15 +70,6 @@ func (b *backupFlags) check() error {
 	return nil
 }
 
-var versionFormat = regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+$`)
-
-func checkVersion(version string) error {
-	if version != "" && !versionFormat.MatchString(version) {
-		return fmt.Errorf("--version %q is not a version such as 3.6.17", version)
-	}
-	return nil
-}
-
 // save takes a snapshot of the cluster before the first change.
 func (c *command) save(ctx context.Context, s *Source) error {
 	if c.backup.skip {
@@ -104,35 +91,4 @@ func (c *command) save(ctx context.Context, s *Source) error {
 	}
 	_, err = fmt.Fprintf(c.Out, "  saved a snapshot to %s\n", file)
 	return err
-}
-
-// saveSnapshot saves the data of one member to a new file on this machine.
-func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, file string) error {
-	member, err := dialer.Dial(target)
-	if err != nil {
-		return fmt.Errorf("connect to %s: %w", target, err)
-	}
-	defer func() { _ = member.Close() }()
-	saver, ok := etcd.SaverOf(member)
-	if !ok {
-		return errors.New("the etcd client of this program cannot take snapshots")
-	}
-	reading, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	if err := saver.Read(reading); err != nil { // the snapshot of a lagging follower would miss acknowledged writes
-		return fmt.Errorf("wait until %s has caught up with the leader: %w", target, err)
-	}
-	snapshot, err := saver.Snapshot(ctx)
-	if err != nil {
-		return fmt.Errorf("request a snapshot from %s: %w", target, err)
-	}
-	if err := upload.WriteFile(file, io.Reader(snapshot), snapshot.Bytes); err != nil {
-		return fmt.Errorf("save a snapshot: %w", err)
-	}
-	return nil
-}
-
-// snapshotPath returns the path for a snapshot of the old etcd. The file is named after the new cluster.
-func (c *command) snapshotPath(directory string, of *v1alpha2.EtcdCluster) string {
-	return filepath.Join(directory, fmt.Sprintf("%s-%s-%s.db", of.Namespace, of.Name, c.now().UTC().Format("20060102-150405")))
 }
