@@ -121,24 +121,24 @@ func podOfHost(host string) (types.NamespacedName, bool) {
 	return resource.PodOfHost(strings.Join(parts[:min(len(parts), 4)], "."))
 }
 
-// reach connects to Pods through the API server, and to everything else directly.
-func (c *command) reach(ctx context.Context, address string) (net.Conn, error) {
+// dial connects to Pods through the API server, and to everything else directly.
+func (c *command) dial(ctx context.Context, address string) (net.Conn, error) {
 	host, port, _ := net.SplitHostPort(address) // the dialer reports a bad address
 	if pod, isPod := podOfHost(host); isPod {
-		return c.reachPod(ctx, pod, port)
+		return c.dialPod(ctx, pod, port)
 	}
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 
-func (c *command) reachPod(ctx context.Context, pod types.NamespacedName, port string) (net.Conn, error) {
+func (c *command) dialPod(ctx context.Context, pod types.NamespacedName, port string) (net.Conn, error) {
 	return c.forwarder.ConnectPod(ctx, etcd.Pod(pod), port)
 }
 
-// call makes requests to one member, within answerTimeout.
-func (r reader) call(ctx context.Context, target etcd.Target, requests func(context.Context, etcd.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+// call makes requests to one member, within requestTimeout.
+func (api apiClient) call(ctx context.Context, target etcd.Target, requests func(context.Context, etcd.Client) error) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	member, err := r.dialer.Dial(target)
+	member, err := api.dialer.Dial(target)
 	if err != nil {
 		return err
 	}
@@ -149,12 +149,12 @@ func (r reader) call(ctx context.Context, target etcd.Target, requests func(cont
 var quotaMetric = regexp.MustCompile(`(?m)^etcd_server_quota_backend_bytes (\S+)$`)
 
 // quotaOf returns the quota of a member, or 0 if it is unknown. Before 3.6, etcd reports it only in the metrics on its client port.
-func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Status) int64 {
-	adapter, isReal := r.dialer.(etcd.Adapter)
+func (api apiClient) quotaOf(ctx context.Context, target etcd.Target, status etcd.Status) int64 {
+	adapter, isReal := api.dialer.(etcd.Adapter)
 	if status.DBSizeQuota != 0 || !isReal {
 		return max(status.DBSizeQuota, 0)
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	text, _ := etcd.NewMetrics(adapter).ReadText(ctx, target)
 	found := quotaMetric.FindSubmatch(text)
@@ -165,20 +165,20 @@ func (r reader) quotaOf(ctx context.Context, target etcd.Target, status etcd.Sta
 	return max(int64(quota), 0)
 }
 
-// answerTimeout is how long to wait for the first response of an endpoint.
-const answerTimeout = 10 * time.Second
+// requestTimeout is how long to wait for the first response of an endpoint.
+const requestTimeout = 10 * time.Second
 
 // checkAccess reports whether authentication is on. If so, it fails unless the client has the role root, which a snapshot needs.
 func checkAccess(ctx context.Context, member etcd.Client) (authentication bool, err error) {
-	if authentication, err = requiresLogin(ctx, member); authentication {
+	if authentication, err = isAuthEnabled(ctx, member); authentication {
 		_, err = member.Users(ctx)
 	}
 	return authentication, err
 }
 
-// requiresLogin reports whether authentication is enabled. etcd before 3.5 lacks AuthStatus, so the fallback is to authenticate:
+// isAuthEnabled reports whether authentication is enabled. etcd before 3.5 lacks AuthStatus, so the fallback is to authenticate:
 // etcd checks the password only if authentication is enabled.
-func requiresLogin(ctx context.Context, member etcd.Client) (bool, error) {
+func isAuthEnabled(ctx context.Context, member etcd.Client) (bool, error) {
 	auth, err := member.AuthStatus(ctx)
 	switch {
 	case err == nil:

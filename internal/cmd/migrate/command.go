@@ -38,7 +38,7 @@ type command struct {
 	version, rootSecret                string
 	backup                             backupFlags
 
-	reader    reader
+	api       apiClient
 	forwarder *remote.Forwarder
 	activity  string // the progress message that was printed last
 }
@@ -116,7 +116,7 @@ func (c *command) connect() error {
 	if err != nil {
 		return err
 	}
-	c.reader = reader{kubernetes, forwarder.Adapter()}
+	c.api = apiClient{kubernetes, forwarder.Adapter()}
 	c.forwarder = forwarder
 	return nil
 }

@@ -77,7 +77,7 @@ func TestInterruptedMigrationDoesNotGoOnWithoutItsCluster(t *testing.T) {
 			w, out := newWorld(t, nil), &strings.Builder{}
 			w.takeSteps(steps)
 			kubetest.Must(t, happens(w))
-			c := &command{reader: reader{w.Client, w.etcd}, now: time.Now}
+			c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 			c.Out = out
 			planned, err := c.plan(t.Context(), shop)
 			kubetest.Must(t, err)

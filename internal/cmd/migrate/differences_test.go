@@ -62,7 +62,7 @@ func TestUndoDeletesNoFileOfABackup(t *testing.T) {
 	schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: named("shop", "nightly")}
 	all := map[client.Object]*v1alpha2.SnapshotDeletionPolicy{snapshot: &snapshot.Spec.DeletionPolicy, schedule: &schedule.Spec.DeletionPolicy}
 	for o, policy := range all {
-		kubetest.Must(t, change(t.Context(), w, o, func(client.Object) {
+		kubetest.Must(t, patchObject(t.Context(), w, o, func(client.Object) {
 			*policy = v1alpha2.SnapshotDelete
 			o.SetFinalizers([]string{v1alpha2.FinalizerSnapshot})
 		}))
@@ -81,9 +81,9 @@ func TestCommandWaitsOnlyForTheLeaseOfAStoppedOperator(t *testing.T) {
 			lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Now().Add(renewedFor)}
 			api := kubetest.NewClientBuilder().WithObjects(lease).
 				WithIndex(lease, "metadata.name", func(o client.Object) []string { return []string{o.GetName()} }).Build()
-			c := &command{reader: reader{Client: api}, now: time.Now, earlierOperator: "old/operator"}
+			c := &command{api: apiClient{Client: api}, now: time.Now, earlierOperator: "old/operator"}
 			c.Out, c.ErrOut = io.Discard, io.Discard
-			expectEqual(t, "refused", c.change(t.Context(), []*migration{{}}) != nil, renewedFor > 0)
+			expectEqual(t, "refused", c.applyPlans(t.Context(), []*migration{{}}) != nil, renewedFor > 0)
 		})
 	}
 }

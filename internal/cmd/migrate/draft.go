@@ -57,15 +57,15 @@ func named(namespace, name string) metav1.ObjectMeta {
 }
 
 func (d *draft) note(format string, args ...any) {
-	d.notes = withText(d.notes, fmt.Sprintf(format, args...))
+	d.notes = appendUnique(d.notes, fmt.Sprintf(format, args...))
 }
 
 func (d *draft) refuse(format string, args ...any) {
-	d.obstacles = withText(d.obstacles, printable.Line(fmt.Sprintf(format, args...)))
+	d.obstacles = appendUnique(d.obstacles, printable.Line(fmt.Sprintf(format, args...)))
 }
 
-// withText appends a text, unless the list has it.
-func withText(list []string, text string) []string {
+// appendUnique appends a text, unless the list has it.
+func appendUnique(list []string, text string) []string {
 	if slices.Contains(list, text) {
 		return list
 	}
@@ -108,8 +108,8 @@ func (d *draft) setQuota(bytes int64) {
 	}
 }
 
-// secureClients sets tls.client so that clients can connect in the same way as to the old etcd.
-func (d *draft) secureClients(old etcd.Target) *v1alpha2.ClientTLS {
+// enableClientTLS sets tls.client so that clients can connect in the same way as to the old etcd.
+func (d *draft) enableClientTLS(old etcd.Target) *v1alpha2.ClientTLS {
 	auto := &v1alpha2.ClientAutoTLS{ClientAuthentication: v1alpha2.ClientAuthenticationNone}
 	if old.HasCertificate() {
 		auto.ClientAuthentication = v1alpha2.ClientAuthenticationRequired
@@ -187,19 +187,19 @@ func secretKeys(spec *v1alpha2.EtcdClusterSpec) map[string][]string {
 }
 
 // secretData returns the data of a planned or existing Secret. If there is neither, it records an obstacle and returns nil.
-func (d *draft) secretData(ctx context.Context, r reader, name string) map[string][]byte {
+func (d *draft) secretData(ctx context.Context, api apiClient, name string) map[string][]byte {
 	if planned := d.secrets[name]; planned != nil {
 		return planned.Data
 	}
 	secret := &corev1.Secret{}
-	if err := r.get(ctx, d.cluster.Namespace, name, secret); err != nil {
+	if err := api.get(ctx, d.cluster.Namespace, name, secret); err != nil {
 		d.refuse("the new cluster needs Secret %s: create it, or add it to --file (%v)", name, err)
 	}
 	return secret.Data
 }
 
 // checkRoot checks that the operator will be able to authenticate as root. The new cluster inherits the old etcd's users.
-func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
+func (d *draft) checkRoot(ctx context.Context, api apiClient, old etcd.Target) {
 	auth := d.cluster.Spec.Auth
 	_, mutual := resource.WantsTLS(d.cluster, resource.ClientPlane)
 	switch {
@@ -207,13 +207,13 @@ func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
 		d.refuse("the old etcd has authentication on: set auth.enabled in --file")
 	case auth.RootCredentialsSecretRef != nil:
 		name := auth.RootCredentialsSecretRef.Name
-		password := d.secretData(ctx, r, name)[resource.PasswordKey(auth.RootPasswordKey)]
+		password := d.secretData(ctx, api, name)[resource.PasswordKey(auth.RootPasswordKey)]
 		if len(password) == 0 {
 			return // checkSecrets reports it
 		}
 		old.Username = etcd.Root
 		old.Password = etcd.NewSecret(string(password))
-		if err := r.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
+		if err := api.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
 			d.refuse("the old etcd rejects the password for Secret %s: use root's current password (%v)", name, err)
 		}
 	case !mutual:
@@ -222,17 +222,17 @@ func (d *draft) checkRoot(ctx context.Context, r reader, old etcd.Target) {
 }
 
 // checkCreation finds what would keep the new cluster from starting.
-func (d *draft) checkCreation(ctx context.Context, r reader) {
+func (d *draft) checkCreation(ctx context.Context, api apiClient) {
 	c := d.cluster
-	d.checkName(ctx, r, "Service", resource.HeadlessServiceOf(c), &corev1.Service{})
-	d.checkName(ctx, r, "Service", resource.ClientServiceName(c.Name), &corev1.Service{})
-	d.checkName(ctx, r, "PodDisruptionBudget", resource.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
-	d.checkName(ctx, r, "ConfigMap", resource.ConnectionName(c.Name), &corev1.ConfigMap{})
+	d.checkName(ctx, api, "Service", resource.HeadlessServiceOf(c), &corev1.Service{})
+	d.checkName(ctx, api, "Service", resource.ClientServiceName(c.Name), &corev1.Service{})
+	d.checkName(ctx, api, "PodDisruptionBudget", resource.DisruptionBudgetName(c.Name), &policyv1.PodDisruptionBudget{})
+	d.checkName(ctx, api, "ConfigMap", resource.ConnectionName(c.Name), &corev1.ConfigMap{})
 	for _, plane := range autoPlanes(c) {
-		d.checkName(ctx, r, "Secret", resource.CASecretName(c.Name, plane), &corev1.Secret{})
+		d.checkName(ctx, api, "Secret", resource.CASecretName(c.Name, plane), &corev1.Secret{})
 	}
-	d.checkSecrets(ctx, r)
-	if err := r.Create(ctx, c.DeepCopy(), client.DryRunAll); err != nil {
+	d.checkSecrets(ctx, api)
+	if err := api.Create(ctx, c.DeepCopy(), client.DryRunAll); err != nil {
 		d.refuse("the API server would refuse the new EtcdCluster: %v", err)
 	}
 }
@@ -249,8 +249,8 @@ func autoPlanes(c *v1alpha2.EtcdCluster) (all []resource.Plane) {
 	return all
 }
 
-func (d *draft) checkName(ctx context.Context, r reader, kind, name string, o client.Object) {
-	switch err := r.get(ctx, d.cluster.Namespace, name, o); {
+func (d *draft) checkName(ctx context.Context, api apiClient, kind, name string, o client.Object) {
+	switch err := api.get(ctx, d.cluster.Namespace, name, o); {
 	case err == nil:
 		d.refuse("%s %s already exists, and the new cluster needs that name: choose another name in --to", kind, name)
 	case !apierrors.IsNotFound(err):
@@ -258,10 +258,10 @@ func (d *draft) checkName(ctx context.Context, r reader, kind, name string, o cl
 	}
 }
 
-func (d *draft) checkSecrets(ctx context.Context, r reader) {
+func (d *draft) checkSecrets(ctx context.Context, api apiClient) {
 	needed := secretKeys(&d.cluster.Spec)
 	for _, name := range slices.Sorted(maps.Keys(needed)) {
-		data := d.secretData(ctx, r, name)
+		data := d.secretData(ctx, api, name)
 		for _, key := range needed[name] {
 			if len(data[key]) == 0 {
 				d.refuse("Secret %s lacks the key %s: add it, or name one of %q in the reference", name, key, slices.Sorted(maps.Keys(data)))
@@ -270,8 +270,8 @@ func (d *draft) checkSecrets(ctx context.Context, r reader) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.secrets)) {
 		var existing corev1.Secret
-		if r.get(ctx, d.cluster.Namespace, name, &existing) != nil {
-			if err := r.Create(ctx, d.secrets[name].DeepCopy(), client.DryRunAll); err != nil {
+		if api.get(ctx, d.cluster.Namespace, name, &existing) != nil {
+			if err := api.Create(ctx, d.secrets[name].DeepCopy(), client.DryRunAll); err != nil {
 				d.refuse("the API server would refuse Secret %s: %v", name, err)
 			}
 		} else if !maps.EqualFunc(existing.Data, d.secrets[name].Data, bytes.Equal) {
@@ -280,9 +280,9 @@ func (d *draft) checkSecrets(ctx context.Context, r reader) {
 	}
 }
 
-func (d *draft) createSecrets(ctx context.Context, r reader) error {
+func (d *draft) createSecrets(ctx context.Context, api apiClient) error {
 	for _, name := range slices.Sorted(maps.Keys(d.secrets)) {
-		if err := r.Create(ctx, d.secrets[name].DeepCopy()); client.IgnoreAlreadyExists(err) != nil {
+		if err := api.Create(ctx, d.secrets[name].DeepCopy()); client.IgnoreAlreadyExists(err) != nil {
 			return fmt.Errorf("create Secret %s: %w", name, err)
 		}
 	}

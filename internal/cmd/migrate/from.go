@@ -26,8 +26,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// copying is the command "etcd-migrate from". It copies the data of any etcd into a new cluster.
-type copying struct {
+// copier is the command "etcd-migrate from". It copies the data of any etcd into a new cluster.
+type copier struct {
 	*command
 	to, manifest, directory, version string
 	apply                            bool
@@ -40,7 +40,7 @@ type copying struct {
 }
 
 func fromCommand(c *command) *cobra.Command {
-	f := &copying{command: c}
+	f := &copier{command: c}
 	cmd := &cobra.Command{
 		Use:   "from ENDPOINT... --to NAMESPACE/CLUSTER",
 		Short: "Copy the data of any etcd (3.2 or later) into a new cluster",
@@ -69,7 +69,7 @@ Without --apply, the command only shows what it would do. If it is interrupted, 
 	return cmd
 }
 
-func (f *copying) run(ctx context.Context, endpoints []string) error {
+func (f *copier) run(ctx context.Context, endpoints []string) error {
 	key, err := parseTarget(f.to)
 	if err := errors.Join(err, checkVersion(f.version)); err != nil {
 		return err
@@ -77,21 +77,21 @@ func (f *copying) run(ctx context.Context, endpoints []string) error {
 	if err := f.connect(); err != nil {
 		return err
 	}
-	f.reader.dialer = etcd.Adapter{Connect: f.reach}
+	f.api.dialer = etcd.Adapter{Connect: f.dial}
 	return f.execute(ctx, key, endpoints)
 }
 
-func (f *copying) execute(ctx context.Context, key types.NamespacedName, endpoints []string) error {
+func (f *copier) execute(ctx context.Context, key types.NamespacedName, endpoints []string) error {
 	if err := f.findSource(ctx, endpoints); err != nil {
 		return err
 	}
 	existing := &v1alpha2.EtcdCluster{}
-	if err := f.reader.Get(ctx, key, existing); err == nil {
+	if err := f.api.Get(ctx, key, existing); err == nil {
 		return f.resume(ctx, existing)
 	} else if !apierrors.IsNotFound(err) {
 		return fmt.Errorf("get EtcdCluster %s: %w", key, err)
 	}
-	if err := f.describeCluster(ctx, key); err != nil {
+	if err := f.draftCluster(ctx, key); err != nil {
 		return err
 	}
 	if err := f.printPlan(); err != nil || !f.apply {
@@ -101,7 +101,7 @@ func (f *copying) execute(ctx context.Context, key types.NamespacedName, endpoin
 }
 
 // findSource chooses the first endpoint that responds, and checks whether a snapshot of it would be usable.
-func (f *copying) findSource(ctx context.Context, endpoints []string) error {
+func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 	target, err := f.access.target()
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 		if target.TLS == nil && resource.IsSecure(endpoint) {
 			target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		}
-		if f.status, err = f.ask(ctx, target); err == nil {
+		if f.status, err = f.probe(ctx, target); err == nil {
 			f.source = target
 			break
 		}
@@ -130,8 +130,8 @@ func (f *copying) findSource(ctx context.Context, endpoints []string) error {
 	return nil
 }
 
-func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Status, err error) {
-	err = f.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) (err error) {
+func (f *copier) probe(ctx context.Context, target etcd.Target) (status etcd.Status, err error) {
+	err = f.api.call(ctx, target, func(ctx context.Context, member etcd.Client) (err error) {
 		if f.authentication, err = checkAccess(ctx, member); err == nil {
 			status, err = member.Status(ctx)
 		}
@@ -142,9 +142,9 @@ func (f *copying) ask(ctx context.Context, target etcd.Target) (status etcd.Stat
 
 // copy saves a snapshot of the old etcd, creates the new cluster from it, and compares the keys of both. It fails if the old etcd got
 // writes after the snapshot.
-func (f *copying) copy(ctx context.Context) error {
+func (f *copier) copy(ctx context.Context) error {
 	path := f.snapshotPath(f.directory, f.cluster)
-	if err := saveSnapshot(ctx, f.reader.dialer, f.source, path); err != nil {
+	if err := saveSnapshot(ctx, f.api.dialer, f.source, path); err != nil {
 		return err
 	}
 	file, err := upload.Describe(path)
@@ -159,7 +159,7 @@ func (f *copying) copy(ctx context.Context) error {
 const annotationCopying = "etcd-operator.cozystack.io/copying-from"
 
 // resume continues a copy that was interrupted after it had created the EtcdCluster.
-func (f *copying) resume(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+func (f *copier) resume(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	from := ptr.Deref(ptr.Deref(c.Spec.Bootstrap, v1alpha2.BootstrapSpec{}).Restore, v1alpha2.RestoreSpec{}).Upload
 	if from == nil || c.Annotations[annotationCopying] != observe.FormatID(f.status.ClusterID) {
 		return fmt.Errorf("EtcdCluster %s exists: use another name, or delete it first", f.to)
@@ -181,25 +181,25 @@ func (f *copying) resume(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 }
 
 // create creates the Secrets and the EtcdCluster, unless an earlier run has done so.
-func (f *copying) create(ctx context.Context, file upload.File) error {
+func (f *copier) create(ctx context.Context, file upload.File) error {
 	if f.cluster.Annotations[annotationCopying] != "" {
 		return nil
 	}
-	if err := f.createSecrets(ctx, f.reader); err != nil {
+	if err := f.createSecrets(ctx, f.api); err != nil {
 		return err
 	}
 	metav1.SetMetaDataAnnotation(&f.cluster.ObjectMeta, annotationCopying, observe.FormatID(f.status.ClusterID))
 	f.cluster.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}}
-	if err := f.reader.Create(ctx, f.cluster); err != nil {
+	if err := f.api.Create(ctx, f.cluster); err != nil {
 		return fmt.Errorf("create EtcdCluster %s: %w", f.to, err)
 	}
 	return nil
 }
 
 // restore starts the new cluster from the snapshot, and compares it with the old etcd.
-func (f *copying) restore(ctx context.Context, file upload.File) error {
+func (f *copier) restore(ctx context.Context, file upload.File) error {
 	key := client.ObjectKeyFromObject(f.cluster)
-	original, err := f.reader.dialer.Dial(f.source)
+	original, err := f.api.dialer.Dial(f.source)
 	if err != nil {
 		return fmt.Errorf("connect to %s: %w", f.source.Endpoint, err)
 	}
@@ -211,7 +211,7 @@ func (f *copying) restore(ctx context.Context, file upload.File) error {
 	if err := f.create(ctx, file); err != nil {
 		return err
 	}
-	sender := upload.Sender{Kube: f.reader, Connect: f.forwarder.Connect, Report: func(activity string, _, _ int64) { f.report(activity) }}
+	sender := upload.Sender{Kube: f.api, Connect: f.forwarder.Connect, Report: func(activity string, _, _ int64) { f.report(activity) }}
 	if err := sender.Send(ctx, key, file); err != nil {
 		return err
 	}
@@ -229,17 +229,17 @@ func (f *copying) restore(ctx context.Context, file upload.File) error {
 		return fmt.Errorf("the old etcd received writes after the snapshot, which the new cluster lacks: stop the writers, delete "+
 			"EtcdCluster %s, and run this command again", f.to)
 	}
-	if err := change(ctx, f.reader, f.cluster, func(c *v1alpha2.EtcdCluster) { delete(c.Annotations, annotationCopying) }); err != nil {
+	if err := patchObject(ctx, f.api, f.cluster, func(c *v1alpha2.EtcdCluster) { delete(c.Annotations, annotationCopying) }); err != nil {
 		return err
 	}
 	return f.printAddresses(ctx, key)
 }
 
 // awaitCluster waits until all members of the new cluster serve. That may take long: they join one after the other, and copy all data.
-func (f *copying) awaitCluster(ctx context.Context, key types.NamespacedName) error {
+func (f *copier) awaitCluster(ctx context.Context, key types.NamespacedName) error {
 	c := &v1alpha2.EtcdCluster{}
 	err := everySecond.Await(ctx, func() (bool, error) {
-		if err := f.reader.Get(ctx, key, c); err != nil {
+		if err := f.api.Get(ctx, key, c); err != nil {
 			if kube.IsOutage(err) {
 				f.report("waiting for the API server: " + err.Error())
 			}
@@ -261,8 +261,8 @@ func (f *copying) awaitCluster(ctx context.Context, key types.NamespacedName) er
 }
 
 // compare returns an error if the new cluster has other keys than the old etcd had at the snapshot.
-func (f *copying) compare(ctx context.Context, key types.NamespacedName, want etcd.KeyDigest) error {
-	copied, err := remote.DialVoter(ctx, f.reader, f.forwarder, key, f.now)
+func (f *copier) compare(ctx context.Context, key types.NamespacedName, want etcd.KeyDigest) error {
+	copied, err := remote.DialVoter(ctx, f.api, f.forwarder, key, f.now)
 	if err != nil {
 		return err
 	}
@@ -279,9 +279,9 @@ func (f *copying) compare(ctx context.Context, key types.NamespacedName, want et
 	return err
 }
 
-func (f *copying) printAddresses(ctx context.Context, key types.NamespacedName) error {
+func (f *copier) printAddresses(ctx context.Context, key types.NamespacedName) error {
 	addresses := &corev1.ConfigMap{}
-	if err := f.reader.get(ctx, key.Namespace, resource.ConnectionName(key.Name), addresses); err != nil {
+	if err := f.api.get(ctx, key.Namespace, resource.ConnectionName(key.Name), addresses); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(f.Out, "nothing was written to the old etcd after the snapshot: clients can move to %s\n",

@@ -16,16 +16,16 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// describeCluster drafts the new EtcdCluster from the old etcd and from --file, and checks it.
-func (f *copying) describeCluster(ctx context.Context, key types.NamespacedName) error {
+// draftCluster drafts the new EtcdCluster from the old etcd and from --file, and checks it.
+func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) error {
 	f.draft = newDraft(key)
 	spec := &f.cluster.Spec
 	spec.Version = upload.VersionFor(f.status.Version)
 	f.inheritOptions(f.readSourcePod(ctx))
-	oldQuota := cmp.Or(f.reader.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
+	oldQuota := cmp.Or(f.api.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
 	f.setQuota(max(oldQuota, 2*f.status.DBSize))
 	if f.authentication {
-		f.secureClients(f.source)
+		f.enableClientTLS(f.source)
 		f.enableAuth(f.source)
 	}
 	if err := f.readFile(f.manifest); err != nil {
@@ -37,25 +37,25 @@ func (f *copying) describeCluster(ctx context.Context, key types.NamespacedName)
 	}
 	f.compareSettings(oldQuota)
 	if f.authentication {
-		f.checkRoot(ctx, f.reader, f.source)
+		f.checkRoot(ctx, f.api, f.source)
 	}
-	f.checkCreation(ctx, f.reader)
+	f.checkCreation(ctx, f.api)
 	return nil
 }
 
 // readSourcePod returns the settings of the old member, or nil if it has no Pod that the user may read.
-func (f *copying) readSourcePod(ctx context.Context) *settings {
+func (f *copier) readSourcePod(ctx context.Context) *settings {
 	host, _ := splitURL(f.source.Endpoint)
 	key, isPod := podOfHost(host)
 	pod := &corev1.Pod{}
-	if !isPod || f.reader.Get(ctx, key, pod) != nil {
+	if !isPod || f.api.Get(ctx, key, pod) != nil {
 		return nil
 	}
-	found, _ := f.reader.readSettings(ctx, pod) // the plan says that they are unknown
+	found, _ := f.api.readSettings(ctx, pod) // the plan says that they are unknown
 	return found
 }
 
-func (f *copying) compareSettings(oldQuota int64) {
+func (f *copier) compareSettings(oldQuota int64) {
 	desired, known := etcdversion.Parse(f.cluster.Spec.Version)
 	if old, _ := etcdversion.Parse(f.status.Version); known && desired.LessMinor(old) {
 		f.refuse("etcd %s cannot read the data of %s: use a version of at least %s", desired, old, old.MinorString())
@@ -80,7 +80,7 @@ func (f *copying) compareSettings(oldQuota int64) {
 	}
 }
 
-func (f *copying) printPlan() error {
+func (f *copier) printPlan() error {
 	if err := f.printObstacles(f.Out); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func planCopy(t *testing.T, changes ...func(*scene)) (string, error) {
 	}
 	w := newJoinWorld(t, append([]func(*scene){login}, changes...)...)
 	w.writesLeft = 0
-	f := &copying{command: w.newCommand(), to: w.to, manifest: w.flags.manifest, access: w.flags.access}
+	f := &copier{command: w.newCommand(), to: w.to, manifest: w.flags.manifest, access: w.flags.access}
 	err := f.execute(t.Context(), w.key, []string{"etcd-0.etcd-headless.shop.svc.cluster.local:2379"})
 	return w.out.String(), err
 }
@@ -75,7 +75,7 @@ func TestQuotaOfAnOlderEtcdComesFromItsMetrics(t *testing.T) {
 	}))
 	defer server.Close()
 	target := etcd.Target{Endpoint: server.URL, TLS: &tls.Config{RootCAs: pki.NewBundle(server.Certificate()).Pool()}}
-	r := reader{dialer: etcd.Adapter{Connect: (&command{}).reach}}
+	r := apiClient{dialer: etcd.Adapter{Connect: (&command{}).dial}}
 	expectEqual(t, "quota", r.quotaOf(t.Context(), target, etcd.Status{}), 8<<30)
 }
 
@@ -83,8 +83,8 @@ func TestQuotaOfAnOlderEtcdComesFromItsMetrics(t *testing.T) {
 func TestInterruptedCopyGoesOnWithItsSnapshot(t *testing.T) {
 	data, w := emptyDatabase(t), newWorld(t, nil)
 	api := kubetest.Refuse[*corev1.PodList](w.Client, kubetest.List, errKilled)
-	f := &copying{
-		command: &command{reader: reader{api, etcd.Adapter{}}, now: time.Now}, apply: true, directory: t.TempDir(),
+	f := &copier{
+		command: &command{api: apiClient{api, etcd.Adapter{}}, now: time.Now}, apply: true, directory: t.TempDir(),
 		source: (&follower{old: data, current: data}).serve(t), status: etcd.Status{ClusterID: 1}, draft: newDraft(shop),
 	}
 	f.Out, f.ErrOut = io.Discard, io.Discard

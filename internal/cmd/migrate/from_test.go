@@ -162,7 +162,7 @@ func TestOldKeysAreReadBeforeTheNewClusterIsCreated(t *testing.T) {
 		}
 		return errEnough
 	}
-	c := &copying{command: &command{reader: reader{w.Client, etcd.Adapter{}}, now: time.Now}, directory: t.TempDir(), source: f.serve(t)}
+	c := &copier{command: &command{api: apiClient{w.Client, etcd.Adapter{}}, now: time.Now}, directory: t.TempDir(), source: f.serve(t)}
 	c.Out, c.cluster = io.Discard, &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}}
 	if err := c.copy(t.Context()); !errors.Is(err, errEnough) {
 		t.Error(err)
@@ -184,7 +184,7 @@ func TestLargeClusterHasTimeToStart(t *testing.T) {
 				return nil
 			},
 		})
-		c := &copying{command: &command{reader: reader{kube, w.etcd}}, to: "shop/etcd"}
+		c := &copier{command: &command{api: apiClient{kube, w.etcd}}, to: "shop/etcd"}
 		c.ErrOut = out
 		if err := c.awaitCluster(t.Context(), shop); err != nil {
 			t.Errorf("after %s: %v", time.Since(began), err)

@@ -61,9 +61,9 @@ const (
 var errNoRelease = errors.New("no Secret records the Helm release")
 
 // locateRelease returns where the release of an object is stored. Helm's annotation names only the namespace that it was installed into.
-func (r reader) locateRelease(ctx context.Context, o client.Object, name string) (types.NamespacedName, error) {
+func (api apiClient) locateRelease(ctx context.Context, o client.Object, name string) (types.NamespacedName, error) {
 	key := types.NamespacedName{Namespace: cmp.Or(o.GetAnnotations()[helmReleaseNamespace], o.GetNamespace()), Name: name}
-	revisions, err := r.listRevisions(ctx, key, nil)
+	revisions, err := api.listRevisions(ctx, key, nil)
 	if len(revisions) == 0 {
 		key.Namespace = cmp.Or(o.GetLabels()[fluxNamespace], key.Namespace)
 	}
@@ -71,13 +71,13 @@ func (r reader) locateRelease(ctx context.Context, o client.Object, name string)
 }
 
 // readRelease returns the last revision of a release, which is the one that Helm uninstalls.
-func (r reader) readRelease(ctx context.Context, key types.NamespacedName) (*helmRelease, error) {
-	return r.readRevision(ctx, key, nil)
+func (api apiClient) readRelease(ctx context.Context, key types.NamespacedName) (*helmRelease, error) {
+	return api.readRevision(ctx, key, nil)
 }
 
 // readRevision returns the last revision that has these labels.
-func (r reader) readRevision(ctx context.Context, key types.NamespacedName, with map[string]string) (*helmRelease, error) {
-	all, err := r.listRevisions(ctx, key, with)
+func (api apiClient) readRevision(ctx context.Context, key types.NamespacedName, with map[string]string) (*helmRelease, error) {
+	all, err := api.listRevisions(ctx, key, with)
 	if err != nil {
 		return nil, err
 	}
@@ -88,10 +88,10 @@ func (r reader) readRevision(ctx context.Context, key types.NamespacedName, with
 	return decodeRelease(slices.MaxFunc(all, func(a, b corev1.Secret) int { return revision(a) - revision(b) }))
 }
 
-func (r reader) listRevisions(ctx context.Context, key types.NamespacedName, with map[string]string) ([]corev1.Secret, error) {
+func (api apiClient) listRevisions(ctx context.Context, key types.NamespacedName, with map[string]string) ([]corev1.Secret, error) {
 	var all corev1.SecretList
 	with = merged(with, map[string]string{"owner": "helm", "name": key.Name})
-	if err := r.List(ctx, &all, client.InNamespace(key.Namespace), client.MatchingLabels(with)); err != nil {
+	if err := api.List(ctx, &all, client.InNamespace(key.Namespace), client.MatchingLabels(with)); err != nil {
 		return nil, fmt.Errorf("list the revisions of the Helm release %s: %w", key, err)
 	}
 	return all.Items, nil
@@ -173,20 +173,20 @@ func (h *helmRelease) removesMembers() bool {
 	return false
 }
 
-// takenOut is the prefix that comments out a line of a stored manifest. Later runs look for it, so it must not change.
-const takenOut = "# taken out by etcd-migrate: "
+// removedPrefix is the prefix that comments out a line of a stored manifest. Later runs look for it, so it must not change.
+const removedPrefix = "# taken out by etcd-migrate: "
 
-// takeOutOfRelease makes Helm forget the selected objects, by commenting them out in the stored manifest. Annotating the objects is not
+// removeFromRelease makes Helm forget the selected objects, by commenting them out in the stored manifest. Annotating the objects is not
 // enough: "helm uninstall" reads only that manifest. The deployed revision is edited too, because "helm upgrade" reads it if the last
 // revision has failed.
-func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
+func (api apiClient) removeFromRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
 	for _, with := range []map[string]string{nil, {"status": "deployed"}} {
-		release, err := r.readRevision(ctx, key, with)
+		release, err := api.readRevision(ctx, key, with)
 		if errors.Is(err, errNoRelease) {
 			continue
 		}
 		if err == nil {
-			err = r.writeManifest(ctx, release, release.commentOut(selected))
+			err = api.writeManifest(ctx, release, release.commentOut(selected))
 		}
 		if err != nil {
 			return err
@@ -195,9 +195,9 @@ func (r reader) takeOutOfRelease(ctx context.Context, key types.NamespacedName, 
 	return nil
 }
 
-// putBackIntoRelease reverses takeOutOfRelease.
-func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
-	all, err := r.listRevisions(ctx, key, nil)
+// restoreToRelease reverses removeFromRelease.
+func (api apiClient) restoreToRelease(ctx context.Context, key types.NamespacedName, selected func(document) bool) error {
+	all, err := api.listRevisions(ctx, key, nil)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName
 		if err != nil {
 			continue // nothing was taken out of a revision that cannot be read
 		}
-		if err := r.writeManifest(ctx, release, release.uncomment(selected)); err != nil {
+		if err := api.writeManifest(ctx, release, release.uncomment(selected)); err != nil {
 			return err
 		}
 	}
@@ -214,9 +214,9 @@ func (r reader) putBackIntoRelease(ctx context.Context, key types.NamespacedName
 }
 
 var (
-	lineOfText        = regexp.MustCompile(`.+`)
-	takenOutPrefix    = regexp.MustCompile("(?m)^" + takenOut)
-	documentSeparator = regexp.MustCompile(`(?m)^---.*\n`)
+	lineOfText           = regexp.MustCompile(`.+`)
+	removedPrefixPattern = regexp.MustCompile("(?m)^" + removedPrefix)
+	documentSeparator    = regexp.MustCompile(`(?m)^---.*\n`)
 )
 
 func (h *helmRelease) commentOut(selected func(document) bool) string {
@@ -224,13 +224,13 @@ func (h *helmRelease) commentOut(selected func(document) bool) string {
 		if !slices.ContainsFunc(h.documentsIn(text), selected) {
 			return text
 		}
-		return lineOfText.ReplaceAllString(text, takenOut+"$0")
+		return lineOfText.ReplaceAllString(text, removedPrefix+"$0")
 	})
 }
 
 func (h *helmRelease) uncomment(selected func(document) bool) string {
 	return editDocuments(h.Manifest, func(text string) string {
-		if plain := takenOutPrefix.ReplaceAllString(text, ""); slices.ContainsFunc(h.documentsIn(plain), selected) {
+		if plain := removedPrefixPattern.ReplaceAllString(text, ""); slices.ContainsFunc(h.documentsIn(plain), selected) {
 			return plain
 		}
 		return text
@@ -247,7 +247,7 @@ func editDocuments(manifest string, edit func(text string) string) string {
 	return out.String()
 }
 
-func (r reader) writeManifest(ctx context.Context, release *helmRelease, manifest string) (err error) {
+func (api apiClient) writeManifest(ctx context.Context, release *helmRelease, manifest string) (err error) {
 	if manifest == release.Manifest {
 		return nil
 	}
@@ -258,5 +258,5 @@ func (r reader) writeManifest(ctx context.Context, release *helmRelease, manifes
 	if release.secret.Data[releaseKey], err = encodeRelease(release.fields); err != nil {
 		return err
 	}
-	return kube.Patch(ctx, r, before, release.secret)
+	return kube.Patch(ctx, api, before, release.secret)
 }

@@ -68,7 +68,7 @@ func TestMigrationWithAuthenticationGoesOnAfterPodsAreLost(t *testing.T) {
 	kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-1")))
 	kubetest.Must(t, w.Delete(t.Context(), earlierPod("etcd-2")))
 	m := w.plan()
-	m.reader.dialer = unreachable{}
+	m.api.dialer = unreachable{}
 	kubetest.Must(t, m.run(t.Context()))
 }
 
@@ -80,9 +80,9 @@ func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 		kubetest.Must(t, w.Delete(t.Context(), earlierPod(name)))
 	}
 	kubetest.Must(t, w.Delete(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd-cluster-state"}}))
-	c := &command{reader: reader{w.Client, unreachable{}}, now: time.Now}
+	c := &command{api: apiClient{w.Client, unreachable{}}, now: time.Now}
 	c.Out = io.Discard
-	kubetest.Must(t, c.changeOne(t.Context(), w.plan()))
+	kubetest.Must(t, c.applyPlan(t.Context(), w.plan()))
 }
 
 func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
@@ -151,9 +151,9 @@ func TestTwoRunsAtOnceGiveRootThePasswordThatTheOperatorUses(t *testing.T) {
 			}
 		}
 	}
-	c := &command{reader: reader{w.Client, slow}, now: time.Now, rootSecret: "mine", backup: backupFlags{skip: true}}
+	c := &command{api: apiClient{w.Client, slow}, now: time.Now, rootSecret: "mine", backup: backupFlags{skip: true}}
 	c.Out = io.Discard
-	_ = c.changeOne(t.Context(), second)
+	_ = c.applyPlan(t.Context(), second)
 	kubetest.Must(t, w.plan().run(t.Context()))
 	cluster, secret := &v1alpha2.EtcdCluster{}, &corev1.Secret{}
 	kubetest.Must(t, w.Get(t.Context(), shop, cluster))
@@ -183,7 +183,7 @@ func TestUndoWorksForSeveralClustersOneAfterTheOther(t *testing.T) {
 		return nil
 	}
 	first, second := w.plan(), w.plan()
-	s, _, err := (reader{w.Client, w.etcd}).read(t.Context(), other)
+	s, _, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), other)
 	kubetest.Must(t, err)
 	second.source, second.target = s, translate(s)
 	kubetest.Must(t, first.run(t.Context()))
@@ -234,7 +234,7 @@ func TestOperatorStillIgnoresAHalfMigratedClusterAfterAFailedUndo(t *testing.T) 
 	if err := m.undo(t.Context()); err == nil {
 		t.Fatal("the failure was not reported")
 	}
-	if released, _ := w.plan().isReleased(t.Context()); released {
+	if released, _ := w.plan().isReconcileEnabled(t.Context()); released {
 		t.Error("the operator takes over a cluster whose members it does not know, and the migration skips all other steps")
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// joining is the command "etcd-migrate join". The operator changes the membership according to spec.join. The command does the rest with
+// joiner is the command "etcd-migrate join". The operator changes the membership according to spec.join. The command does the rest with
 // its user's RBAC permissions: it reads the old etcd, switches its Services, and stops its Pods.
 //
 //   - join_source.go finds and stops the old members. join_plan.go, join_tls.go and join_tokens.go draft the new cluster.
@@ -26,7 +26,7 @@ import (
 //   - join_stages.go and join_undo.go have the steps. join_services.go keeps the clients' addresses working.
 //   - join_lock.go blocks Helm upgrades, and join_repair.go reverts changes by other tools.
 //   - join_advice.go tells the user how to remove the old etcd.
-type joining struct {
+type joiner struct {
 	*command
 	joinFlags
 	draft
@@ -55,7 +55,7 @@ const annotationJoined = "etcd-operator.cozystack.io/joined"
 // joinRecord is what later runs have to know about the old etcd.
 type joinRecord struct {
 	Source   joinSource   `json:"source"`
-	Members  []retiree    `json:"members"` // in the order in which they stop
+	Members  []oldMember  `json:"members"` // in the order in which they stop
 	Services []oldService `json:"services,omitempty"`
 	Domain   string       `json:"domain"`
 	// Release is the Helm release, and OldSecrets are its Secrets that clients may use, too.
@@ -65,7 +65,7 @@ type joinRecord struct {
 }
 
 func joinCommand(c *command) *cobra.Command {
-	j := &joining{command: c}
+	j := &joiner{command: c}
 	cmd := &cobra.Command{
 		Use:   "join [SOURCE] --to NAMESPACE/CLUSTER",
 		Short: "Migrate a running etcd (3.5 or later) live into a new cluster",
@@ -87,7 +87,7 @@ need SOURCE only if it is in another namespace, and the first run could not anno
 			if err := j.connect(); err != nil {
 				return err
 			}
-			j.reader.dialer = etcd.Adapter{Connect: j.reachOld}
+			j.api.dialer = etcd.Adapter{Connect: j.dialOld}
 			return j.execute(cmd.Context(), args)
 		},
 	}
@@ -114,7 +114,7 @@ need SOURCE only if it is in another namespace, and the first run could not anno
 	return cmd
 }
 
-func (j *joining) execute(ctx context.Context, args []string) error {
+func (j *joiner) execute(ctx context.Context, args []string) error {
 	key, err := parseTarget(j.to)
 	if err != nil {
 		return err
@@ -137,9 +137,9 @@ func (j *joining) execute(ctx context.Context, args []string) error {
 }
 
 // refresh reads the new EtcdCluster.
-func (j *joining) refresh(ctx context.Context) error {
+func (j *joiner) refresh(ctx context.Context) error {
 	current := &v1alpha2.EtcdCluster{}
-	if err := j.reader.get(ctx, j.cluster.Namespace, j.cluster.Name, current); err != nil {
+	if err := j.api.get(ctx, j.cluster.Namespace, j.cluster.Name, current); err != nil {
 		return err
 	}
 	if j.cluster.UID != "" && current.UID != j.cluster.UID {
@@ -150,7 +150,7 @@ func (j *joining) refresh(ctx context.Context) error {
 }
 
 // resume continues a join whose EtcdCluster exists.
-func (j *joining) resume(ctx context.Context, args []string) error {
+func (j *joiner) resume(ctx context.Context, args []string) error {
 	if j.cluster.Spec.Join == nil {
 		return j.resumeAfterJoin(ctx, args)
 	}
@@ -159,7 +159,7 @@ func (j *joining) resume(ctx context.Context, args []string) error {
 	}
 	switch stage := j.cluster.Spec.Join.Stage; {
 	case j.undo:
-		return j.giveUp(ctx)
+		return j.runUndo(ctx)
 	case stage == v1alpha2.JoinLeave:
 		return fmt.Errorf("the new members are leaving: complete that with %s", j.commandWith("--undo"))
 	case j.isUnstarted() && j.finish:
@@ -167,17 +167,17 @@ func (j *joining) resume(ctx context.Context, args []string) error {
 	case j.isUnstarted():
 		return j.begin(ctx)
 	case j.finish:
-		return j.complete(ctx)
+		return j.runFinish(ctx)
 	case stage != v1alpha2.JoinLearn:
 		return fmt.Errorf("the join is in the stage %s: continue with %s", stage, j.commandWith("--finish"))
 	}
 	if err := j.dropForeignRelease(ctx); err != nil {
 		return err
 	}
-	return j.perform(ctx, append(j.lockStep(), j.learnStep()), j.afterLearning())
+	return j.runSteps(ctx, append(j.lockStep(), j.learnStep()), j.afterLearning())
 }
 
-func (j *joining) resumeAfterJoin(ctx context.Context, args []string) error {
+func (j *joiner) resumeAfterJoin(ctx context.Context, args []string) error {
 	switch {
 	case resource.IsJoinGivenUp(j.cluster) && j.mode() != "":
 		return j.reopen(ctx, args)
@@ -195,34 +195,36 @@ func (j *joining) resumeAfterJoin(ctx context.Context, args []string) error {
 	return j.repair(ctx)
 }
 
-func (j *joining) noOpenJoin() error {
+func (j *joiner) noOpenJoin() error {
 	return fmt.Errorf("EtcdCluster %s exists, and this command has no unfinished join for it", j.to)
 }
 
 // isUnstarted reports whether the operator has never reconciled the new EtcdCluster. It records the cluster ID before it adds a member.
-func (j *joining) isUnstarted() bool { return isHeld(j.cluster) && j.cluster.Status.ClusterID == "" }
+func (j *joiner) isUnstarted() bool {
+	return isReconcileDisabled(j.cluster) && j.cluster.Status.ClusterID == ""
+}
 
-func isHeld(o client.Object) bool {
+func isReconcileDisabled(o client.Object) bool {
 	return o.GetAnnotations()[v1alpha2.AnnotationReconcile] == v1alpha2.ReconcileDisabled
 }
 
 // commandWith returns the command line with a flag such as --finish. It includes SOURCE if that is in another namespace: see
 // needsNamedSource.
-func (j *joining) commandWith(flag string) string {
+func (j *joiner) commandWith(flag string) string {
 	if j.changesNamespace() {
-		return j.commandFor(j.record.Source.word()+" ", flag)
+		return j.commandFor(j.record.Source.shellArg()+" ", flag)
 	}
 	return j.commandFor("", flag)
 }
 
-func (j *joining) commandFor(source, flag string) string {
+func (j *joiner) commandFor(source, flag string) string {
 	return fmt.Sprintf(`"etcd-migrate join %s--to %s --apply"`, source, strings.TrimSpace(j.to+" "+flag))
 }
 
-// perform runs the steps and prints the closing message. Without --apply, it only lists the steps.
-func (j *joining) perform(ctx context.Context, steps []step, closing string) error {
+// runSteps runs the steps and prints the closing message. Without --apply, it only lists the steps.
+func (j *joiner) runSteps(ctx context.Context, steps []step, closing string) error {
 	if j.record.Source.Kind != "" {
-		fmt.Fprintf(j.Out, "%s to %s\n", j.record.Source.word(), j.to)
+		fmt.Fprintf(j.Out, "%s to %s\n", j.record.Source.shellArg(), j.to)
 	}
 	if !j.apply {
 		printSteps(j.Out, steps)
@@ -230,9 +232,9 @@ func (j *joining) perform(ctx context.Context, steps []step, closing string) err
 	}
 	began := j.now()
 	for i, s := range steps {
-		fmt.Fprintf(j.Out, "  %d. %s\n", i+1, s.does)
+		fmt.Fprintf(j.Out, "  %d. %s\n", i+1, s.description)
 		if err := s.run(ctx); err != nil {
-			return fmt.Errorf("%s: %w; run the command again to continue", s.does, err)
+			return fmt.Errorf("%s: %w; run the command again to continue", s.description, err)
 		}
 	}
 	_, err := fmt.Fprintf(j.Out, "Done after %.0f s. %s\n", j.now().Sub(began).Seconds(), closing)

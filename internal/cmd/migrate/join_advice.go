@@ -19,7 +19,7 @@ import (
 )
 
 // removalAdvice says how to remove what is left of the old etcd.
-func (j *joining) removalAdvice() string {
+func (j *joiner) removalAdvice() string {
 	const volumes = "Delete the old volumes only after that: on empty volumes, the old members would form a second cluster."
 	source := j.record.Source
 	switch {
@@ -32,15 +32,15 @@ func (j *joining) removalAdvice() string {
 			printable.ShellWord(source.Name), source.Namespace, volumes)
 	case source.Kind == kindCluster:
 		return fmt.Sprintf(`Remove the old cluster with "%s".`,
-			deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}))
+			deleteCommand(v1alpha2.GroupVersion.Group, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}))
 	}
 	return "Remove whatever started the old members. " + volumes
 }
 
 // releaseAdvice says how to remove the old etcd from its release. It never uninstalls an application.
-func (j *joining) releaseAdvice() string {
+func (j *joiner) releaseAdvice() string {
 	release, key := j.old.release, j.record.Release
-	if !release.holdsMore(j.record.Source) {
+	if !release.hasMoreThanEtcd(j.record.Source) {
 		if release.isStoredElsewhere() { // Flux does not uninstall a suspended HelmRelease, and resuming it would upgrade the release
 			return fmt.Sprintf(`Remove the suspended HelmRelease from Git, and then the old etcd with "kubectl delete statefulset %s -n %s".`,
 				printable.ShellWord(j.record.Source.Name), j.record.Source.Namespace)
@@ -50,7 +50,7 @@ func (j *joining) releaseAdvice() string {
 	}
 	const when = " Until then, each upgrade of the release fails."
 	keep := "The Helm release " + printable.Line(key.Name) + " contains more than etcd, so keep it. "
-	off := release.offSwitch(j.record.Source)
+	off := release.disableValue(j.record.Source)
 	if off == "" {
 		return keep + "Remove etcd from its chart, and point the application to " + j.keptAddress() + "." + when
 	}
@@ -67,10 +67,10 @@ func (j *joining) releaseAdvice() string {
 	return text
 }
 
-// holdsMore reports whether a release contains more than the source etcd: subcharts, or objects that may belong to an application.
-func (h *helmRelease) holdsMore(source joinSource) bool {
+// hasMoreThanEtcd reports whether a release contains more than the source etcd: subcharts, or objects that may belong to an application.
+func (h *helmRelease) hasMoreThanEtcd(source joinSource) bool {
 	set, _ := h.find(source)
-	return slices.ContainsFunc(h.documents(), func(d document) bool { return d.isMoreThan(set) || len(h.subcharts(d)) > 0 })
+	return slices.ContainsFunc(h.documents(), func(d document) bool { return d.isUnrelatedTo(set) || len(h.subcharts(d)) > 0 })
 }
 
 // companionKinds are the kinds that etcd charts usually install next to their StatefulSet.
@@ -79,8 +79,8 @@ var companionKinds = []string{
 	"PodDisruptionBudget", "NetworkPolicy", "PodMonitor", "ServiceMonitor", "PrometheusRule", "Certificate", "Issuer", "DataStore",
 }
 
-// isMoreThan reports whether d is neither the StatefulSet of etcd nor a usual companion of it.
-func (d document) isMoreThan(set document) bool {
+// isUnrelatedTo reports whether d is neither the StatefulSet of etcd nor a usual companion of it.
+func (d document) isUnrelatedTo(set document) bool {
 	isSet := d.Kind == set.Kind && d.Name == set.Name
 	return !isSet && !slices.Contains(companionKinds, d.Kind)
 }
@@ -120,13 +120,13 @@ func (h *helmRelease) valuePath(source joinSource, name string) string {
 	return strings.Join(append(h.subcharts(set), name), ".")
 }
 
-// offSwitch returns the path of the chart value that disables the etcd subchart, or "" if no value disables etcd alone.
-func (h *helmRelease) offSwitch(source joinSource) string {
+// disableValue returns the path of the chart value that disables the etcd subchart, or "" if no value disables etcd alone.
+func (h *helmRelease) disableValue(source joinSource) string {
 	set, _ := h.find(source)
 	names := h.subcharts(set)
 	alsoDisabled := func(d document) bool {
 		below := h.subcharts(d)
-		return len(below) >= len(names) && slices.Equal(below[:len(names)], names) && d.isMoreThan(set)
+		return len(below) >= len(names) && slices.Equal(below[:len(names)], names) && d.isUnrelatedTo(set)
 	}
 	if slices.ContainsFunc(h.documents(), alsoDisabled) {
 		return ""
@@ -144,9 +144,9 @@ func (h *helmRelease) offSwitch(source joinSource) string {
 }
 
 // keptAddress returns the host and port at which the application reaches etcd after the migration.
-func (j *joining) keptAddress() string {
+func (j *joiner) keptAddress() string {
 	for _, s := range j.services() {
-		if i := slices.IndexFunc(s.NewPorts, leadsToClientPort); i >= 0 && !s.isHeadless() {
+		if i := slices.IndexFunc(s.NewPorts, targetsClientPort); i >= 0 && !s.isHeadless() {
 			return printable.Line(fmt.Sprintf("%s.%s.svc.%s:%d", s.Name, j.record.Source.Namespace, j.record.Domain, s.NewPorts[i].Port))
 		}
 	}
@@ -161,7 +161,7 @@ type chartValue struct {
 }
 
 // addressValues returns the values that point the application to etcd, if the defaults of its chart look like those of Milvus or APISIX.
-func (j *joining) addressValues() []chartValue {
+func (j *joiner) addressValues() []chartValue {
 	var external struct {
 		Enabled         *bool
 		Endpoints, Host []string
@@ -179,7 +179,7 @@ func (j *joining) addressValues() []chartValue {
 }
 
 // apisixValues knows only the usual case: no TLS, and a password that the application can read.
-func (j *joining) apisixValues() []chartValue {
+func (j *joiner) apisixValues() []chartValue {
 	spec := &j.cluster.Spec
 	if spec.TLS != nil && spec.TLS.Client != nil && !spec.TLS.Client.AcceptPlaintext {
 		return nil
@@ -214,7 +214,7 @@ func asYAML(values []chartValue) string {
 }
 
 // upgradeAdvice says how to change a value of the release.
-func (j *joining) upgradeAdvice(v chartValue) string {
+func (j *joiner) upgradeAdvice(v chartValue) string {
 	if j.old.release.isStoredElsewhere() {
 		return fmt.Sprintf("let Flux apply %s=%v in the values of its HelmRelease", printable.Line(v.path), v.value)
 	}
@@ -222,7 +222,7 @@ func (j *joining) upgradeAdvice(v chartValue) string {
 }
 
 // upgradeCommand returns the command that changes only these values of the release.
-func (j *joining) upgradeCommand(values ...chartValue) string {
+func (j *joiner) upgradeCommand(values ...chartValue) string {
 	command := fmt.Sprintf("helm upgrade %s CHART -n %s --version %s --reuse-values", printable.ShellWord(j.record.Release.Name),
 		printable.ShellWord(j.record.Release.Namespace), printable.ShellWord(j.old.release.Chart.Metadata.Version))
 	for _, v := range values {

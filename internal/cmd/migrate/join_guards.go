@@ -25,7 +25,7 @@ import (
 
 // checkGuards is the preflight check for a chart, operator or script that would interfere with the migration. It runs again before
 // --finish, because days may have passed.
-func (j *joining) checkGuards(ctx context.Context) error {
+func (j *joiner) checkGuards(ctx context.Context) error {
 	for _, s := range j.old.settings {
 		if s.isOn("disaster-recovery") {
 			j.refuse("an old member that restarts would restore a snapshot as a second cluster: upgrade its chart with " +
@@ -35,14 +35,14 @@ func (j *joining) checkGuards(ctx context.Context) error {
 	for _, service := range j.services() {
 		j.checkWritable(ctx, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, service.Name)})
 	}
-	j.checkNameRight(ctx)
+	j.checkEndpointSliceAccess(ctx)
 	if j.old.set != nil {
 		j.checkStatefulSet(ctx, j.old.set)
 		return j.checkRelease(ctx, j.old.set)
 	}
 	for i := range j.old.pods {
 		pod := &j.old.pods[i]
-		if err := j.reader.Delete(ctx, pod.DeepCopy(), client.DryRunAll); client.IgnoreNotFound(err) != nil {
+		if err := j.api.Delete(ctx, pod.DeepCopy(), client.DryRunAll); client.IgnoreNotFound(err) != nil {
 			j.refuse("the command will not be able to delete Pod %s: %v", pod.Name, err)
 		}
 		if j.old.cluster == nil {
@@ -53,14 +53,14 @@ func (j *joining) checkGuards(ctx context.Context) error {
 }
 
 // checkWritable sends an empty patch as a dry run, to find a missing RBAC permission before the migration begins.
-func (j *joining) checkWritable(ctx context.Context, o client.Object) {
+func (j *joiner) checkWritable(ctx context.Context, o client.Object) {
 	nothing := client.RawPatch(types.MergePatchType, []byte("{}"))
-	if err := j.reader.Patch(ctx, o, nothing, client.DryRunAll); client.IgnoreNotFound(err) != nil {
+	if err := j.api.Patch(ctx, o, nothing, client.DryRunAll); client.IgnoreNotFound(err) != nil {
 		j.refuse("the command will not be able to patch %s: %v", o.GetName(), err)
 	}
 }
 
-func (j *joining) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet) {
+func (j *joiner) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet) {
 	j.checkWritable(ctx, set.DeepCopy())
 	j.checkOwner(ctx, set)
 	if p := set.Spec.PersistentVolumeClaimRetentionPolicy; p != nil && p.WhenScaled == appsv1.DeletePersistentVolumeClaimRetentionPolicyType {
@@ -74,7 +74,7 @@ func (j *joining) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet)
 }
 
 // checkOwner refuses a workload that a controller or GitOps tool would restart. Other operators also remove unknown members.
-func (j *joining) checkOwner(ctx context.Context, o client.Object) {
+func (j *joiner) checkOwner(ctx context.Context, o client.Object) {
 	if tool := gitOpsTool(o); tool != "" && !j.force {
 		j.refuse(`%s would start the old members again: suspend it with "flux suspend" or "argocd app set APP --sync-policy none", and `+
 			"add --force", tool)
@@ -89,7 +89,7 @@ func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 	}
 	owner := &unstructured.Unstructured{Object: map[string]any{"apiVersion": ref.APIVersion, "kind": ref.Kind}}
 	kind := strings.ToLower(owner.GroupVersionKind().GroupKind().String())
-	_ = j.reader.get(ctx, o.GetNamespace(), ref.Name, owner) // an unreadable owner counts as not paused
+	_ = j.api.get(ctx, o.GetNamespace(), ref.Name, owner) // an unreadable owner counts as not paused
 	switch paused, _, _ := unstructured.NestedBool(owner.Object, "spec", "paused"); {
 	case paused || j.force:
 	case kind == "etcdcluster.etcd.database.coreos.com":
@@ -100,16 +100,16 @@ func (j *joining) checkOwner(ctx context.Context, o client.Object) {
 	}
 }
 
-func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) error {
+func (j *joiner) checkRelease(ctx context.Context, set *appsv1.StatefulSet) error {
 	name := set.Annotations[helmReleaseName]
 	if name == "" {
 		return nil
 	}
-	key, err := j.reader.locateRelease(ctx, set, name)
+	key, err := j.api.locateRelease(ctx, set, name)
 	if err != nil {
 		return err
 	}
-	release, err := j.reader.readRelease(ctx, key)
+	release, err := j.api.readRelease(ctx, key)
 	// Tenants can forge the annotation, so a release in another namespace must itself list the StatefulSet.
 	isForeign := err == nil && key.Namespace != set.Namespace && !release.has(j.record.Source)
 	if errors.Is(err, errNoRelease) || apierrors.IsForbidden(err) || isForeign {
@@ -134,14 +134,14 @@ func (j *joining) checkRelease(ctx context.Context, set *appsv1.StatefulSet) err
 
 // checkLock adds a note about the effect of the Helm lock (see join_lock.go), or an obstacle if the release needs a lock and cannot get
 // one.
-func (j *joining) checkLock(release *helmRelease) {
+func (j *joiner) checkLock(release *helmRelease) {
 	name := j.record.Release.Name
 	if release.isPending() && !j.force {
 		j.refuse(`Helm is changing the release %s: wait until "helm status %[1]s -n %s" shows that it is deployed. If Helm was `+
 			"interrupted, add --force",
 			printable.ShellWord(name), printable.ShellWord(j.record.Release.Namespace))
 	}
-	canLock := slices.ContainsFunc(release.documents(), j.isOldService) || strings.Contains(release.Manifest, takenOut)
+	canLock := slices.ContainsFunc(release.documents(), j.isOldService) || strings.Contains(release.Manifest, removedPrefix)
 	switch {
 	case canLock:
 		j.note("each upgrade of the Helm release %s fails until the migration is undone, or the old etcd is removed from the release. "+
@@ -156,7 +156,7 @@ func (j *joining) checkLock(release *helmRelease) {
 
 // checkStopHook refuses Bitnami members (chart before version 11) whose preStop hook removes them from etcd. They rejoin with the chart's
 // static member list, which etcd rejects once it has a new member.
-func (j *joining) checkStopHook() {
+func (j *joiner) checkStopHook() {
 	hooks := j.old.first().container.Lifecycle
 	if hooks == nil || hooks.PreStop == nil || hooks.PreStop.Exec == nil ||
 		!strings.Contains(strings.Join(hooks.PreStop.Exec.Command, " "), "etcd/prestop.sh") {
@@ -176,22 +176,22 @@ func (j *joining) checkStopHook() {
 }
 
 // checkOwnSource refuses an old EtcdCluster that the operator is busy with, or that another join is using.
-func (j *joining) checkOwnSource(ctx context.Context) {
+func (j *joiner) checkOwnSource(ctx context.Context) {
 	c := j.old.cluster
 	if c == nil {
 		return
 	}
 	j.checkWritable(ctx, c.DeepCopy())
-	if isHeld(c) || c.Spec.Join != nil || !meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady) {
+	if isReconcileDisabled(c) || c.Spec.Join != nil || !meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady) {
 		j.refuse(`the old EtcdCluster is not ready, or is part of another migration: see "kubectl etcd explain %s -n %s"`, c.Name, c.Namespace)
 	}
 }
 
 // checkSameMembers fails if etcd has an old member that is not in the record, because the command would never stop it. That also catches
 // a changed peer URL: the recorded member would look removed, and be stopped before the operator allows it.
-func (j *joining) checkSameMembers() error {
+func (j *joiner) checkSameMembers() error {
 	for _, status := range resource.ListedExternalMembers(j.cluster) {
-		if !slices.ContainsFunc(j.record.Members, func(m retiree) bool { return m.is(status) }) {
+		if !slices.ContainsFunc(j.record.Members, func(m oldMember) bool { return m.is(status) }) {
 			return fmt.Errorf("etcd had no member at %s when the join began: roll back with %s, and begin again", status.PeerURL,
 				j.commandWith("--undo"))
 		}
@@ -200,32 +200,32 @@ func (j *joining) checkSameMembers() error {
 }
 
 // recheckGuards is checkGuards for a join that has begun. Some old members may be gone.
-func (j *joining) recheckGuards(ctx context.Context) (err error) {
+func (j *joiner) recheckGuards(ctx context.Context) (err error) {
 	if err := cmp.Or(j.checkQuorum(), j.checkSameMembers(), j.checkRecordedPods(ctx), j.dropForeignRelease(ctx)); err != nil {
 		return err
 	}
 	j.checkForeignServices()
 	for i := range j.old.pods {
-		s, err := j.reader.readSettings(ctx, &j.old.pods[i])
+		s, err := j.api.readSettings(ctx, &j.old.pods[i])
 		if err != nil {
 			return err
 		}
 		j.old.settings = append(j.old.settings, s)
 	}
-	if c := j.old.cluster; c != nil && !isHeld(c) {
+	if c := j.old.cluster; c != nil && !isReconcileDisabled(c) {
 		j.refuse(`the operator would start the old members again: run "kubectl annotate etcdclusters.%s %s -n %s %s=%s"`,
 			v1alpha2.GroupVersion.Group, c.Name, c.Namespace, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
 	}
 	if j.isAt(v1alpha2.JoinLearn) && len(j.old.pods) > 0 { // no Service has moved yet
 		j.record.Services = nil
 		err = j.findServices(ctx)
-		j.checkOldServe()
+		j.checkOldHealthy()
 	}
 	return errors.Join(err, j.checkGuards(ctx))
 }
 
-// checkOldServe refuses to leave the stage Learn while an old member is down. New voters would raise the quorum.
-func (j *joining) checkOldServe() {
+// checkOldHealthy refuses to leave the stage Learn while an old member is down. New voters would raise the quorum.
+func (j *joiner) checkOldHealthy() {
 	for _, m := range resource.ListedExternalMembers(j.cluster) {
 		if !m.Healthy {
 			j.refuse(`the old member %s is unhealthy: restart it, or roll back with %s`, m.Name, j.commandWith("--undo"))
@@ -235,7 +235,7 @@ func (j *joining) checkOldServe() {
 
 // checkQuorum fails while etcd has no quorum. Neither --finish nor --undo works then, and the new members may have the only copy of the
 // data.
-func (j *joining) checkQuorum() error {
+func (j *joiner) checkQuorum() error {
 	if j.cluster.Status.QuorumLoss == nil {
 		return nil
 	}

@@ -73,14 +73,14 @@ func (w *joinWorld) oldService() *corev1.Service { return stored(w, "shop", "etc
 
 // isLocked reports whether Helm would find a Service that is neither in the release nor marked as its own.
 func (w *joinWorld) isLocked() bool {
-	release, err := reader{Client: w.api}.readRelease(w.scene.t.Context(), client.ObjectKey{Namespace: "shop", Name: "old"})
+	release, err := apiClient{Client: w.api}.readRelease(w.scene.t.Context(), client.ObjectKey{Namespace: "shop", Name: "old"})
 	w.must(err)
 	return w.oldService().Annotations[helmReleaseName] == "" && kindsIn(release)[0] != "Service"
 }
 
 // takeServiceBack does what an upgrade by Helm 3 does: it merges its labels into the selector.
 func (w *joinWorld) takeServiceBack() {
-	w.must(change(w.scene.t.Context(), w.api, w.oldService(), func(o *corev1.Service) { o.Spec.Selector["app"] = "etcd" }))
+	w.must(patchObject(w.scene.t.Context(), w.api, w.oldService(), func(o *corev1.Service) { o.Spec.Selector["app"] = "etcd" }))
 }
 
 func (w *joinWorld) isAstray() bool {
@@ -88,7 +88,7 @@ func (w *joinWorld) isAstray() bool {
 }
 
 func (w *joinWorld) scaleOld(replicas int32) {
-	w.must(change(w.scene.t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Spec.Replicas = &replicas }))
+	w.must(patchObject(w.scene.t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Spec.Replicas = &replicas }))
 }
 
 // finishUntil runs --finish, one write at a time, until isFarEnough.
@@ -175,7 +175,7 @@ func TestFinishRepairsTheOldServicesAfterTheMove(t *testing.T) {
 		w.scaleOld(0)
 		w.must(w.run("finish"))
 
-		w.must(change(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { delete(o.Labels, v1alpha2.LabelJoinedInto) }))
+		w.must(patchObject(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { delete(o.Labels, v1alpha2.LabelJoinedInto) }))
 		w.takeServiceBack()
 		w.must(w.run("finish"))
 		expectEqual(t, "a Service without the label is left alone", w.isAstray(), true)

@@ -32,18 +32,18 @@ const (
 )
 
 // checkUnlocked refuses a Service that another join has locked.
-func (j *joining) checkUnlocked(service *corev1.Service) {
+func (j *joiner) checkUnlocked(service *corev1.Service) {
 	if other := service.Annotations[annotationLockedFor]; other != "" && other != j.to {
 		j.old.isInOtherJoin = true
 		j.refuse(`Service %s is part of another join: finish that, or run "etcd-migrate join %s --to %s --undo --apply"`,
-			service.Name, j.record.Source.word(), printable.ShellWord(other))
+			service.Name, j.record.Source.shellArg(), printable.ShellWord(other))
 	}
 }
 
 // lockStep returns the step that locks the source. It runs again in --finish, because an upgrade may have broken the lock.
-func (j *joining) lockStep() []step {
+func (j *joiner) lockStep() []step {
 	switch {
-	case j.record.Source.Kind == kindMachines, resource.HasJoined(j.cluster): // keepServices comes next
+	case j.record.Source.Kind == kindMachines, resource.HasJoined(j.cluster): // detachServices comes next
 		return nil
 	case j.record.Release.Name == "":
 		return []step{{"label the old Services, so that the admission policy protects them", j.lock}}
@@ -51,9 +51,9 @@ func (j *joining) lockStep() []step {
 	return []step{{"lock the Helm release " + printable.Line(j.record.Release.Name) + " against upgrades", j.lock}}
 }
 
-func (j *joining) lock(ctx context.Context) error {
+func (j *joiner) lock(ctx context.Context) error {
 	for _, s := range j.services() {
-		err := j.changeService(ctx, s, func(o *corev1.Service) {
+		err := j.patchService(ctx, s, func(o *corev1.Service) {
 			if before := o.Labels[v1alpha2.LabelJoinedInto]; before != "" && o.Annotations[annotationLockedFor] == "" {
 				metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotationLabelBefore, before)
 			}
@@ -69,7 +69,7 @@ func (j *joining) lock(ctx context.Context) error {
 		}
 	}
 	if j.old.set != nil {
-		err := change(ctx, j.reader, j.old.set.DeepCopy(), func(o *appsv1.StatefulSet) {
+		err := patchObject(ctx, j.api, j.old.set.DeepCopy(), func(o *appsv1.StatefulSet) {
 			metav1.SetMetaDataLabel(&o.ObjectMeta, v1alpha2.LabelJoinedInto, string(j.cluster.UID))
 		})
 		if client.IgnoreNotFound(err) != nil {
@@ -79,38 +79,38 @@ func (j *joining) lock(ctx context.Context) error {
 	if j.record.Release.Name == "" {
 		return nil
 	}
-	return j.reader.takeOutOfRelease(ctx, j.record.Release, j.isOldService)
+	return j.api.removeFromRelease(ctx, j.record.Release, j.isOldService)
 }
 
 // isOldService reports whether a document of the release is one of the Services that move.
-func (j *joining) isOldService(d document) bool {
+func (j *joiner) isOldService(d document) bool {
 	for _, s := range j.services() {
-		if d.Kind == "Service" && d.Name == s.Name && j.isBesideSource(d) {
+		if d.Kind == "Service" && d.Name == s.Name && j.inSourceNamespace(d) {
 			return true
 		}
 	}
 	return false
 }
 
-func (j *joining) isBesideSource(d document) bool {
+func (j *joiner) inSourceNamespace(d document) bool {
 	return d.Namespace == j.record.Source.Namespace
 }
 
 // findLocked returns the Services in the namespace of the source that are locked for the new cluster.
-func (j *joining) findLocked(ctx context.Context) ([]corev1.Service, error) {
+func (j *joiner) findLocked(ctx context.Context) ([]corev1.Service, error) {
 	var services corev1.ServiceList
-	if err := j.reader.List(ctx, &services, client.InNamespace(j.lockedNamespace())); err != nil {
+	if err := j.api.List(ctx, &services, client.InNamespace(j.lockedNamespace())); err != nil {
 		return nil, fmt.Errorf("list Services: %w", err)
 	}
 	return slices.DeleteFunc(services.Items, func(o corev1.Service) bool { return o.Annotations[annotationLockedFor] != j.to }), nil
 }
 
-func (j *joining) lockedNamespace() string {
+func (j *joiner) lockedNamespace() string {
 	return cmp.Or(j.record.Source.Namespace, j.cluster.Namespace)
 }
 
 // unlockStep returns the step that reverses lock, if anything is locked.
-func (j *joining) unlockStep(locked []corev1.Service) []step {
+func (j *joiner) unlockStep(locked []corev1.Service) []step {
 	if len(locked) == 0 && !j.isLabelled(j.old.set) {
 		return nil
 	}
@@ -127,12 +127,12 @@ func (j *joining) unlockStep(locked []corev1.Service) []step {
 	}}}
 }
 
-func (j *joining) isLabelled(set *appsv1.StatefulSet) bool {
+func (j *joiner) isLabelled(set *appsv1.StatefulSet) bool {
 	return set != nil && set.Labels[v1alpha2.LabelJoinedInto] == string(j.cluster.UID)
 }
 
 // lockedBy returns the UID of the new cluster, which may be gone.
-func (j *joining) lockedBy(locked []corev1.Service) string {
+func (j *joiner) lockedBy(locked []corev1.Service) string {
 	uid := string(j.cluster.UID)
 	for i := range locked {
 		uid = cmp.Or(uid, locked[i].Labels[v1alpha2.LabelJoinedInto])
@@ -140,16 +140,17 @@ func (j *joining) lockedBy(locked []corev1.Service) string {
 	return uid
 }
 
-func (j *joining) unlabelStatefulSets(ctx context.Context, namespace, uid string) error {
+func (j *joiner) unlabelStatefulSets(ctx context.Context, namespace, uid string) error {
 	if j.cluster.UID != "" && j.record.Source.Kind != kindStatefulSet {
 		return nil // the user may lack the permission to list them
 	}
 	var sets appsv1.StatefulSetList
-	if err := j.reader.List(ctx, &sets, client.InNamespace(namespace), client.MatchingLabels{v1alpha2.LabelJoinedInto: uid}); err != nil {
+	if err := j.api.List(ctx, &sets, client.InNamespace(namespace), client.MatchingLabels{v1alpha2.LabelJoinedInto: uid}); err != nil {
 		return fmt.Errorf("list StatefulSets: %w", err)
 	}
 	for i := range sets.Items {
-		if err := change(ctx, j.reader, &sets.Items[i], func(o *appsv1.StatefulSet) { delete(o.Labels, v1alpha2.LabelJoinedInto) }); err != nil {
+		err := patchObject(ctx, j.api, &sets.Items[i], func(o *appsv1.StatefulSet) { delete(o.Labels, v1alpha2.LabelJoinedInto) })
+		if err != nil {
 			return err
 		}
 	}
@@ -157,14 +158,14 @@ func (j *joining) unlabelStatefulSets(ctx context.Context, namespace, uid string
 }
 
 // unlockService patches the Service last, because a retry needs its annotation to find the release.
-func (j *joining) unlockService(ctx context.Context, service *corev1.Service) error {
+func (j *joiner) unlockService(ctx context.Context, service *corev1.Service) error {
 	release := service.Annotations[annotationLockedRelease]
 	if release != "" {
 		if err := j.putBack(ctx, release, service); err != nil {
 			return err
 		}
 	}
-	return client.IgnoreNotFound(change(ctx, j.reader, service, func(o *corev1.Service) {
+	return client.IgnoreNotFound(patchObject(ctx, j.api, service, func(o *corev1.Service) {
 		if release != "" {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, helmReleaseName, release)
 		}
@@ -176,12 +177,12 @@ func (j *joining) unlockService(ctx context.Context, service *corev1.Service) er
 	}))
 }
 
-func (j *joining) putBack(ctx context.Context, name string, service *corev1.Service) error {
-	release, err := j.reader.locateRelease(ctx, service, name)
+func (j *joiner) putBack(ctx context.Context, name string, service *corev1.Service) error {
+	release, err := j.api.locateRelease(ctx, service, name)
 	if err != nil {
 		return err
 	}
-	return j.reader.putBackIntoRelease(ctx, release, func(d document) bool {
+	return j.api.restoreToRelease(ctx, release, func(d document) bool {
 		return d.Kind == "Service" && d.Name == service.Name && d.Namespace == service.Namespace
 	})
 }
@@ -193,7 +194,7 @@ func dropLockAnnotations(o *corev1.Service) {
 }
 
 // undoWithoutCluster is --undo after a user has deleted the new EtcdCluster.
-func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err error) {
+func (j *joiner) undoWithoutCluster(ctx context.Context, args []string) (err error) {
 	if len(args) > 0 {
 		if j.record.Source, err = j.parseSource(args); err != nil {
 			return err
@@ -216,7 +217,7 @@ func (j *joining) undoWithoutCluster(ctx context.Context, args []string) (err er
 				"former selector and type, and run the command again", locked[i].Name, v1alpha2.LabelJoinedInto)
 		}
 	}
-	return j.perform(ctx, j.unlockStep(locked), fmt.Sprintf(`The EtcdCluster was deleted, but its learner may remain: find it with "etcdctl `+
+	return j.runSteps(ctx, j.unlockStep(locked), fmt.Sprintf(`The EtcdCluster was deleted, but its learner may remain: find it with "etcdctl `+
 		`member list", remove it, and then run "kubectl delete pvc -n %s -l %s=%s".`,
 		j.cluster.Namespace, v1alpha2.LabelClusterUID, printable.ShellWord(j.lockedBy(locked))))
 }

@@ -25,8 +25,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// party is a group of Pods, as NetworkPolicies see it.
-type party struct {
+// podGroup is a group of Pods, as NetworkPolicies see it.
+type podGroup struct {
 	name, namespace string
 	labels          map[string]string // all labels of the Pods
 	selector        map[string]string // the labels by which a suggested policy selects them
@@ -37,36 +37,38 @@ type party struct {
 }
 
 // checkNetwork checks that the operator may connect to the old members, and that no NetworkPolicy separates old and new members.
-func (j *joining) checkNetwork(ctx context.Context) error {
+func (j *joiner) checkNetwork(ctx context.Context) error {
 	operator := j.findOperator(ctx)
 	host, _ := splitURL(j.old.target.Endpoint)
 	_, domain, _ := strings.Cut(host, ".svc.")
 	j.record.Domain = cmp.Or(j.domain, domain, operatorFlag(operator, "cluster-domain"), "cluster.local")
-	j.checkConsent(operator)
+	j.checkAllowlist(operator)
 	if len(j.old.pods) == 0 {
 		return nil
 	}
 	s := j.old.first()
-	old := &party{name: "old", namespace: s.pod.Namespace, labels: s.pod.Labels, selector: commonLabels(j.old.pods), ports: s.container.Ports}
-	fresh := &party{
+	old := &podGroup{
+		name: "old", namespace: s.pod.Namespace, labels: s.pod.Labels, selector: commonLabels(j.old.pods), ports: s.container.Ports,
+	}
+	fresh := &podGroup{
 		name: "new", namespace: j.cluster.Namespace, labels: j.newLabels(), selector: map[string]string{v1alpha2.LabelCluster: j.cluster.Name},
 		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}, {Name: "client", ContainerPort: resource.ClientPort}},
 	}
-	if err := errors.Join(old.read(ctx, j.reader), fresh.read(ctx, j.reader)); err != nil {
+	if err := errors.Join(old.read(ctx, j.api), fresh.read(ctx, j.api)); err != nil {
 		return err
 	}
 	if j.cluster.Spec.NetworkPolicy != nil {
 		fresh.policies = nil // the operator's own NetworkPolicy admits the old members
 	}
 	oldPort := s.port("listen-peer-urls", resource.PeerPort)
-	missing := old.admit(networkingv1.PolicyTypeIngress, fresh, oldPort)
-	missing += fresh.admit(networkingv1.PolicyTypeEgress, old, oldPort)
-	missing += fresh.admit(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
-	missing += old.admit(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
+	missing := old.missingPolicy(networkingv1.PolicyTypeIngress, fresh, oldPort)
+	missing += fresh.missingPolicy(networkingv1.PolicyTypeEgress, old, oldPort)
+	missing += fresh.missingPolicy(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
+	missing += old.missingPolicy(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
 	if operator != nil {
-		from := &party{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
-		from.readNamespace(ctx, j.reader)
-		missing += old.admit(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
+		from := &podGroup{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
+		from.readNamespace(ctx, j.api)
+		missing += old.missingPolicy(networkingv1.PolicyTypeIngress, from, s.port("listen-client-urls", resource.ClientPort))
 	}
 	if missing != "" {
 		const advice = "NetworkPolicies block the join: apply these policies with kubectl, and delete them after the migration\n"
@@ -81,15 +83,15 @@ func (j *joining) checkNetwork(ctx context.Context) error {
 
 // checkClients refuses NetworkPolicies that let a Pod in the source namespace reach the old members, but not the new ones. The Pod's
 // open connections would hide the problem until the last old member stops.
-func (j *joining) checkClients(ctx context.Context, old, fresh *party) error {
+func (j *joiner) checkClients(ctx context.Context, old, fresh *podGroup) error {
 	var pods corev1.PodList
-	if err := j.reader.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
+	if err := j.api.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
 	oldPort := j.old.first().port("listen-client-urls", resource.ClientPort)
 	var blocked []string
 	for _, pod := range pods.Items {
-		if hasEnded(&pod) || j.old.has(&pod) || pod.Labels[v1alpha2.LabelCluster] != "" {
+		if isTerminated(&pod) || j.old.has(&pod) || pod.Labels[v1alpha2.LabelCluster] != "" {
 			continue
 		}
 		from := *old // same namespace and policies
@@ -105,16 +107,16 @@ func (j *joining) checkClients(ctx context.Context, old, fresh *party) error {
 	return nil
 }
 
-func (p *party) reaches(other *party, port int32) bool {
-	return p.admit(networkingv1.PolicyTypeEgress, other, port)+other.admit(networkingv1.PolicyTypeIngress, p, port) == ""
+func (p *podGroup) reaches(other *podGroup, port int32) bool {
+	return p.missingPolicy(networkingv1.PolicyTypeEgress, other, port)+other.missingPolicy(networkingv1.PolicyTypeIngress, p, port) == ""
 }
 
 var operatorLabels = map[string]string{"app.kubernetes.io/name": "etcd-operator"}
 
 // findOperator returns a Pod of this operator. It returns nil if the user sees none, or several installations.
-func (j *joining) findOperator(ctx context.Context) *corev1.Pod {
+func (j *joiner) findOperator(ctx context.Context) *corev1.Pod {
 	var pods corev1.PodList
-	_ = j.reader.List(ctx, &pods, client.MatchingLabels(operatorLabels)) // tenants may lack the permission
+	_ = j.api.List(ctx, &pods, client.MatchingLabels(operatorLabels)) // tenants may lack the permission
 	own := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
 		isOwn := func(v corev1.EnvVar) bool { return v.Name == "OPERATOR_IMAGE" } // other operators have the same label
 		return !kube.IsReady(&pod) || !slices.ContainsFunc(pod.Spec.Containers[0].Env, isOwn)
@@ -142,8 +144,8 @@ func operatorFlag(operator *corev1.Pod, name string) string {
 	return strings.Join(values, ",")
 }
 
-// checkConsent checks the operator's egress allowlist (join.allow) in advance. It must cover old members outside the namespace.
-func (j *joining) checkConsent(operator *corev1.Pod) {
+// checkAllowlist checks the operator's egress allowlist (join.allow) in advance. It must cover old members outside the namespace.
+func (j *joiner) checkAllowlist(operator *corev1.Pod) {
 	for i, endpoint := range j.old.endpoints {
 		host, _ := splitURL(endpoint)
 		pod, _ := podOfHost(host)
@@ -160,7 +162,7 @@ func (j *joining) checkConsent(operator *corev1.Pod) {
 		switch {
 		case isLocal(host):
 			j.refuse("the operator cannot reach %s: use the machine's network address", endpoint)
-		case namespace == j.cluster.Namespace, j.hasConsent(operatorFlag(operator, "join-allow"), namespace, host):
+		case namespace == j.cluster.Namespace, j.isAllowlisted(operatorFlag(operator, "join-allow"), namespace, host):
 		case operator == nil:
 			j.note(advice, j.cluster.Namespace, cmp.Or(namespace, "CIDR"))
 		default:
@@ -169,9 +171,9 @@ func (j *joining) checkConsent(operator *corev1.Pod) {
 	}
 }
 
-// hasConsent reports whether the allowlist covers a host. Any CIDR matches a DNS name, because the operator may resolve the name
+// isAllowlisted reports whether the allowlist covers a host. Any CIDR matches a DNS name, because the operator may resolve the name
 // differently than this machine.
-func (j *joining) hasConsent(entries, namespace, host string) bool {
+func (j *joiner) isAllowlisted(entries, namespace, host string) bool {
 	address, notIP := netip.ParseAddr(host)
 	return slices.ContainsFunc(strings.Split(entries, ","), func(entry string) bool {
 		who, target, _ := strings.Cut(strings.TrimSpace(entry), "=")
@@ -192,16 +194,16 @@ func commonLabels(pods []corev1.Pod) map[string]string {
 	return common
 }
 
-func (p *party) readNamespace(ctx context.Context, r reader) {
+func (p *podGroup) readNamespace(ctx context.Context, api apiClient) {
 	var namespace corev1.Namespace
-	_ = r.get(ctx, "", p.namespace, &namespace) // without the permission to read it, only its name is known
+	_ = api.get(ctx, "", p.namespace, &namespace) // without the permission to read it, only its name is known
 	p.namespaceLabels = merged(namespace.Labels, map[string]string{corev1.LabelMetadataName: p.namespace})
 }
 
-func (p *party) read(ctx context.Context, r reader) error {
-	p.readNamespace(ctx, r)
+func (p *podGroup) read(ctx context.Context, api apiClient) error {
+	p.readNamespace(ctx, api)
 	var all networkingv1.NetworkPolicyList
-	if err := r.List(ctx, &all, client.InNamespace(p.namespace)); err != nil {
+	if err := api.List(ctx, &all, client.InNamespace(p.namespace)); err != nil {
 		return fmt.Errorf("list NetworkPolicies: %w", err)
 	}
 	p.policies = all.Items
@@ -213,8 +215,8 @@ func matches(selector *metav1.LabelSelector, set labels.Set) bool {
 	return err == nil && parsed.Matches(set)
 }
 
-// admit returns the manifest of the policy that p lacks for connections from or to other, or an empty string.
-func (p *party) admit(direction networkingv1.PolicyType, other *party, port int32) string {
+// missingPolicy returns the manifest of the policy that p lacks for connections from or to other, or an empty string.
+func (p *podGroup) missingPolicy(direction networkingv1.PolicyType, other *podGroup, port int32) string {
 	isolated := false
 	field := map[networkingv1.PolicyType]string{networkingv1.PolicyTypeIngress: "from", networkingv1.PolicyTypeEgress: "to"}
 	for _, policy := range p.policies {
@@ -253,26 +255,26 @@ func flowMap(set map[string]string) string {
 	return "{" + strings.Join(entries, ", ") + "}"
 }
 
-func (p *party) allows(policy networkingv1.NetworkPolicySpec, direction networkingv1.PolicyType, other *party, port int32) bool {
+func (p *podGroup) allows(policy networkingv1.NetworkPolicySpec, direction networkingv1.PolicyType, other *podGroup, port int32) bool {
 	if direction == networkingv1.PolicyTypeIngress {
 		return slices.ContainsFunc(policy.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool {
-			return other.isAmong(rule.From, p.namespace) && p.hasPort(rule.Ports, port)
+			return other.isSelectedBy(rule.From, p.namespace) && p.hasPort(rule.Ports, port)
 		})
 	}
 	return slices.ContainsFunc(policy.Egress, func(rule networkingv1.NetworkPolicyEgressRule) bool {
-		return other.isAmong(rule.To, p.namespace) && other.hasPort(rule.Ports, port)
+		return other.isSelectedBy(rule.To, p.namespace) && other.hasPort(rule.Ports, port)
 	})
 }
 
-// isAmong reports whether the peers of a rule in this namespace select p. ipBlock does not count: not every CNI applies it to Pods.
-func (p *party) isAmong(peers []networkingv1.NetworkPolicyPeer, namespace string) bool {
+// isSelectedBy reports whether the peers of a rule in this namespace select p. ipBlock does not count: not every CNI applies it to Pods.
+func (p *podGroup) isSelectedBy(peers []networkingv1.NetworkPolicyPeer, namespace string) bool {
 	return len(peers) == 0 || slices.ContainsFunc(peers, func(peer networkingv1.NetworkPolicyPeer) bool {
 		return peer.IPBlock == nil && (peer.NamespaceSelector != nil || namespace == p.namespace) &&
 			matches(peer.NamespaceSelector, p.namespaceLabels) && matches(peer.PodSelector, p.labels)
 	})
 }
 
-func (p *party) hasPort(ports []networkingv1.NetworkPolicyPort, port int32) bool {
+func (p *podGroup) hasPort(ports []networkingv1.NetworkPolicyPort, port int32) bool {
 	return len(ports) == 0 || slices.ContainsFunc(ports, func(one networkingv1.NetworkPolicyPort) bool {
 		first := portNumber(ptr.Deref(one.Port, intstr.FromInt32(port)), p.ports)
 		return ptr.Deref(one.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && first <= port && port <= ptr.Deref(one.EndPort, first)

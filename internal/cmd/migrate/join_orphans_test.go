@@ -13,9 +13,9 @@ import (
 )
 
 // resumed returns the command for a join that has begun. The fake operator stops, because it needs the old objects.
-func (w *joinWorld) resumed() *joining {
+func (w *joinWorld) resumed() *joiner {
 	w.lastStep = w.lastStep.AddDate(1, 0, 0)
-	j := &joining{command: w.newCommand(), joinFlags: w.flags}
+	j := &joiner{command: w.newCommand(), joinFlags: w.flags}
 	j.cluster = stored(w, w.key.Namespace, w.key.Name, &v1alpha2.EtcdCluster{})
 	w.must(j.loadRecord(w.scene.t.Context(), []string{w.source}))
 	return j
@@ -43,7 +43,7 @@ func TestFinishAsksAboutAServiceThatNothingVouchesFor(t *testing.T) {
 		w.must(w.api.Delete(t.Context(), w.set))
 		service := stored(w, "shop", "etcd", &corev1.Service{})
 		mark := service.Annotations[annotationJoinedBy]
-		w.must(change(t.Context(), w.api, service, func(o *corev1.Service) { o.Annotations = nil }))
+		w.must(patchObject(t.Context(), w.api, service, func(o *corev1.Service) { o.Annotations = nil }))
 		j := w.resumed()
 		w.must(j.recheckGuards(t.Context()))
 		expectText(t, j.obstacles, fmt.Sprintf("kubectl annotate service etcd -n shop '%s=%s'", annotationJoinedBy, mark))
@@ -63,7 +63,7 @@ func TestTheNamesOfBarePodsMoveAlsoIfAllWereStoppedBefore(t *testing.T) {
 				w.must(w.api.Delete(t.Context(), &corev1.Pod{ObjectMeta: named("shop", name)}))
 			}
 			j := w.resumed()
-			w.must(j.moveNames(t.Context(), j.record.Members))
+			w.must(j.redirectPodDNS(t.Context(), j.record.Members))
 			w.must(w.api.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: w.headless.Name + "-moved"}, &discoveryv1.EndpointSlice{}))
 		})
 	}

@@ -54,7 +54,7 @@ func TestNameOfAStoppedMemberMovesBeforeItsRemoval(t *testing.T) {
 		w.writesLeft = 3
 		expectText(t, w.run("finish"), errKilled.Error())
 		w.writesLeft = -1
-		w.must((&joining{command: w.newCommand()}).setHeld(t.Context(), stored(w, "shop", "main", &v1alpha2.EtcdCluster{}), true))
+		w.must((&joiner{command: w.newCommand()}).setReconcileDisabled(t.Context(), stored(w, "shop", "main", &v1alpha2.EtcdCluster{}), true))
 		expectText(t, w.run("finish"), "deadline") // no operator removes the member, or takes its permissions back
 		expectEqual(t, "old members", w.oldReplicas(), 2)
 		expectEqual(t, "name", *stored(w, "shop", "etcd-headless-moved", &discoveryv1.EndpointSlice{}).Endpoints[0].Hostname, "etcd-2")

@@ -30,7 +30,7 @@ type oldEtcd struct {
 	endpoints      []string    // one for each member
 	target         etcd.Target // the first endpoint
 	list           etcd.MemberList
-	answers        []etcd.Status // in the order of the endpoints
+	statuses       []etcd.Status // in the order of the endpoints
 	authentication bool
 	planes         map[resource.Plane]*oldPlane
 	isInOtherJoin  bool
@@ -45,21 +45,21 @@ func (o *oldEtcd) first() *settings {
 	return o.settings[0]
 }
 
-// reachOld connects to an old member. It also reaches Pods that have no DNS name.
-func (j *joining) reachOld(ctx context.Context, address string) (net.Conn, error) {
+// dialOld connects to an old member. It also reaches Pods that have no DNS name.
+func (j *joiner) dialOld(ctx context.Context, address string) (net.Conn, error) {
 	_, port, _ := net.SplitHostPort(address)
 	for _, s := range j.old.settings {
 		if strings.HasSuffix(s.endpoint(), "//"+address) {
-			return j.reachPod(ctx, client.ObjectKeyFromObject(s.pod), port)
+			return j.dialPod(ctx, client.ObjectKeyFromObject(s.pod), port)
 		}
 	}
-	return j.reach(ctx, address)
+	return j.dial(ctx, address)
 }
 
 // inspect reads the old etcd, and fills in the draft and the record. It changes nothing.
-func (j *joining) inspect(ctx context.Context) error {
+func (j *joiner) inspect(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
-		j.readPods, j.readCertificates, j.readAccess, j.askMembers, j.draftCluster, j.checkNetwork, j.findServices, j.checkGuards,
+		j.readPods, j.readCertificates, j.readAccess, j.probeMembers, j.draftCluster, j.checkNetwork, j.findServices, j.checkGuards,
 	} {
 		if err := part(ctx); err != nil {
 			return err
@@ -70,15 +70,15 @@ func (j *joining) inspect(ctx context.Context) error {
 	j.checkTLS(ctx)
 	j.checkStopHook()
 	if j.old.authentication {
-		j.checkRoot(ctx, j.reader, j.old.target)
-		j.noteLogins()
+		j.checkRoot(ctx, j.api, j.old.target)
+		j.noteReauthentication()
 	}
 	j.record.OldSecrets = j.old.first().secrets
 	j.record.NewSecrets = slices.Sorted(maps.Keys(j.secrets))
 	return nil
 }
 
-func (j *joining) readPods(ctx context.Context) (err error) {
+func (j *joiner) readPods(ctx context.Context) (err error) {
 	if j.record.Source.Kind == kindMachines {
 		j.old.endpoints = strings.Split(j.record.Source.Name, ",")
 		j.note("the machines have to resolve %s and reach these Pods, without NAT", resource.HostIn(j.cluster, "*"))
@@ -96,7 +96,7 @@ func (j *joining) readPods(ctx context.Context) (err error) {
 		if !kube.IsReady(pod) {
 			return fmt.Errorf("the Pod %s is not ready: repair it first", pod.Name)
 		}
-		s, err := j.reader.readSettings(ctx, pod)
+		s, err := j.api.readSettings(ctx, pod)
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (j *joining) readPods(ctx context.Context) (err error) {
 }
 
 // readAccess builds the target for the old etcd. Credentials that the flags do not give come from the old members' Secrets.
-func (j *joining) readAccess(ctx context.Context) (err error) {
+func (j *joiner) readAccess(ctx context.Context) (err error) {
 	target := &j.old.target
 	if *target, err = j.access.target(); err != nil {
 		return err
@@ -128,7 +128,7 @@ func (j *joining) readAccess(ctx context.Context) (err error) {
 	return j.secureAccess(target)
 }
 
-func (j *joining) findPassword(ctx context.Context) (string, error) {
+func (j *joiner) findPassword(ctx context.Context) (string, error) {
 	s := j.old.first()
 	if c := j.old.cluster; c != nil && c.Spec.Auth != nil && c.Spec.Auth.RootCredentialsSecretRef != nil {
 		data, err := s.readData(ctx, c.Spec.Auth.RootCredentialsSecretRef.Name, "")
@@ -138,10 +138,10 @@ func (j *joining) findPassword(ctx context.Context) (string, error) {
 	return cmp.Or(strings.TrimRight(string(text), "\n"), s.flags["root-password"]), err
 }
 
-// askMembers reads the member list, and the status of every member.
-func (j *joining) askMembers(ctx context.Context) error {
+// probeMembers reads the member list, and the status of every member.
+func (j *joiner) probeMembers(ctx context.Context) error {
 	old := &j.old
-	err := j.reader.call(ctx, old.target, func(ctx context.Context, member etcd.Client) (err error) {
+	err := j.api.call(ctx, old.target, func(ctx context.Context, member etcd.Client) (err error) {
 		if old.authentication, err = checkAccess(ctx, member); err == nil {
 			old.list, err = member.Members(ctx)
 		}
@@ -151,45 +151,45 @@ func (j *joining) askMembers(ctx context.Context) error {
 		return fmt.Errorf("query %s: %w", old.target.Endpoint, explainFailure(err))
 	}
 	for _, endpoint := range old.endpoints {
-		if err := j.askMember(ctx, endpoint); err != nil {
+		if err := j.probeMember(ctx, endpoint); err != nil {
 			return err
 		}
 	}
 	for _, m := range old.list.Members { // users may name only some machines
-		if len(old.pods) > 0 || old.hasAnswered(m.ID) || len(m.ClientURLs) == 0 {
+		if len(old.pods) > 0 || old.hasStatusOf(m.ID) || len(m.ClientURLs) == 0 {
 			continue
 		}
 		old.endpoints = append(old.endpoints, m.ClientURLs[0])
-		if err := j.askMember(ctx, m.ClientURLs[0]); err != nil {
+		if err := j.probeMember(ctx, m.ClientURLs[0]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (j *joining) askMember(ctx context.Context, endpoint string) error {
+func (j *joiner) probeMember(ctx context.Context, endpoint string) error {
 	target := j.old.target
 	target.Endpoint = endpoint
-	return j.reader.call(ctx, target, func(ctx context.Context, member etcd.Client) error {
+	return j.api.call(ctx, target, func(ctx context.Context, member etcd.Client) error {
 		status, err := member.Status(ctx)
 		if err != nil {
 			return fmt.Errorf("query %s: %w", endpoint, explainFailure(err))
 		}
-		if j.old.hasAnswered(status.MemberID) {
+		if j.old.hasStatusOf(status.MemberID) {
 			j.refuse("%s reaches the same member as another endpoint: list each member once, by its own address", endpoint)
 		}
-		status.DBSizeQuota = j.reader.quotaOf(ctx, target, status)
-		j.old.answers = append(j.old.answers, status)
+		status.DBSizeQuota = j.api.quotaOf(ctx, target, status)
+		j.old.statuses = append(j.old.statuses, status)
 		return nil
 	})
 }
 
-func (o *oldEtcd) hasAnswered(id uint64) bool {
-	return slices.ContainsFunc(o.answers, func(s etcd.Status) bool { return s.MemberID == id })
+func (o *oldEtcd) hasStatusOf(id uint64) bool {
+	return slices.ContainsFunc(o.statuses, func(s etcd.Status) bool { return s.MemberID == id })
 }
 
 // checkMembers checks that all members are healthy voters of one cluster, and records them.
-func (j *joining) checkMembers() {
+func (j *joiner) checkMembers() {
 	old := &j.old
 	for _, m := range old.list.Members {
 		switch {
@@ -197,12 +197,12 @@ func (j *joining) checkMembers() {
 		case m.Learner:
 			j.refuse(`%s is a learner, and etcd allows only one: disable the spare, or wait for its promotion. If it is abandoned, run `+
 				`"etcdctl member remove %x"`, cmp.Or(m.Name, m.PeerURLs[0]), m.ID)
-		case !old.hasAnswered(m.ID):
+		case !old.hasStatusOf(m.ID):
 			j.refuse(`etcd lists the member %s, which is not in the source: start it, or run "etcdctl member remove %x"`, m.PeerURLs[0], m.ID)
 		}
 		j.checkPeerURL(m)
 	}
-	for i, status := range old.answers {
+	for i, status := range old.statuses {
 		at := slices.IndexFunc(old.list.Members, func(m etcd.Member) bool { return m.ID == status.MemberID })
 		if at < 0 || status.ClusterID != old.list.ClusterID {
 			j.refuse("%s belongs to a different etcd cluster than %s: find out which one has your data", old.endpoints[i], old.endpoints[0])
@@ -211,20 +211,20 @@ func (j *joining) checkMembers() {
 		if len(status.Alarms) > 0 {
 			j.refuse(`etcd has the alarm %s: remove its cause, and run "etcdctl alarm disarm"`, status.Alarms[0].Type)
 		}
-		m := retiree{Name: old.list.Members[at].Name, PeerURL: old.list.Members[at].PeerURLs[0]}
+		m := oldMember{Name: old.list.Members[at].Name, PeerURL: old.list.Members[at].PeerURLs[0]}
 		if len(old.pods) > 0 {
 			m.Pod = old.pods[i].Name
 			m.Hostname = old.pods[i].Spec.Hostname
 		}
 		j.record.Members = append(j.record.Members, m)
 	}
-	if len(old.answers) == 1 {
+	if len(old.statuses) == 1 {
 		j.note("during --finish, etcd briefly has two voters, so the failure of either loses the quorum")
 	}
 }
 
 // checkPeerURL refuses a member that new members could not connect to.
-func (j *joining) checkPeerURL(m etcd.Member) {
+func (j *joiner) checkPeerURL(m etcd.Member) {
 	host, _ := splitURL(m.PeerURLs[0])
 	isShort := strings.Count(host, ".") < 2 && net.ParseIP(host) == nil && j.changesNamespace()
 	if isLocal(host) || isShort {
@@ -241,26 +241,26 @@ func isLocal(host string) bool {
 	return host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
 }
 
-func (j *joining) changesNamespace() bool {
+func (j *joiner) changesNamespace() bool {
 	return j.record.Source.Kind != kindMachines && j.record.Source.Namespace != j.cluster.Namespace
 }
 
 // quota returns the highest quota of the old members. A new member with a lower one could raise NOSPACE for the whole cluster.
 func (o *oldEtcd) quota() (highest int64) {
 	options, _ := o.first().options()
-	for _, status := range o.answers {
+	for _, status := range o.statuses {
 		highest = max(highest, cmp.Or(status.DBSizeQuota, resource.Quota(options, apiresource.Quantity{})))
 	}
 	return highest
 }
 
-func (j *joining) draftCluster(ctx context.Context) error {
+func (j *joiner) draftCluster(ctx context.Context) error {
 	old, spec := &j.old, &j.cluster.Spec
 	if err := j.inheritSpec(ctx); err != nil {
 		return err
 	}
 	spec.Replicas = new(int32(max(len(old.list.Members), 3) | 1)) // odd, and at least 3
-	spec.Version = old.answers[0].Version
+	spec.Version = old.statuses[0].Version
 	if versionWithoutProbes.MatchString(spec.Version) {
 		spec.Version = upload.VersionFor(spec.Version)
 	}
@@ -286,7 +286,7 @@ func (j *joining) draftCluster(ctx context.Context) error {
 }
 
 // inheritSpec copies the old members' configuration. It copies no labels, because the old Services would then select the new Pods.
-func (j *joining) inheritSpec(ctx context.Context) error {
+func (j *joiner) inheritSpec(ctx context.Context) error {
 	switch j.record.Source.Kind {
 	case kindMachines:
 		j.inheritOptions(nil)
@@ -315,7 +315,7 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 		return nil
 	}
 	pvc := &corev1.PersistentVolumeClaim{}
-	err := j.reader.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, pvc)
+	err := j.api.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, pvc)
 	spec.Storage = v1alpha2.StorageSpec{
 		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
@@ -323,7 +323,7 @@ func (j *joining) inheritSpec(ctx context.Context) error {
 	return err
 }
 
-func (j *joining) inheritOwnSpec(ctx context.Context) error {
+func (j *joiner) inheritOwnSpec(ctx context.Context) error {
 	old, spec := j.old.cluster, &j.cluster.Spec
 	old.Spec.DeepCopyInto(spec)
 	spec.Bootstrap = nil
@@ -344,7 +344,7 @@ func (j *joining) inheritOwnSpec(ctx context.Context) error {
 	}
 	for name, keys := range secretKeys(spec) {
 		secret := &corev1.Secret{}
-		if err := j.reader.get(ctx, old.Namespace, name, secret); err != nil {
+		if err := j.api.get(ctx, old.Namespace, name, secret); err != nil {
 			return err
 		}
 		maps.DeleteFunc(secret.Data, func(key string, _ []byte) bool {
@@ -356,10 +356,10 @@ func (j *joining) inheritOwnSpec(ctx context.Context) error {
 }
 
 // checkSpec checks what has to match between old and new members. --file may have changed it.
-func (j *joining) checkSpec() {
+func (j *joiner) checkSpec() {
 	spec := &j.cluster.Spec
 	desired, _ := etcdversion.Parse(spec.Version)
-	for _, status := range j.old.answers {
+	for _, status := range j.old.statuses {
 		switch running, _ := etcdversion.Parse(status.Version); {
 		case running.LessMinor(etcdversion.Minors[0].Of):
 			j.refuse(`the operator cannot join etcd %s: upgrade it to 3.5, or use "etcd-migrate from"`, status.Version)

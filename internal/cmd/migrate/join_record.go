@@ -29,7 +29,7 @@ import (
 const annotationJoinedBy = "etcd-operator.cozystack.io/joined-by"
 
 // loadRecord reads the record and the workload of a join that has begun.
-func (j *joining) loadRecord(ctx context.Context, args []string) error {
+func (j *joiner) loadRecord(ctx context.Context, args []string) error {
 	text := j.recordText()
 	if text == "" {
 		return j.noOpenJoin()
@@ -46,12 +46,12 @@ func (j *joining) loadRecord(ctx context.Context, args []string) error {
 	}
 	if len(args) == 0 && j.needsNamedSource() {
 		return fmt.Errorf("cannot verify that EtcdCluster %s joins %s: only an annotation says so, which users of its namespace can edit. "+
-			"If it is correct, specify the source: %s", j.to, j.record.Source.word(), j.commandFor(j.record.Source.word()+" ", j.mode()))
+			"If it is correct, specify the source: %s", j.to, j.record.Source.shellArg(), j.commandFor(j.record.Source.shellArg()+" ", j.mode()))
 	}
 	return j.findForeignServices(ctx)
 }
 
-func (j *joining) recordText() string {
+func (j *joiner) recordText() string {
 	return cmp.Or(j.cluster.Annotations[annotationJoin], j.cluster.Annotations[annotationJoined])
 }
 
@@ -64,19 +64,19 @@ func (r *joinRecord) check() error {
 	return nil
 }
 
-func (j *joining) checkNamed(args []string) error {
+func (j *joiner) checkNamed(args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
 	source, err := j.parseSource(args)
 	if err == nil && source != j.record.Source {
-		err = fmt.Errorf("EtcdCluster %s already joins %s: choose another name in --to", j.to, j.record.Source.word())
+		err = fmt.Errorf("EtcdCluster %s already joins %s: choose another name in --to", j.to, j.record.Source.shellArg())
 	}
 	return err
 }
 
 // needsNamedSource reports whether the user must give SOURCE, because only the untrusted record points outside the cluster's namespace.
-func (j *joining) needsNamedSource() bool {
+func (j *joiner) needsNamedSource() bool {
 	if j.record.Source.Kind == kindMachines {
 		return j.isUnstarted() && j.mode() == "" // only the first run connects to the endpoints, with the user's credentials
 	}
@@ -86,7 +86,7 @@ func (j *joining) needsNamedSource() bool {
 	return j.changesNamespace() && !slices.ContainsFunc(j.old.objects(), j.isMarked)
 }
 
-func (j *joining) mode() string {
+func (j *joiner) mode() string {
 	switch {
 	case j.finish:
 		return "--finish"
@@ -111,14 +111,14 @@ func (w workload) objects() (all []client.Object) {
 }
 
 // mark is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated Pods.
-func (j *joining) mark() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
+func (j *joiner) mark() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
 
-func (j *joining) isMarked(o client.Object) bool {
+func (j *joiner) isMarked(o client.Object) bool {
 	return o.GetAnnotations()[annotationJoinedBy] == j.mark()
 }
 
-// markSource returns the step that adds or removes annotationJoinedBy. There is no step for a source in the cluster's own namespace.
-func (j *joining) markSource(does string, marked bool) []step {
+// markSourceStep returns the step that adds or removes annotationJoinedBy. There is no step for a source in the cluster's own namespace.
+func (j *joiner) markSourceStep(description string, marked bool) []step {
 	if !j.changesNamespace() {
 		return nil
 	}
@@ -130,14 +130,14 @@ func (j *joining) markSource(does string, marked bool) []step {
 			delete(o.GetAnnotations(), annotationJoinedBy)
 		}
 	}
-	return []step{{does, func(ctx context.Context) error {
+	return []step{{description, func(ctx context.Context) error {
 		objects := j.old.objects()
 		for _, s := range j.services() { // the Pods that tie a Service to the source may be gone later
 			objects = append(objects, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)})
 		}
 		for _, o := range objects {
 			// A user who may only delete the Pods has to name the source again.
-			if err := change(ctx, j.reader, o, edit); client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
+			if err := patchObject(ctx, j.api, o, edit); client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
 				return err
 			}
 		}
@@ -146,7 +146,7 @@ func (j *joining) markSource(does string, marked bool) []step {
 }
 
 // services returns the recorded Services that belong to the source, with their indexes in the record.
-func (j *joining) services() iter.Seq2[int, oldService] {
+func (j *joiner) services() iter.Seq2[int, oldService] {
 	return func(yield func(int, oldService) bool) {
 		for i, s := range j.record.Services {
 			if !slices.Contains(j.foreign, s.Name) && !yield(i, s) {
@@ -157,13 +157,13 @@ func (j *joining) services() iter.Seq2[int, oldService] {
 }
 
 // findForeignServices finds the recorded Services that route elsewhere. They are no obstacle, because their owner may have changed them.
-func (j *joining) findForeignServices(ctx context.Context) error {
+func (j *joiner) findForeignServices(ctx context.Context) error {
 	if j.isConcluded() {
 		return j.findReleasedServices(ctx)
 	}
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
-		err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service)
+		err := j.api.get(ctx, j.record.Source.Namespace, s.Name, service)
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
@@ -180,24 +180,24 @@ func (j *joining) findForeignServices(ctx context.Context) error {
 	return nil
 }
 
-func (j *joining) belongsToJoin(ctx context.Context, s oldService, service *corev1.Service) (bool, error) {
+func (j *joiner) belongsToJoin(ctx context.Context, s oldService, service *corev1.Service) (bool, error) {
 	label := service.Labels[v1alpha2.LabelJoinedInto]
 	hasOtherLabel := label != "" && label != string(j.cluster.UID)
-	isMoved := service.Spec.ExternalName != "" || !j.leadsToOld(service) // an ExternalName keeps its selector
+	isMoved := service.Spec.ExternalName != "" || !j.routesToOld(service) // an ExternalName keeps its selector
 	switch {
-	case j.leadsToNew(service):
+	case j.routesToNew(service):
 		return true, nil
 	case hasOtherLabel && isMoved: // by another join
 		return false, nil
-	case !j.changesNamespace(), j.isMarked(service), j.leadsToOld(service):
+	case !j.changesNamespace(), j.isMarked(service), j.routesToOld(service):
 		return true, nil
 	}
-	return j.hasMovedNames(ctx, s)
+	return j.hasRedirectedPodDNS(ctx, s)
 }
 
 // checkForeignServices blocks --finish if a Service may count as foreign only because no old Pod is left to match its selector.
 // Skipping that Service could strand its clients.
-func (j *joining) checkForeignServices() {
+func (j *joiner) checkForeignServices() {
 	if len(j.old.pods) > 0 || j.force {
 		return
 	}
@@ -209,8 +209,8 @@ func (j *joining) checkForeignServices() {
 	}
 }
 
-// leadsToOld reports whether a Service selects the old members. It also tries the Pod template's labels, because the Pods may be gone.
-func (j *joining) leadsToOld(service *corev1.Service) bool {
+// routesToOld reports whether a Service selects the old members. It also tries the Pod template's labels, because the Pods may be gone.
+func (j *joiner) routesToOld(service *corev1.Service) bool {
 	var template labels.Set
 	switch w := j.old.workload; {
 	case w.set != nil:
@@ -224,17 +224,17 @@ func (j *joining) leadsToOld(service *corev1.Service) bool {
 	return s.selects(template) || slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return s.selects(pod.Labels) })
 }
 
-func (j *joining) leadsToNew(service *corev1.Service) bool {
+func (j *joiner) routesToNew(service *corev1.Service) bool {
 	clients := resource.ClientService(j.cluster)
 	return maps.Equal(service.Spec.Selector, clients.Spec.Selector) ||
 		strings.HasPrefix(service.Spec.ExternalName, clients.Name+"."+clients.Namespace+".svc.")
 }
 
-// hasMovedNames reports whether moveNames has pointed a Pod DNS name of this Service to the new cluster.
-func (j *joining) hasMovedNames(ctx context.Context, s oldService) (bool, error) {
-	slice, clients := j.nameSlice(s), resource.ClientService(j.cluster)
+// hasRedirectedPodDNS reports whether redirectPodDNS has pointed a Pod DNS name of this Service to the new cluster.
+func (j *joiner) hasRedirectedPodDNS(ctx context.Context, s oldService) (bool, error) {
+	slice, clients := j.podDNSSlice(s), resource.ClientService(j.cluster)
 	for _, o := range []client.Object{slice, clients} {
-		if err := j.reader.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		if err := j.api.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return false, client.IgnoreNotFound(err)
 		}
 	}
@@ -243,18 +243,18 @@ func (j *joining) hasMovedNames(ctx context.Context, s oldService) (bool, error)
 }
 
 // checkRecordedPods fails if --finish would delete a Pod that the source does not have.
-func (j *joining) checkRecordedPods(ctx context.Context) error {
+func (j *joiner) checkRecordedPods(ctx context.Context) error {
 	source := j.record.Source
 	if source.Kind != kindPods && source.Kind != kindCluster {
 		return nil
 	}
 	for _, m := range j.record.Members {
 		pod := &corev1.Pod{}
-		err := j.reader.get(ctx, source.Namespace, m.Pod, pod)
+		err := j.api.get(ctx, source.Namespace, m.Pod, pod)
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if err == nil && !j.old.has(pod) && !hasEnded(pod) {
+		if err == nil && !j.old.has(pod) && !isTerminated(pod) {
 			return fmt.Errorf("the annotation %s lists Pod %s, which is not part of %s: correct the Pod's labels, or roll back with %s",
 				annotationJoin, m.Pod, source, j.commandWith("--undo"))
 		}
@@ -264,11 +264,11 @@ func (j *joining) checkRecordedPods(ctx context.Context) error {
 
 // dropForeignRelease forgets the recorded Helm release unless its manifest contains the source. The StatefulSet's annotations cannot be
 // used for that, because it may be gone.
-func (j *joining) dropForeignRelease(ctx context.Context) error {
+func (j *joiner) dropForeignRelease(ctx context.Context) error {
 	if j.record.Release.Name == "" {
 		return nil
 	}
-	release, err := j.reader.readRelease(ctx, j.record.Release)
+	release, err := j.api.readRelease(ctx, j.record.Release)
 	if err != nil && !errors.Is(err, errNoRelease) {
 		return err
 	}

@@ -108,7 +108,7 @@ func TestAJoinOfAnEarlierReleaseEndsWithThePrintedCommand(t *testing.T) {
 		inBubble(t, mode, func(t *testing.T) {
 			w := newJoinWorld(t, withoutDNSWait, toStore)
 			w.must(w.run("begin"))
-			w.must(change(t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Annotations = map[string]string{helmReleaseName: "old"} }))
+			w.must(patchObject(t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Annotations = map[string]string{helmReleaseName: "old"} }))
 			w.source = ""
 			expectText(t, w.run(mode), `"etcd-migrate join shop/statefulset/etcd --to store/main --`+mode+` --apply"`)
 			w.source = "shop/statefulset/etcd"
@@ -153,7 +153,7 @@ func TestAPodOfAnotherNamespaceDoesNotPassForTheOperator(t *testing.T) {
 		s.more[len(s.more)-1].SetNamespace("bank")
 		s.addOperator()
 	})
-	if found := (&joining{command: w.newCommand()}).findOperator(t.Context()); found != nil {
+	if found := (&joiner{command: w.newCommand()}).findOperator(t.Context()); found != nil {
 		t.Errorf("the operator is in namespace %s", found.Namespace)
 	}
 }

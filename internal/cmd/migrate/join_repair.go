@@ -21,9 +21,9 @@ import (
 // and at the end. Running --finish after the migration repairs it again.
 
 // ensureServices switches the old Services to the new members, and waits until Kubernetes sends clients to them.
-func (j *joining) ensureServices(ctx context.Context) error {
+func (j *joiner) ensureServices(ctx context.Context) error {
 	stage := j.stage()
-	deadline := j.now().Add(obstaclePatience)
+	deadline := j.now().Add(obstacleTimeout)
 	return everySecond.Await(ctx, func() (bool, error) {
 		if err := j.refresh(ctx); err != nil || j.stage() != stage { // --undo may have restored the Services
 			return false, cmp.Or(err, errOtherRun)
@@ -40,10 +40,10 @@ func (j *joining) ensureServices(ctx context.Context) error {
 }
 
 // findUnserved returns the name of a moved Service that does not route to ready new members, or an empty string.
-func (j *joining) findUnserved(ctx context.Context) (string, error) {
+func (j *joiner) findUnserved(ctx context.Context) (string, error) {
 	for i, s := range j.services() {
 		service := &corev1.Service{}
-		err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service)
+		err := j.api.get(ctx, j.record.Source.Namespace, s.Name, service)
 		if client.IgnoreNotFound(err) != nil {
 			return "", err
 		}
@@ -62,9 +62,9 @@ func (j *joining) findUnserved(ctx context.Context) (string, error) {
 }
 
 // hasNewEndpoints reports whether a Service has ready endpoints, and all of them are new members with a port for clients.
-func (j *joining) hasNewEndpoints(ctx context.Context, service client.ObjectKey) (bool, error) {
+func (j *joiner) hasNewEndpoints(ctx context.Context, service client.ObjectKey) (bool, error) {
 	var all discoveryv1.EndpointSliceList
-	err := j.reader.List(ctx, &all, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
+	err := j.api.List(ctx, &all, client.InNamespace(service.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service.Name})
 	if err != nil {
 		return false, fmt.Errorf("list the EndpointSlices of Service %s: %w", service.Name, err)
 	}
@@ -87,16 +87,16 @@ func (j *joining) hasNewEndpoints(ctx context.Context, service client.ObjectKey)
 }
 
 // isConcluded reports whether --finish has completed. The annotations alone prove nothing: users can edit them.
-func (j *joining) isConcluded() bool {
+func (j *joiner) isConcluded() bool {
 	isOver := j.cluster.Spec.Join == nil && resource.HasJoined(j.cluster)
 	return isOver && j.cluster.Annotations[annotationJoin] == ""
 }
 
 // findReleasedServices finds the recorded Services whose label a user has removed, to use them for something else.
-func (j *joining) findReleasedServices(ctx context.Context) error {
+func (j *joiner) findReleasedServices(ctx context.Context) error {
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
-		if err := j.reader.get(ctx, j.record.Source.Namespace, s.Name, service); client.IgnoreNotFound(err) != nil {
+		if err := j.api.get(ctx, j.record.Source.Namespace, s.Name, service); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		label := service.Labels[v1alpha2.LabelJoinedInto]
@@ -113,7 +113,7 @@ func (j *joining) findReleasedServices(ctx context.Context) error {
 }
 
 // repair is --finish for a cluster without spec.join: after the migration, or after a recovery that has aborted the join.
-func (j *joining) repair(ctx context.Context) error {
+func (j *joiner) repair(ctx context.Context) error {
 	if err := j.dropForeignRelease(ctx); err != nil {
 		return err
 	}
@@ -125,40 +125,40 @@ func (j *joining) repair(ctx context.Context) error {
 	if j.record.Source.Kind != kindMachines {
 		steps = []step{
 			{"switch the old Services to the new members", j.ensureServices},
-			{"point the old Pod DNS names to the new members", j.ensureNames},
-			{"detach the old Services from their Helm release and their owners", j.keepServices},
+			{"point the old Pod DNS names to the new members", j.ensurePodDNS},
+			{"detach the old Services from their Helm release and their owners", j.detachServices},
 		}
 	}
 	if !j.isConcluded() {
-		steps = append(steps, j.markSource("remove the annotation from the source", false)...)
+		steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
 		steps = append(steps, step{"mark the join as complete", j.conclude})
 	}
 	closing := "The old Services with the cluster's label route to its members."
 	if j.old.set != nil {
 		closing += "\n" + j.removalAdvice()
 	}
-	return j.perform(ctx, steps, closing)
+	return j.runSteps(ctx, steps, closing)
 }
 
-// ensureNames redirects the DNS names of all old members. It fails if some are running again: they may have rejoined etcd, and need
+// ensurePodDNS redirects the DNS names of all old members. It fails if some are running again: they may have rejoined etcd, and need
 // their names for peer traffic.
-func (j *joining) ensureNames(ctx context.Context) error {
+func (j *joiner) ensurePodDNS(ctx context.Context) error {
 	if j.old.set != nil {
 		set := &appsv1.StatefulSet{}
-		err := j.reader.get(ctx, j.old.set.Namespace, j.old.set.Name, set)
+		err := j.api.get(ctx, j.old.set.Namespace, j.old.set.Name, set)
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		if replicas := ptr.Deref(set.Spec.Replicas, 1); err == nil && replicas > 0 {
-			return j.startedAgain(replicas)
+			return j.runningAgainError(replicas)
 		}
 	}
-	return j.moveNames(ctx, j.record.Members)
+	return j.redirectPodDNS(ctx, j.record.Members)
 }
 
-// startedAgain says how to stop old members that the operator no longer knows. Their scripts may have added them as voters, so stopping
-// all at once could cost the quorum.
-func (j *joining) startedAgain(replicas int32) error {
+// runningAgainError says how to stop old members that the operator no longer knows. Their scripts may have added them as voters, so
+// stopping all at once could cost the quorum.
+func (j *joiner) runningAgainError(replicas int32) error {
 	source := j.record.Source
 	return fmt.Errorf(`old members are running again: stop one with "kubectl scale statefulset %s -n %s --replicas=%d", `+
 		`and if "etcdctl member list" still shows it, remove it with "etcdctl member remove"`,
@@ -166,7 +166,7 @@ func (j *joining) startedAgain(replicas int32) error {
 }
 
 // reopen sets spec.join again. A user has removed it during a loss of quorum, and the old members may be back.
-func (j *joining) reopen(ctx context.Context, args []string) error {
+func (j *joiner) reopen(ctx context.Context, args []string) error {
 	if err := j.loadRecord(ctx, args); err != nil {
 		return err
 	}
@@ -186,16 +186,16 @@ func (j *joining) reopen(ctx context.Context, args []string) error {
 	}
 	join.PeerAutoTLS = resource.StageOf(j.cluster, resource.PeerPlane) == v1alpha2.TLSSelfSigned
 	write := func(ctx context.Context) error {
-		return change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) { o.Spec.Join = cmp.Or(o.Spec.Join, join) })
+		return patchObject(ctx, j.api, j.cluster, func(o *v1alpha2.EtcdCluster) { o.Spec.Join = cmp.Or(o.Spec.Join, join) })
 	}
-	if err := j.perform(ctx, []step{{"set spec.join again", write}}, "The join is resumed."); err != nil || !j.apply {
+	if err := j.runSteps(ctx, []step{{"set spec.join again", write}}, "The join is resumed."); err != nil || !j.apply {
 		return err
 	}
 	return fmt.Errorf(`run the command again when "kubectl etcd status %s -n %s" shows a quorum`, j.cluster.Name, j.cluster.Namespace)
 }
 
 // formerStage infers the stage after spec.join was removed. In doubt it avoids Own, in which the operator removes members that are down.
-func (j *joining) formerStage(ctx context.Context) (v1alpha2.JoinStage, error) {
+func (j *joiner) formerStage(ctx context.Context) (v1alpha2.JoinStage, error) {
 	isVoter := func(m v1alpha2.MemberSummary) bool { return m.Role == v1alpha2.MemberRoleVoter }
 	switch {
 	case !slices.ContainsFunc(j.cluster.Status.Members, isVoter):

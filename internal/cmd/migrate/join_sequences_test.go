@@ -18,7 +18,7 @@ import (
 )
 
 func (w *joinWorld) editCluster(edit func(*v1alpha2.EtcdCluster)) {
-	w.must(change(w.scene.t.Context(), w.api, stored(w, w.key.Namespace, w.key.Name, &v1alpha2.EtcdCluster{}), edit))
+	w.must(patchObject(w.scene.t.Context(), w.api, stored(w, w.key.Namespace, w.key.Name, &v1alpha2.EtcdCluster{}), edit))
 }
 
 // passRecordOffAsConcluded edits the record, and stores it under the name that it has after a join.
@@ -92,7 +92,7 @@ func TestUndoOfAnAbandonedJoinLeavesTheAddressesOfAFinishedOneAlone(t *testing.T
 			expectText(t, w.run("begin"), errObstacles.Error())
 			expectText(t, &w.out, "--to shop/first --undo --apply")
 			for _, name := range []string{"etcd", "etcd-headless"} { // as if an earlier version had begun the first one, without a lock
-				w.must(change(t.Context(), w.api, stored(w, "shop", name, &corev1.Service{}), dropLockAnnotations))
+				w.must(patchObject(t.Context(), w.api, stored(w, "shop", name, &corev1.Service{}), dropLockAnnotations))
 			}
 			w.must(errors.Join(w.run("begin"), w.run("finish")))
 			before := w.oldService().Spec
@@ -111,7 +111,7 @@ func TestUndoUnlocksAServiceWhoseLabelWasRemovedAsThePolicyAdvises(t *testing.T)
 	synctest.Test(t, func(t *testing.T) {
 		w := newJoinWorld(t)
 		w.must(w.run("begin"))
-		w.must(change(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { delete(o.Labels, v1alpha2.LabelJoinedInto) }))
+		w.must(patchObject(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { delete(o.Labels, v1alpha2.LabelJoinedInto) }))
 		w.must(w.run("undo"))
 		expectEqual(t, "release of the Service", w.oldService().Annotations[helmReleaseName], "old")
 	})
@@ -194,7 +194,7 @@ func TestInterruptedUpgradeIsNoDeadEndAfterTheLastStop(t *testing.T) {
 		w := newJoinWorld(t, withoutDNSWait)
 		w.must(w.run("begin"))
 		w.finishUntil(func() bool { return w.oldReplicas() == 0 })
-		w.must(change(t.Context(), w.api, stored(w, "shop", "release.v10", &corev1.Secret{}), func(o *corev1.Secret) {
+		w.must(patchObject(t.Context(), w.api, stored(w, "shop", "release.v10", &corev1.Secret{}), func(o *corev1.Secret) {
 			o.Labels["status"] = "pending-upgrade" // Helm was killed, so this stays
 		}))
 		w.force = true
@@ -232,7 +232,7 @@ func TestRepairDoesNotReportSuccessForAServiceThatItHasSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newJoinWorld(t, withoutDNSWait)
 		w.must(errors.Join(w.run("begin"), w.run("finish")))
-		w.must(change(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { // "helm upgrade --force" replaces the object
+		w.must(patchObject(t.Context(), w.api, w.oldService(), func(o *corev1.Service) { // "helm upgrade --force" replaces the object
 			o.Labels, o.Spec.Selector = nil, map[string]string{"app": "etcd"}
 		}))
 		w.out.Reset()

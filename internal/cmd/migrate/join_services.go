@@ -34,14 +34,14 @@ type oldService struct {
 func (s oldService) isHeadless() bool { return slices.Contains(s.ClusterIPs, corev1.ClusterIPNone) }
 
 // findServices records the Services through which clients reach the old members.
-func (j *joining) findServices(ctx context.Context) error {
+func (j *joiner) findServices(ctx context.Context) error {
 	if len(j.old.pods) == 0 {
 		return nil
 	}
 	var services corev1.ServiceList
 	var pods corev1.PodList
 	in := client.InNamespace(j.record.Source.Namespace)
-	if err := errors.Join(j.reader.List(ctx, &services, in), j.reader.List(ctx, &pods, in)); err != nil {
+	if err := errors.Join(j.api.List(ctx, &services, in), j.api.List(ctx, &pods, in)); err != nil {
 		return fmt.Errorf("list Services and Pods: %w", err)
 	}
 	for _, o := range services.Items {
@@ -51,7 +51,7 @@ func (j *joining) findServices(ctx context.Context) error {
 		}
 		switch {
 		case !slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return service.selects(pod.Labels) }):
-		case o.Name != j.old.pods[0].Spec.Subdomain && !slices.ContainsFunc(service.NewPorts, leadsToClientPort):
+		case o.Name != j.old.pods[0].Spec.Subdomain && !slices.ContainsFunc(service.NewPorts, targetsClientPort):
 			j.note("Service %s has no client port, and is not switched to the new members", o.Name)
 		default:
 			j.record.Services = append(j.record.Services, service)
@@ -67,7 +67,7 @@ func (s oldService) selects(pod labels.Set) bool {
 	return len(s.Selector) > 0 && labels.SelectorFromSet(s.Selector).Matches(pod)
 }
 
-func leadsToClientPort(p corev1.ServicePort) bool { return p.TargetPort.IntVal == resource.ClientPort }
+func targetsClientPort(p corev1.ServicePort) bool { return p.TargetPort.IntVal == resource.ClientPort }
 
 // newPorts returns the ports of a Service with the targets that new members have.
 func (s *settings) newPorts(ports []corev1.ServicePort) []corev1.ServicePort {
@@ -93,23 +93,23 @@ func portNumber(port intstr.IntOrString, declared []corev1.ContainerPort) int32 
 }
 
 // newLabels returns the labels that the Pods of the new members will have.
-func (j *joining) newLabels() map[string]string {
+func (j *joiner) newLabels() map[string]string {
 	added := cmp.Or(j.cluster.Spec.AdditionalMetadata, &v1alpha2.AdditionalMetadata{})
 	return merged(added.Labels, resource.Labels(j.cluster.Name, j.cluster.UID, "member"))
 }
 
-func (j *joining) checkSelector(s oldService, all []corev1.Pod) {
+func (j *joiner) checkSelector(s oldService, all []corev1.Pod) {
 	if !j.changesNamespace() && s.selects(j.newLabels()) {
 		j.refuse("Service %s would select old and new members at once: add a label of the old Pods to its selector", s.Name)
 	}
 	for _, pod := range all {
-		if !j.old.has(&pod) && !hasEnded(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
+		if !j.old.has(&pod) && !isTerminated(&pod) && pod.Labels[batchv1.JobNameLabel] == "" && s.selects(pod.Labels) {
 			j.refuse("Service %s also selects Pod %s, which is not a member: add a label of the old Pods to its selector", s.Name, pod.Name)
 		}
 	}
 }
 
-func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
+func (j *joiner) checkService(s oldService, kind corev1.ServiceType) {
 	if s.isHeadless() {
 		who := "a client that uses only one of these names"
 		if len(j.old.pods) == 1 {
@@ -132,7 +132,7 @@ func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
 	}
 	port := resource.ClientService(j.cluster).Spec.Ports[0].Port
 	if kind != corev1.ServiceTypeClusterIP ||
-		slices.ContainsFunc(s.NewPorts, func(p corev1.ServicePort) bool { return leadsToClientPort(p) && p.Port != port }) {
+		slices.ContainsFunc(s.NewPorts, func(p corev1.ServicePort) bool { return targetsClientPort(p) && p.Port != port }) {
 		j.refuse("Service %s can route to another namespace only with the type ClusterIP and the port %d: change it, or stay in namespace %s",
 			s.Name, port, j.record.Source.Namespace)
 	}
@@ -140,22 +140,22 @@ func (j *joining) checkService(s oldService, kind corev1.ServiceType) {
 		s.Name, j.record.Domain, j.cluster.Namespace)
 }
 
-// changeService edits an old Service, unless it was deleted.
-func (j *joining) changeService(ctx context.Context, s oldService, edit func(*corev1.Service)) error {
-	return client.IgnoreNotFound(change(ctx, j.reader, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)}, edit))
+// patchService edits an old Service, unless it was deleted.
+func (j *joiner) patchService(ctx context.Context, s oldService, edit func(*corev1.Service)) error {
+	return client.IgnoreNotFound(patchObject(ctx, j.api, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)}, edit))
 }
 
 // moveServices routes new connections to the new members. Headless Services stay, because the old members need them.
-func (j *joining) moveServices(ctx context.Context) error {
+func (j *joiner) moveServices(ctx context.Context) error {
 	voters := resource.ClientService(j.cluster).Spec.Selector
 	for i, s := range j.services() {
 		var err error
 		switch {
 		case s.isHeadless():
 		case j.changesNamespace():
-			err = j.moveAcross(ctx, s, j.addressHolder(i))
+			err = j.moveAcrossNamespaces(ctx, s, j.addressHolder(i))
 		default:
-			err = j.changeService(ctx, s, func(o *corev1.Service) {
+			err = j.patchService(ctx, s, func(o *corev1.Service) {
 				o.Spec.Selector = voters
 				o.Spec.Ports = s.NewPorts
 				o.Spec.PublishNotReadyAddresses = false
@@ -169,7 +169,7 @@ func (j *joining) moveServices(ctx context.Context) error {
 }
 
 // addressHolder returns the Service in the new namespace that takes over an old Service's cluster IP, which clients may have cached.
-func (j *joining) addressHolder(index int) *corev1.Service {
+func (j *joiner) addressHolder(index int) *corev1.Service {
 	s := j.record.Services[index]
 	o := &corev1.Service{
 		ObjectMeta: named(j.cluster.Namespace, fmt.Sprintf("%s-old-%d", j.cluster.Name, index)),
@@ -180,14 +180,14 @@ func (j *joining) addressHolder(index int) *corev1.Service {
 }
 
 // own lets Kubernetes delete an object together with the new EtcdCluster.
-func (j *joining) own(o client.Object) {
+func (j *joiner) own(o client.Object) {
 	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
 }
 
-// moveAcross routes a Service to another namespace. A selector cannot do that, so the Service becomes an ExternalName, and holder
+// moveAcrossNamespaces routes a Service to another namespace. A selector cannot do that, so the Service becomes an ExternalName, and holder
 // takes over its cluster IP.
-func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.Service) error {
-	err := j.changeService(ctx, s, func(o *corev1.Service) {
+func (j *joiner) moveAcrossNamespaces(ctx context.Context, s oldService, holder *corev1.Service) error {
+	err := j.patchService(ctx, s, func(o *corev1.Service) {
 		name := fmt.Sprintf("%s.%s.svc.%s", resource.ClientServiceName(j.cluster.Name), j.cluster.Namespace, j.record.Domain)
 		o.Spec.Type = corev1.ServiceTypeExternalName
 		o.Spec.ExternalName = name
@@ -196,12 +196,12 @@ func (j *joining) moveAcross(ctx context.Context, s oldService, holder *corev1.S
 	if err != nil {
 		return err
 	}
-	if err := j.reader.Get(ctx, client.ObjectKeyFromObject(holder), &corev1.Service{}); !apierrors.IsNotFound(err) {
+	if err := j.api.Get(ctx, client.ObjectKeyFromObject(holder), &corev1.Service{}); !apierrors.IsNotFound(err) {
 		return err
 	}
 	return j.withAddresses(ctx, s, func(addresses []string) error {
 		setAddresses(holder, addresses)
-		return j.reader.Create(ctx, holder)
+		return j.api.Create(ctx, holder)
 	})
 }
 
@@ -217,8 +217,8 @@ func setAddresses(o *corev1.Service, addresses []string) {
 
 // withAddresses calls write with the cluster IPs of s, and retries until Kubernetes has released them. If another Service has taken
 // them, it lets Kubernetes allocate new ones.
-func (j *joining) withAddresses(ctx context.Context, s oldService, write func(addresses []string) error) error {
-	deadline := j.now().Add(answerTimeout)
+func (j *joiner) withAddresses(ctx context.Context, s oldService, write func(addresses []string) error) error {
+	deadline := j.now().Add(requestTimeout)
 	return everySecond.Await(ctx, func() (bool, error) {
 		if err := write(s.ClusterIPs); !apierrors.IsInvalid(err) {
 			return true, err
@@ -231,14 +231,14 @@ func (j *joining) withAddresses(ctx context.Context, s oldService, write func(ad
 	})
 }
 
-// returnServices reverses moveServices and moveNames.
-func (j *joining) returnServices(ctx context.Context) error {
+// restoreServices reverses moveServices and redirectPodDNS.
+func (j *joiner) restoreServices(ctx context.Context) error {
 	for i, s := range j.services() {
 		var err error
 		if s.isHeadless() {
-			err = client.IgnoreNotFound(j.reader.Delete(ctx, j.nameSlice(s)))
+			err = client.IgnoreNotFound(j.api.Delete(ctx, j.podDNSSlice(s)))
 		} else {
-			err = j.returnService(ctx, s, j.addressHolder(i))
+			err = j.restoreService(ctx, s, j.addressHolder(i))
 		}
 		if err != nil {
 			return err
@@ -247,17 +247,17 @@ func (j *joining) returnServices(ctx context.Context) error {
 	return nil
 }
 
-func (j *joining) returnService(ctx context.Context, s oldService, holder *corev1.Service) error {
+func (j *joiner) restoreService(ctx context.Context, s oldService, holder *corev1.Service) error {
 	existing := &corev1.Service{}
-	err := j.reader.Get(ctx, client.ObjectKeyFromObject(holder), existing)
+	err := j.api.Get(ctx, client.ObjectKeyFromObject(holder), existing)
 	if err == nil && resource.HasOwner(existing, j.cluster.UID) {
-		err = j.reader.Delete(ctx, existing)
+		err = j.api.Delete(ctx, existing)
 	}
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	return j.withAddresses(ctx, s, func(addresses []string) error {
-		return j.changeService(ctx, s, func(o *corev1.Service) {
+		return j.patchService(ctx, s, func(o *corev1.Service) {
 			if o.Spec.Type == corev1.ServiceTypeExternalName {
 				o.Spec.Type = corev1.ServiceTypeClusterIP
 				o.Spec.ExternalName = ""
@@ -271,15 +271,15 @@ func (j *joining) returnService(ctx context.Context, s oldService, holder *corev
 	})
 }
 
-// nameSlice returns the EndpointSlice that keeps the Pod DNS names of a headless Service resolvable.
-func (j *joining) nameSlice(s oldService) *discoveryv1.EndpointSlice {
+// podDNSSlice returns the EndpointSlice that keeps the Pod DNS names of a headless Service resolvable.
+func (j *joiner) podDNSSlice(s oldService) *discoveryv1.EndpointSlice {
 	return &discoveryv1.EndpointSlice{ObjectMeta: named(j.record.Source.Namespace, s.Name+"-moved")}
 }
 
-// moveNames points the DNS names of stopped members, such as etcd-2.etcd-headless, to the new client Service's stable cluster IP.
-func (j *joining) moveNames(ctx context.Context, stopped []retiree) error {
+// redirectPodDNS points the DNS names of stopped members, such as etcd-2.etcd-headless, to the new client Service's stable cluster IP.
+func (j *joiner) redirectPodDNS(ctx context.Context, stopped []oldMember) error {
 	clients := &corev1.Service{}
-	if err := j.reader.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {
+	if err := j.api.get(ctx, j.cluster.Namespace, resource.ClientServiceName(j.cluster.Name), clients); err != nil {
 		return err
 	}
 	var endpoints []discoveryv1.Endpoint
@@ -294,15 +294,15 @@ func (j *joining) moveNames(ctx context.Context, stopped []retiree) error {
 		if !s.isHeadless() {
 			continue
 		}
-		if err := j.writeNames(ctx, s, endpoints); client.IgnoreNotFound(err) != nil {
+		if err := j.writePodDNSSlice(ctx, s, endpoints); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("redirect the Pod DNS names of Service %s: %w", s.Name, err)
 		}
 	}
 	return nil
 }
 
-func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []discoveryv1.Endpoint) error {
-	err := change(ctx, j.reader, j.nameSlice(s), func(o *discoveryv1.EndpointSlice) {
+func (j *joiner) writePodDNSSlice(ctx context.Context, s oldService, endpoints []discoveryv1.Endpoint) error {
+	err := patchObject(ctx, j.api, j.podDNSSlice(s), func(o *discoveryv1.EndpointSlice) {
 		if len(endpoints) >= len(o.Endpoints) { // a repeated run begins with the first name again
 			o.Endpoints = endpoints
 		}
@@ -310,8 +310,8 @@ func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []disc
 	if !apierrors.IsNotFound(err) {
 		return err
 	}
-	service, slice := &corev1.Service{}, j.nameSlice(s)
-	if err := j.reader.get(ctx, slice.Namespace, s.Name, service); err != nil {
+	service, slice := &corev1.Service{}, j.podDNSSlice(s)
+	if err := j.api.get(ctx, slice.Namespace, s.Name, service); err != nil {
 		return err
 	}
 	resource.AddOwner(slice, corev1.SchemeGroupVersion.WithKind("Service"), service)
@@ -321,29 +321,29 @@ func (j *joining) writeNames(ctx context.Context, s oldService, endpoints []disc
 	if strings.Contains(endpoints[0].Addresses[0], ":") {
 		slice.AddressType = discoveryv1.AddressTypeIPv6
 	}
-	if i := slices.IndexFunc(s.NewPorts, leadsToClientPort); i >= 0 {
+	if i := slices.IndexFunc(s.NewPorts, targetsClientPort); i >= 0 {
 		slice.Ports = []discoveryv1.EndpointPort{{Name: &s.NewPorts[i].Name, Port: &resource.ClientService(j.cluster).Spec.Ports[0].Port}}
 	}
-	return j.reader.Create(ctx, slice)
+	return j.api.Create(ctx, slice)
 }
 
-// checkNameRight refuses a user who may not create EndpointSlices. The ClusterRoles edit and admin lack that permission.
-func (j *joining) checkNameRight(ctx context.Context) {
+// checkEndpointSliceAccess refuses a user who may not create EndpointSlices. The ClusterRoles edit and admin lack that permission.
+func (j *joiner) checkEndpointSliceAccess(ctx context.Context) {
 	if i := slices.IndexFunc(j.record.Services, oldService.isHeadless); i >= 0 {
-		slice := j.nameSlice(j.record.Services[i])
+		slice := j.podDNSSlice(j.record.Services[i])
 		slice.AddressType = discoveryv1.AddressTypeIPv4
-		if err := j.reader.Create(ctx, slice, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+		if err := j.api.Create(ctx, slice, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 			j.refuse("cannot create the EndpointSlice for the old Pod DNS names: request the RBAC permissions to manage EndpointSlices (%v)", err)
 		}
 	}
 }
 
-// keepServices detaches the old Services from their owners, so that they outlive the old etcd. It edits the Helm release first,
+// detachServices detaches the old Services from their owners, so that they outlive the old etcd. It edits the Helm release first,
 // because patching a Service lifts the lock against upgrades.
-func (j *joining) keepServices(ctx context.Context) error {
+func (j *joiner) detachServices(ctx context.Context) error {
 	if j.record.Release.Name != "" {
-		err := j.reader.takeOutOfRelease(ctx, j.record.Release, func(d document) bool {
-			isOldSecret := d.Kind == "Secret" && slices.Contains(j.record.OldSecrets, d.Name) && j.isBesideSource(d)
+		err := j.api.removeFromRelease(ctx, j.record.Release, func(d document) bool {
+			isOldSecret := d.Kind == "Secret" && slices.Contains(j.record.OldSecrets, d.Name) && j.inSourceNamespace(d)
 			return j.isOldService(d) || isOldSecret || d.Kind == "DataStore" // Kamaji's tenants depend on it
 		})
 		if err != nil {
@@ -351,7 +351,7 @@ func (j *joining) keepServices(ctx context.Context) error {
 		}
 	}
 	for _, s := range j.services() {
-		err := j.changeService(ctx, s, func(o *corev1.Service) {
+		err := j.patchService(ctx, s, func(o *corev1.Service) {
 			if s.isHeadless() { // old members that return on empty volumes must not get their names back
 				o.Spec.Selector = map[string]string{resource.LabelMovedTo: j.cluster.Name}
 			}

@@ -49,22 +49,22 @@ func (s joinSource) String() string {
 	return s.Namespace + "/" + s.Kind + "/" + s.Name
 }
 
-// word returns the source as an argument for a shell.
-func (s joinSource) word() string { return printable.ShellWord(s.String()) }
+// shellArg returns the source as an argument for a shell.
+func (s joinSource) shellArg() string { return printable.ShellWord(s.String()) }
 
-// retiree is an old member, with its Pod, if it has one.
-type retiree struct {
+// oldMember is an old member, with its Pod, if it has one.
+type oldMember struct {
 	Name     string `json:"name"`
 	PeerURL  string `json:"peerURL"`
 	Pod      string `json:"pod,omitempty"`
 	Hostname string `json:"hostname,omitempty"`
 }
 
-func (m retiree) is(status v1alpha2.OutsideMember) bool {
+func (m oldMember) is(status v1alpha2.OutsideMember) bool {
 	return slices.Contains(strings.Split(status.PeerURL, ","), m.PeerURL)
 }
 
-func (j *joining) parseSource(args []string) (joinSource, error) {
+func (j *joiner) parseSource(args []string) (joinSource, error) {
 	const forms = "NAMESPACE/statefulset/NAME, NAMESPACE/pods/LABEL=VALUE, NAMESPACE/etcdcluster/NAME, or endpoints with their ports"
 	text := strings.Join(args, " ")
 	if parts := strings.SplitN(text, "/", 3); len(args) == 1 && len(parts) == 3 && !slices.Contains(parts, "") {
@@ -90,31 +90,31 @@ func (w workload) has(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(w.pods, func(old corev1.Pod) bool { return old.Name == pod.Name })
 }
 
-func (j *joining) readWorkload(ctx context.Context) (w workload, err error) {
+func (j *joiner) readWorkload(ctx context.Context) (w workload, err error) {
 	source, selector := j.record.Source, labels.Everything()
 	switch source.Kind {
 	case kindMachines:
 		return w, nil
 	case kindStatefulSet:
 		w.set = &appsv1.StatefulSet{}
-		err = j.reader.Get(ctx, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}, w.set) // with its managed fields
+		err = j.api.Get(ctx, client.ObjectKey{Namespace: source.Namespace, Name: source.Name}, w.set) // with its managed fields
 	case kindCluster:
 		w.cluster = &v1alpha2.EtcdCluster{}
-		err = j.reader.get(ctx, source.Namespace, source.Name, w.cluster)
+		err = j.api.get(ctx, source.Namespace, source.Name, w.cluster)
 		selector = labels.SelectorFromSet(resource.MemberPodLabels(w.cluster.UID))
 	case kindPods:
 		selector, err = labels.Parse(source.Name)
 	}
 	var pods corev1.PodList
 	if err == nil {
-		err = j.reader.List(ctx, &pods, client.InNamespace(source.Namespace), client.MatchingLabelsSelector{Selector: selector})
+		err = j.api.List(ctx, &pods, client.InNamespace(source.Namespace), client.MatchingLabelsSelector{Selector: selector})
 	}
 	if err != nil {
 		return workload{}, fmt.Errorf("read %s: %w", source, err)
 	}
 	w.pods = slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
 		hasOtherOwner := w.set != nil && !metav1.IsControlledBy(&pod, w.set)
-		return hasEnded(&pod) || j.isNewPod(&pod) || hasOtherOwner
+		return isTerminated(&pod) || j.isNewPod(&pod) || hasOtherOwner
 	})
 	slices.SortFunc(w.pods, func(a, b corev1.Pod) int { // a StatefulSet stops its highest ordinal first
 		return cmp.Or(cmp.Compare(len(b.Name), len(a.Name)), cmp.Compare(b.Name, a.Name))
@@ -122,55 +122,55 @@ func (j *joining) readWorkload(ctx context.Context) (w workload, err error) {
 	return w, nil
 }
 
-func hasEnded(pod *corev1.Pod) bool {
+func isTerminated(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
-func (j *joining) isNewPod(pod *corev1.Pod) bool {
+func (j *joiner) isNewPod(pod *corev1.Pod) bool {
 	return j.cluster.UID != "" && pod.Labels[v1alpha2.LabelClusterUID] == string(j.cluster.UID)
 }
 
 // isStopped reports whether the old member with this index is stopping or gone. A machine counts as stopped when it is unhealthy.
-func (j *joining) isStopped(ctx context.Context, index int) (bool, error) {
+func (j *joiner) isStopped(ctx context.Context, index int) (bool, error) {
 	source, m := j.record.Source, j.record.Members[index]
 	switch source.Kind {
 	case kindMachines:
 		return !j.statusOf(m).Healthy, nil
 	case kindStatefulSet:
 		set := &appsv1.StatefulSet{}
-		if err := j.reader.get(ctx, source.Namespace, source.Name, set); !apierrors.IsNotFound(err) {
+		if err := j.api.get(ctx, source.Namespace, source.Name, set); !apierrors.IsNotFound(err) {
 			return ptr.Deref(set.Spec.Replicas, 1) <= j.replicasWithout(index), err
 		}
 	}
 	pod := &corev1.Pod{}
-	err := j.reader.get(ctx, source.Namespace, m.Pod, pod)
+	err := j.api.get(ctx, source.Namespace, m.Pod, pod)
 	return apierrors.IsNotFound(err) || pod.DeletionTimestamp != nil, client.IgnoreNotFound(err)
 }
 
-func (j *joining) replicasWithout(index int) int32 { return int32(len(j.record.Members) - 1 - index) }
+func (j *joiner) replicasWithout(index int) int32 { return int32(len(j.record.Members) - 1 - index) }
 
 // stop stops the old member with this index permanently. Its volume stays.
-func (j *joining) stop(ctx context.Context, index int) error {
+func (j *joiner) stop(ctx context.Context, index int) error {
 	source, m := j.record.Source, j.record.Members[index]
 	fmt.Fprintf(j.Out, "     stopping %s\n", m.Pod)
 	if source.Kind == kindStatefulSet {
 		return j.shrink(ctx, j.replicasWithout(index))
 	}
-	return client.IgnoreNotFound(j.reader.Delete(ctx, &corev1.Pod{ObjectMeta: named(source.Namespace, m.Pod)}))
+	return client.IgnoreNotFound(j.api.Delete(ctx, &corev1.Pod{ObjectMeta: named(source.Namespace, m.Pod)}))
 }
 
 var errScaledUp = errors.New("the old StatefulSet was scaled up again, for example by a Helm upgrade")
 
 // shrink scales the StatefulSet down by exactly one. If it was scaled up, stopped members may be voters again, and stopping several
 // at once could lose the quorum.
-func (j *joining) shrink(ctx context.Context, replicas int32) error {
+func (j *joiner) shrink(ctx context.Context, replicas int32) error {
 	var refusal error
 	set := &appsv1.StatefulSet{ObjectMeta: named(j.record.Source.Namespace, j.record.Source.Name)}
-	err := change(ctx, j.reader, set, func(o *appsv1.StatefulSet) {
+	err := patchObject(ctx, j.api, set, func(o *appsv1.StatefulSet) {
 		switch current := ptr.Deref(o.Spec.Replicas, 1); {
 		case current <= replicas:
 		case resource.HasJoined(j.cluster):
-			refusal = j.startedAgain(current)
+			refusal = j.runningAgainError(current)
 		case current > replicas+1:
 			refusal = errScaledUp
 		default:
@@ -180,22 +180,22 @@ func (j *joining) shrink(ctx context.Context, replicas int32) error {
 	return cmp.Or(err, refusal)
 }
 
-// holdSource returns the step that disables or enables reconciliation of the old EtcdCluster. Only one of the two EtcdClusters may
+// sourceReconcileStep returns the step that disables or enables reconciliation of the old EtcdCluster. Only one of the two EtcdClusters may
 // manage the membership.
-func (j *joining) holdSource(does string, held bool) []step {
+func (j *joiner) sourceReconcileStep(description string, disabled bool) []step {
 	source := j.record.Source
 	if source.Kind != kindCluster {
 		return nil
 	}
-	return []step{{does, func(ctx context.Context) error {
-		return j.setHeld(ctx, &v1alpha2.EtcdCluster{ObjectMeta: named(source.Namespace, source.Name)}, held)
+	return []step{{description, func(ctx context.Context) error {
+		return j.setReconcileDisabled(ctx, &v1alpha2.EtcdCluster{ObjectMeta: named(source.Namespace, source.Name)}, disabled)
 	}}}
 }
 
-func (j *joining) setHeld(ctx context.Context, c *v1alpha2.EtcdCluster, held bool) error {
-	return change(ctx, j.reader, c, func(o *v1alpha2.EtcdCluster) {
+func (j *joiner) setReconcileDisabled(ctx context.Context, c *v1alpha2.EtcdCluster, disabled bool) error {
+	return patchObject(ctx, j.api, c, func(o *v1alpha2.EtcdCluster) {
 		delete(o.Annotations, v1alpha2.AnnotationReconcile)
-		if held {
+		if disabled {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
 		}
 	})

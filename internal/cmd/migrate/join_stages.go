@@ -23,7 +23,7 @@ import (
 )
 
 // begin checks the old etcd and adds one learner. The EtcdCluster may exist from an interrupted run.
-func (j *joining) begin(ctx context.Context) error {
+func (j *joiner) begin(ctx context.Context) error {
 	existing := j.cluster
 	j.draft = newDraft(client.ObjectKeyFromObject(existing))
 	j.record = joinRecord{Source: j.record.Source}
@@ -33,28 +33,28 @@ func (j *joining) begin(ctx context.Context) error {
 	var steps []step
 	if existing.Spec.Join == nil {
 		j.checkOwnSource(ctx)
-		j.checkCreation(ctx, j.reader)
+		j.checkCreation(ctx, j.api)
 		if !j.backup.skip {
 			steps = append(steps, step{"save a snapshot", j.saveSnapshot})
 		}
 		steps = append(steps, step{"create the EtcdCluster, with reconciliation disabled", j.createCluster})
 	} else {
 		j.cluster = existing
-		j.checkSecrets(ctx, j.reader)
+		j.checkSecrets(ctx, j.api)
 	}
 	if err := j.printPlan(); err != nil {
 		return err
 	}
-	steps = append(steps, j.markSource("annotate the source, so that later commands can verify this join", true)...)
+	steps = append(steps, j.markSourceStep("annotate the source, so that later commands can verify this join", true)...)
 	steps = append(steps, j.lockStep()...)
-	steps = append(steps, j.holdSource("disable reconciliation of the old EtcdCluster", true)...)
-	steps = append(steps, step{"create the Secrets, and enable reconciliation of the new EtcdCluster", j.release}, j.learnStep())
-	return j.perform(ctx, steps, j.afterLearning())
+	steps = append(steps, j.sourceReconcileStep("disable reconciliation of the old EtcdCluster", true)...)
+	steps = append(steps, step{"create the Secrets, and enable reconciliation of the new EtcdCluster", j.enableReconcile}, j.learnStep())
+	return j.runSteps(ctx, steps, j.afterLearning())
 }
 
 // printPlan prints the obstacles last, so that users see the whole plan before they start fixing obstacles.
-func (j *joining) printPlan() error {
-	status := j.old.answers[0]
+func (j *joiner) printPlan() error {
+	status := j.old.statuses[0]
 	fmt.Fprintf(j.Out, "%s, %s\n", headline(len(j.record.Members), status.Version, status.ClusterID), bytesize.Format(status.DBSize))
 	if err := j.printDraft(j.Out); err != nil {
 		return err
@@ -65,9 +65,9 @@ func (j *joining) printPlan() error {
 	return j.printObstacles(j.Out)
 }
 
-func (j *joining) saveSnapshot(ctx context.Context) error {
+func (j *joiner) saveSnapshot(ctx context.Context) error {
 	file := j.snapshotPath(j.backup.directory, j.cluster)
-	if err := saveSnapshot(ctx, j.reader.dialer, j.old.target, file); err != nil {
+	if err := saveSnapshot(ctx, j.api.dialer, j.old.target, file); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(j.Out, "     saved %s\n", file)
@@ -76,7 +76,7 @@ func (j *joining) saveSnapshot(ctx context.Context) error {
 
 // createCluster creates the EtcdCluster with reconciliation disabled. Otherwise the operator would create its own CA before the old one is
 // copied.
-func (j *joining) createCluster(ctx context.Context) error {
+func (j *joiner) createCluster(ctx context.Context) error {
 	text, err := json.Marshal(j.record)
 	if err != nil {
 		return err
@@ -84,32 +84,32 @@ func (j *joining) createCluster(ctx context.Context) error {
 	j.cluster.Annotations = merged(j.cluster.Annotations, map[string]string{
 		annotationJoin: string(text), v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled,
 	})
-	return j.reader.Create(ctx, j.cluster)
+	return j.api.Create(ctx, j.cluster)
 }
 
-func (j *joining) release(ctx context.Context) error {
+func (j *joiner) enableReconcile(ctx context.Context) error {
 	for _, secret := range j.secrets {
 		j.own(secret) // until the end of the migration, so that --undo leaves none behind
 	}
-	if err := j.addAuthorities(); err != nil {
+	if err := j.addCASecrets(); err != nil {
 		return err
 	}
-	if err := j.createSecrets(ctx, j.reader); err != nil {
+	if err := j.createSecrets(ctx, j.api); err != nil {
 		return err
 	}
-	return j.setHeld(ctx, j.cluster, false)
+	return j.setReconcileDisabled(ctx, j.cluster, false)
 }
 
-func (j *joining) learnStep() step {
+func (j *joiner) learnStep() step {
 	return step{"wait until one learner has all data", func(ctx context.Context) error { return j.reachStage(ctx, v1alpha2.JoinLearn) }}
 }
 
-func (j *joining) afterLearning() string {
+func (j *joiner) afterLearning() string {
 	return fmt.Sprintf("Clients and the quorum are unchanged.\nContinue with %s, or roll back with --undo.", j.commandWith("--finish"))
 }
 
-// complete is --finish.
-func (j *joining) complete(ctx context.Context) error {
+// runFinish is --finish.
+func (j *joiner) runFinish(ctx context.Context) error {
 	if err := j.recheckGuards(ctx); err != nil {
 		return err
 	}
@@ -123,22 +123,22 @@ func (j *joining) complete(ctx context.Context) error {
 	} else {
 		steps = append(steps,
 			step{"switch the old Services to the new members", j.ensureServices},
-			step{"stop and remove the old members one at a time; after the last one, --undo is impossible", j.retire},
-			j.keepStep(),
-			step{"check that the old Services and DNS names route to ready members", j.checkClientsView})
+			step{"stop and remove the old members one at a time; after the last one, --undo is impossible", j.stopOldMembers},
+			j.detachStep(),
+			step{"check that the old Services and DNS names route to ready members", j.ensureRouting})
 	}
-	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
-	return j.perform(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator now manages the cluster.\n"+j.removalAdvice())
+	steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
+	return j.runSteps(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator now manages the cluster.\n"+j.removalAdvice())
 }
 
-func (j *joining) keepStep() step {
+func (j *joiner) detachStep() step {
 	if j.record.Release.Name == "" {
-		return step{"detach the old Services from their owners", j.keepServices}
+		return step{"detach the old Services from their owners", j.detachServices}
 	}
-	return step{"detach the old Services from their Helm release and their owners", j.keepServices}
+	return step{"detach the old Services from their Helm release and their owners", j.detachServices}
 }
 
-func (j *joining) vote(ctx context.Context) error {
+func (j *joiner) vote(ctx context.Context) error {
 	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
 		return nil
 	}
@@ -155,12 +155,12 @@ func (j *joining) vote(ctx context.Context) error {
 }
 
 // updateRecord stores the Services as they are before their move. They may have changed since the join began.
-func (j *joining) updateRecord(ctx context.Context) error {
+func (j *joiner) updateRecord(ctx context.Context) error {
 	text, err := json.Marshal(j.record)
 	if err != nil {
 		return err
 	}
-	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+	return patchObject(ctx, j.api, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && o.Spec.Join.Stage == v1alpha2.JoinLearn {
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotationJoin, string(text))
 			j.keepSignedTokens(&o.Spec) // in case an older etcd-migrate began the join
@@ -169,20 +169,20 @@ func (j *joining) updateRecord(ctx context.Context) error {
 }
 
 // areNewPodsReady reads the Pods, because the EtcdCluster's status goes stale while the operator is down.
-func (j *joining) areNewPodsReady(ctx context.Context) (bool, error) {
+func (j *joiner) areNewPodsReady(ctx context.Context) (bool, error) {
 	ready, err := j.readyNewPods(ctx)
 	return len(ready) >= int(ptr.Deref(j.cluster.Spec.Replicas, 3)), err
 }
 
-func (j *joining) readyNewPods(ctx context.Context) ([]corev1.Pod, error) {
+func (j *joiner) readyNewPods(ctx context.Context) ([]corev1.Pod, error) {
 	var pods corev1.PodList
 	voters := client.MatchingLabels(resource.ClientService(j.cluster).Spec.Selector)
-	err := j.reader.List(ctx, &pods, client.InNamespace(j.cluster.Namespace), voters)
+	err := j.api.List(ctx, &pods, client.InNamespace(j.cluster.Namespace), voters)
 	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return !kube.IsReady(&pod) }), err
 }
 
-// retire stops each old member before the operator removes it. In the other order, a start script could add the member again.
-func (j *joining) retire(ctx context.Context) error {
+// stopOldMembers stops each old member before the operator removes it. In the other order, a start script could add the member again.
+func (j *joiner) stopOldMembers(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (j *joining) retire(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
-		if err := j.moveNames(ctx, j.record.Members[:i+1]); err != nil { // at once: a client may know no other name
+		if err := j.redirectPodDNS(ctx, j.record.Members[:i+1]); err != nil { // at once: a client may know no other name
 			return err
 		}
 		if i == 0 && j.waitsForDNS() {
@@ -209,18 +209,18 @@ func (j *joining) retire(ctx context.Context) error {
 	return j.reachStage(ctx, v1alpha2.JoinOwn)
 }
 
-func (j *joining) waitsForDNS() bool {
+func (j *joiner) waitsForDNS() bool {
 	return j.dnsWait > 0 && len(j.record.Members) > 1 && slices.ContainsFunc(j.record.Services, oldService.isHeadless)
 }
 
 // isRemoved reports whether an old member has left etcd. It is false while the operator reports an obstacle, because a member that has
 // only changed its peer URL is unlisted, too.
-func (j *joining) isRemoved(m retiree) bool {
+func (j *joiner) isRemoved(m oldMember) bool {
 	return j.statusOf(m).Role == v1alpha2.MemberRoleUnlisted && j.progress().Obstacle == ""
 }
 
 // stopWhenAllowed stops an old member once the operator allows it, and reports whether it is stopping or gone.
-func (j *joining) stopWhenAllowed(ctx context.Context, index int, isEarly bool) (bool, error) {
+func (j *joiner) stopWhenAllowed(ctx context.Context, index int, isEarly bool) (bool, error) {
 	m := j.record.Members[index]
 	switch stopped, err := j.isStopped(ctx, index); {
 	case err != nil || stopped:
@@ -242,21 +242,21 @@ func (j *joining) stopWhenAllowed(ctx context.Context, index int, isEarly bool) 
 	return false, j.stop(ctx, index)
 }
 
-func (j *joining) checkClientsView(ctx context.Context) error {
+func (j *joiner) ensureRouting(ctx context.Context) error {
 	if err := j.ensureServices(ctx); err != nil {
 		return err
 	}
-	return j.ensureNames(ctx)
+	return j.ensurePodDNS(ctx)
 }
 
-func (j *joining) awaitMachines(ctx context.Context) error {
+func (j *joiner) awaitMachines(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
 		return err
 	}
 	fmt.Fprintf(j.Out, "     first give the clients the addresses in ConfigMap %s\n", resource.ConnectionName(j.cluster.Name))
-	var asked retiree
+	var asked oldMember
 	return j.await(ctx, func() (bool, error) {
-		i := slices.IndexFunc(j.record.Members, func(m retiree) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })
+		i := slices.IndexFunc(j.record.Members, func(m oldMember) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })
 		if i >= 0 && asked != j.record.Members[i] && j.statusOf(j.record.Members[i]).MayStop {
 			asked = j.record.Members[i]
 			fmt.Fprintf(j.Out, "     STOP NOW, and prevent from restarting: %s (%s)\n", asked.Name, asked.PeerURL)
@@ -265,16 +265,16 @@ func (j *joining) awaitMachines(ctx context.Context) error {
 	})
 }
 
-func (j *joining) conclude(ctx context.Context) error {
+func (j *joiner) conclude(ctx context.Context) error {
 	for _, name := range j.record.NewSecrets { // a restore needs the passwords even after the cluster was deleted
-		err := change(ctx, j.reader, &corev1.Secret{ObjectMeta: named(j.cluster.Namespace, name)}, func(o *corev1.Secret) {
+		err := patchObject(ctx, j.api, &corev1.Secret{ObjectMeta: named(j.cluster.Namespace, name)}, func(o *corev1.Secret) {
 			o.OwnerReferences = slices.DeleteFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == j.cluster.UID })
 		})
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
 	}
-	return change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) {
+	return patchObject(ctx, j.api, j.cluster, func(o *v1alpha2.EtcdCluster) {
 		o.Spec.Join = nil
 		if text := o.Annotations[annotationJoin]; text != "" && len(j.record.Services) > 0 {
 			o.Annotations[annotationJoined] = text
@@ -283,12 +283,12 @@ func (j *joining) conclude(ctx context.Context) error {
 	})
 }
 
-func (j *joining) progress() *v1alpha2.JoinStatus {
+func (j *joiner) progress() *v1alpha2.JoinStatus {
 	return cmp.Or(j.cluster.Status.Join, &v1alpha2.JoinStatus{})
 }
 
 // statusOf returns what the operator reports about an old member.
-func (j *joining) statusOf(m retiree) v1alpha2.OutsideMember {
+func (j *joiner) statusOf(m oldMember) v1alpha2.OutsideMember {
 	if j.progress().Reached == v1alpha2.JoinOwn {
 		return v1alpha2.OutsideMember{Role: v1alpha2.MemberRoleUnlisted}
 	}
@@ -303,9 +303,9 @@ func (j *joining) statusOf(m retiree) v1alpha2.OutsideMember {
 var errOtherRun = errors.New("spec.join was changed concurrently, for example by another run of this command")
 
 // setStage changes the stage, unless it has changed since the command read it.
-func (j *joining) setStage(ctx context.Context, stage v1alpha2.JoinStage) error {
+func (j *joiner) setStage(ctx context.Context, stage v1alpha2.JoinStage) error {
 	from := j.cluster.Spec.Join.Stage
-	err := change(ctx, j.reader, j.cluster, func(o *v1alpha2.EtcdCluster) {
+	err := patchObject(ctx, j.api, j.cluster, func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && o.Spec.Join.Stage == from {
 			o.Spec.Join.Stage = stage
 		}
@@ -317,21 +317,21 @@ func (j *joining) setStage(ctx context.Context, stage v1alpha2.JoinStage) error 
 }
 
 // stage returns spec.join.stage, which is empty without spec.join.
-func (j *joining) stage() v1alpha2.JoinStage {
+func (j *joiner) stage() v1alpha2.JoinStage {
 	return cmp.Or(j.cluster.Spec.Join, &v1alpha2.JoinSpec{}).Stage
 }
 
-func (j *joining) isAt(stage v1alpha2.JoinStage) bool { return j.stage() == stage }
+func (j *joiner) isAt(stage v1alpha2.JoinStage) bool { return j.stage() == stage }
 
-func (j *joining) reachStage(ctx context.Context, stage v1alpha2.JoinStage) error {
+func (j *joiner) reachStage(ctx context.Context, stage v1alpha2.JoinStage) error {
 	if err := j.setStage(ctx, stage); err != nil {
 		return err
 	}
 	return j.await(ctx, func() (bool, error) { return j.progress().Reached == stage, nil })
 }
 
-// obstaclePatience is how long the command tolerates an obstacle. Some are transient, such as a missing DNS record.
-const obstaclePatience = time.Minute
+// obstacleTimeout is how long the command tolerates an obstacle. Some are transient, such as a missing DNS record.
+const obstacleTimeout = time.Minute
 
 // manualReasons are not printed. Their messages tell a user to do what this command does, and following them would stop a second member.
 var manualReasons = []string{
@@ -339,7 +339,7 @@ var manualReasons = []string{
 }
 
 // await shows the operator's progress until isDone. It calls isDone only with a status for the current generation.
-func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error {
+func (j *joiner) await(ctx context.Context, isDone func() (bool, error)) error {
 	stage := j.cluster.Spec.Join.Stage
 	lastUnblocked := j.now()
 	return everySecond.Await(ctx, func() (bool, error) {
@@ -353,7 +353,7 @@ func (j *joining) await(ctx context.Context, isDone func() (bool, error)) error 
 			return false, nil
 		case j.progress().Obstacle == "":
 			lastUnblocked = j.now()
-		case j.now().Sub(lastUnblocked) > obstaclePatience:
+		case j.now().Sub(lastUnblocked) > obstacleTimeout:
 			return false, errors.New(j.progress().Obstacle)
 		}
 		ready := meta.FindStatusCondition(j.cluster.Status.Conditions, v1alpha2.ConditionReady)

@@ -112,7 +112,7 @@ func TestOldAddressesOutlastTheRelease(t *testing.T) {
 		}
 		expectEqual(t, "names", names, map[string]string{"etcd-0": "10.96.0.77", "etcd-1": "10.96.0.77", "etcd-2": "10.96.0.77"})
 		expectEqual(t, "the last member waits for DNS", w.removed[2].Sub(w.removed[0]) >= w.flags.dnsWait, true)
-		release, err := reader{Client: w.api}.readRelease(t.Context(), client.ObjectKey{Namespace: "shop", Name: "old"})
+		release, err := apiClient{Client: w.api}.readRelease(t.Context(), client.ObjectKey{Namespace: "shop", Name: "old"})
 		w.must(err)
 		expectEqual(t, "manifest", kindsIn(release), []string{"StatefulSet"})
 		expectEqual(t, "other fields", string(release.fields["name"]), `"old"`)
@@ -190,15 +190,17 @@ func TestObstaclesOfAJoinAreNamedWithTheirRemedy(t *testing.T) {
 		"PodDisruptionBudget main": func(s *scene) {
 			s.more = append(s.more, &policyv1.PodDisruptionBudget{ObjectMeta: named("shop", "main")})
 		},
-		"flux suspend":                       func(s *scene) { s.set.Labels = map[string]string{"helm.toolkit.fluxcd.io/name": "etcd"} },
-		"resource-policy=keep":               func(s *scene) { s.set.Annotations[helmReleaseName] = "elsewhere" },
-		"--replicas=3":                       func(s *scene) { s.set.Spec.Replicas = new(int32(4)) },
-		`use "etcd-migrate from"`:            func(s *scene) { s.status.Version = "3.4.30" },
-		"etcdctl defrag":                     func(s *scene) { s.status.DBSize = 2 << 30 },
-		"etcdctl alarm disarm":               func(s *scene) { s.status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} },
-		"belongs to a different etcd":        func(s *scene) { s.status.ClusterID = 7 },
-		"etcdctl member remove ff":           func(s *scene) { s.extraMembers = []etcd.Member{{ID: 255, PeerURLs: []string{"http://a:1"}}} },
-		"is a learner":                       func(s *scene) { s.extraMembers = []etcd.Member{{Learner: true, PeerURLs: []string{"http://a:1"}}} },
+		"flux suspend":             func(s *scene) { s.set.Labels = map[string]string{"helm.toolkit.fluxcd.io/name": "etcd"} },
+		"resource-policy=keep":     func(s *scene) { s.set.Annotations[helmReleaseName] = "elsewhere" },
+		"--replicas=3":             func(s *scene) { s.set.Spec.Replicas = new(int32(4)) },
+		`use "etcd-migrate from"`:  func(s *scene) { s.status.Version = "3.4.30" },
+		"etcdctl defrag":           func(s *scene) { s.status.DBSize = 2 << 30 },
+		"etcdctl alarm disarm":     func(s *scene) { s.status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}} },
+		"a different etcd cluster": func(s *scene) { s.status.ClusterID = 7 },
+		"etcdctl member remove ff": func(s *scene) { s.extraMembers = []etcd.Member{{ID: 255, PeerURLs: []string{"http://a:1"}}} },
+		"is a learner": func(s *scene) {
+			s.extraMembers = []etcd.Member{{Learner: true, PeerURLs: []string{"http://a:1"}}}
+		},
 		"etcdctl member update 1":            func(s *scene) { s.peerURL = "http://localhost:238%d" },
 		"through Service etcd":               func(s *scene) { s.peerURL = "http://etcd.shop:238%d" },
 		"is not ready":                       func(s *scene) { s.pod.Status.Conditions = nil },
@@ -251,7 +253,7 @@ func TestFinishChecksTheOldSideAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newJoinWorld(t)
 		w.must(w.run("begin"))
-		w.must(change(t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Spec.Replicas = new(int32(5)) }))
+		w.must(patchObject(t.Context(), w.api, w.set, func(o *appsv1.StatefulSet) { o.Spec.Replicas = new(int32(5)) }))
 		expectText(t, w.run("finish"), errObstacles.Error())
 	})
 }
@@ -292,7 +294,7 @@ func TestSettingsComeFromScriptsVariablesAndFiles(t *testing.T) {
 	api := kubetest.NewClient(&corev1.ConfigMap{ObjectMeta: named("shop", "settings"), Data: map[string]string{
 		"MAX_TXN_OPS": "500", "file": "quota-backend-bytes: 8589934592\npeer-transport-security: {auto-tls: true}",
 	}})
-	s, err := reader{Client: api}.readSettings(t.Context(), parsed[corev1.Pod](t, `
+	s, err := apiClient{Client: api}.readSettings(t.Context(), parsed[corev1.Pod](t, `
 metadata: {name: etcd-0, namespace: shop}
 spec:
   volumes: [{name: v, configMap: {name: settings, items: [{key: file, path: etcd.yml}]}}]

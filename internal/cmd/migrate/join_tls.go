@@ -29,29 +29,29 @@ import (
 
 // oldPlane has the old members' certificates for one plane: client traffic or peer traffic.
 type oldPlane struct {
-	chains    [][]*x509.Certificate // of the members, as far as they are known
-	trusted   pki.Bundle            // members accept certificates of these CAs
-	roots     pki.Bundle            // CAs of the members' own certificates
-	authority *pki.CA               // one of roots; nil if no key was found
-	keyFrom   string                // where its key was found
-	renewed   bool                  // cert-manager writes that Secret
+	chains  [][]*x509.Certificate // of the members, as far as they are known
+	trusted pki.Bundle            // members accept certificates of these CAs
+	roots   pki.Bundle            // CAs of the members' own certificates
+	ca      *pki.CA               // one of roots; nil if no key was found
+	keyFrom string                // where its key was found
+	renewed bool                  // cert-manager writes that Secret
 }
 
 func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
 
-func (j *joining) hasSelfSignedPeers() bool {
+func (j *joiner) hasSelfSignedPeers() bool {
 	s := j.old.first()
 	usesAutoTLS := s.isOn("peer-auto-tls") && s.flags["peer-cert-file"] == ""
 	return j.old.hasPeerTLS() && (j.peerAutoTLS || usesAutoTLS)
 }
 
-func (j *joining) readCertificates(ctx context.Context) error {
+func (j *joiner) readCertificates(ctx context.Context) error {
 	clients, clientErr := j.readPlane(ctx, "", j.access.ca, j.caKey)
 	peers, peerErr := j.readPlane(ctx, "peer-", cmp.Or(j.peerCA, j.access.ca), cmp.Or(j.peerCAKey, j.caKey))
 	if err := cmp.Or(clientErr, peerErr); err != nil {
 		return fmt.Errorf("read the old certificates: %w", err)
 	}
-	if clients.signsItself() || peers.signsItself() {
+	if clients.isSelfSigned() || peers.isSelfSigned() {
 		return errors.New("the old members would accept no new member: they have self-signed certificates that cannot sign others " +
 			`(the official operator's default); copy the data with "etcd-migrate from"`)
 	}
@@ -59,8 +59,8 @@ func (j *joining) readCertificates(ctx context.Context) error {
 	return nil
 }
 
-// signsItself reports whether a member's certificate is self-signed, but not a CA.
-func (p *oldPlane) signsItself() bool {
+// isSelfSigned reports whether a member's certificate is self-signed, but not a CA.
+func (p *oldPlane) isSelfSigned() bool {
 	return slices.ContainsFunc(p.chains, func(chain []*x509.Certificate) bool {
 		leaf := chain[0]
 		return !leaf.IsCA && leaf.CheckSignature(leaf.SignatureAlgorithm, leaf.RawTBSCertificate, leaf.Signature) == nil
@@ -68,7 +68,7 @@ func (p *oldPlane) signsItself() bool {
 }
 
 // readPlane reads the certificates in etcd's flags with this prefix ("" or "peer-"), and those in the user's files.
-func (j *joining) readPlane(ctx context.Context, prefix, caFile, keyFile string) (*oldPlane, error) {
+func (j *joiner) readPlane(ctx context.Context, prefix, caFile, keyFile string) (*oldPlane, error) {
 	p := &oldPlane{}
 	if caFile != "" {
 		text, err := os.ReadFile(caFile)
@@ -107,7 +107,7 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 }
 
 // findKey looks for the key of the CA in a file, and then in the Secrets of the source namespace.
-func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
+func (j *joiner) findKey(ctx context.Context, p *oldPlane, file string) error {
 	if file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -115,18 +115,18 @@ func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
 		}
 		p.tryKey(text, file)
 	}
-	if p.authority != nil || p.roots.Len() == 0 || len(j.old.pods) == 0 {
+	if p.ca != nil || p.roots.Len() == 0 || len(j.old.pods) == 0 {
 		return nil
 	}
 	var secrets corev1.SecretList
-	if err := j.reader.List(ctx, &secrets, client.InNamespace(j.record.Source.Namespace)); err != nil {
+	if err := j.api.List(ctx, &secrets, client.InNamespace(j.record.Source.Namespace)); err != nil {
 		return fmt.Errorf("list Secrets: %w", err)
 	}
 	for _, secret := range secrets.Items {
 		for _, value := range secret.Data {
 			p.tryKey(value, "Secret "+secret.Name)
 		}
-		if p.authority != nil {
+		if p.ca != nil {
 			p.renewed = secret.Annotations["cert-manager.io/certificate-name"] != ""
 			break
 		}
@@ -137,15 +137,15 @@ func (j *joining) findKey(ctx context.Context, p *oldPlane, file string) error {
 func (p *oldPlane) tryKey(key []byte, from string) {
 	for _, ca := range p.roots.Certificates() {
 		authority, err := pki.ParseCA(map[string][]byte{pki.ChainEntry: pki.NewBundle(ca).PEM(), pki.PrivateKeyEntry: key})
-		if err == nil && p.authority == nil {
-			p.authority = &authority
+		if err == nil && p.ca == nil {
+			p.ca = &authority
 			p.keyFrom = from
 		}
 	}
 }
 
 // secureAccess gives target the old CA and, if members require one, a short-lived certificate for root.
-func (j *joining) secureAccess(target *etcd.Target) error {
+func (j *joiner) secureAccess(target *etcd.Target) error {
 	p, s := j.old.planes[resource.ClientPlane], j.old.first()
 	switch {
 	case s.isOn("auto-tls") && s.flags["cert-file"] == "":
@@ -158,10 +158,10 @@ func (j *joining) secureAccess(target *etcd.Target) error {
 	if target.HasCertificate() || s.flags["trusted-ca-file"] == "" {
 		return nil
 	}
-	if p.authority == nil || !p.trustsAuthority() {
+	if p.ca == nil || !p.trustsCA() {
 		return errors.New("the old members require a client certificate: add --ca-key, or --cert and --key")
 	}
-	own, err := p.authority.Issue(pki.LeafRequest{
+	own, err := p.ca.Issue(pki.LeafRequest{
 		CommonName: etcd.Root, Usages: pki.ClientUsages(), Life: 24 * time.Hour, Now: j.now(), Random: rand.Reader,
 	})
 	if err == nil {
@@ -170,18 +170,18 @@ func (j *joining) secureAccess(target *etcd.Target) error {
 	return err
 }
 
-// trustsAuthority reports whether the old members accept certificates of the CA that has issued their own.
-func (p *oldPlane) trustsAuthority() bool {
-	return p.trusted.Len() == 0 || slices.Contains(p.trusted.Fingerprints(), pki.Fingerprint(p.authority.Certificate()))
+// trustsCA reports whether the old members accept certificates of the CA that has issued their own.
+func (p *oldPlane) trustsCA() bool {
+	return p.trusted.Len() == 0 || slices.Contains(p.trusted.Fingerprints(), pki.Fingerprint(p.ca.Certificate()))
 }
 
-func (j *joining) draftTLS() {
+func (j *joiner) draftTLS() {
 	old, spec := &j.old, &j.cluster.Spec
 	switch {
 	case resource.IsSecure(old.target.Endpoint):
 		j.draftClientTLS()
 	case old.authentication:
-		j.secureClients(old.target)
+		j.enableClientTLS(old.target)
 		j.note("passwords still travel unencrypted. The new members also offer TLS, and advertise only that. So from --apply on, " +
 			`clients that discover endpoints through etcd fail: turn off auto-sync, and do not use etcdctl --cluster`)
 	}
@@ -194,11 +194,11 @@ func (j *joining) draftTLS() {
 	}
 }
 
-func (j *joining) draftClientTLS() {
+func (j *joiner) draftClientTLS() {
 	p := j.old.planes[resource.ClientPlane]
 	spec := &j.cluster.Spec
 	flags := j.old.first().flags
-	clients := j.secureClients(j.old.target)
+	clients := j.enableClientTLS(j.old.target)
 	if flags["cert-file"] != "" && flags["trusted-ca-file"] == "" { // whether or not the user has a certificate
 		clients.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 	}
@@ -228,7 +228,7 @@ func (o *oldEtcd) certifiedHosts() (hosts []string) {
 				name = "*." + rest
 			}
 			if name != "*." && !isLocal(name) {
-				hosts = withText(hosts, strings.ToLower(name))
+				hosts = appendUnique(hosts, strings.ToLower(name))
 			}
 		}
 	}
@@ -236,7 +236,7 @@ func (o *oldEtcd) certifiedHosts() (hosts []string) {
 }
 
 // checkTLS refuses a new cluster that the old members or their clients would not accept.
-func (j *joining) checkTLS(ctx context.Context) {
+func (j *joiner) checkTLS(ctx context.Context) {
 	planes := cmp.Or(j.cluster.Spec.TLS, &v1alpha2.EtcdClusterTLS{})
 	switch secured := resource.IsSecure(j.old.target.Endpoint); {
 	case planes.Client == nil:
@@ -255,13 +255,13 @@ func (j *joining) checkTLS(ctx context.Context) {
 	}
 }
 
-// authorityMargin is the least time that must remain until the CA's rotation. The old members would not trust the next CA.
-const authorityMargin = 7 * 24 * time.Hour
+// caRotationMargin is the least time that must remain until the CA's rotation. The old members would not trust the next CA.
+const caRotationMargin = 7 * 24 * time.Hour
 
 const otherIssuer = "set spec.tls in --file to certificates or issuers of the old CAs"
 
 // checkIssuer checks that the new certificates of a plane come from the old CA. secret is nil unless the user provides them.
-func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
+func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *corev1.LocalObjectReference, hosts []string) {
 	p, flags := j.old.planes[plane], j.old.first().flags
 	switch {
 	case secret != nil:
@@ -269,15 +269,15 @@ func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret 
 			Names: append(hosts, resource.HostIn(j.cluster, "*")), Usages: pki.ServerUsages(plane == resource.PeerPlane),
 			Bundle: p.roots, Now: j.now(),
 		}
-		if _, err := pki.Check("Secret "+secret.Name, j.secretData(ctx, j.reader, secret.Name), need); err != nil {
+		if _, err := pki.Check("Secret "+secret.Name, j.secretData(ctx, j.api, secret.Name), need); err != nil {
 			j.refuse("%v: issue it again from the old CA", err)
 		}
 	case !slices.Contains(autoPlanes(j.cluster), plane):
 		j.note("the issuer for %s connections has to use the old CA, or the learner does not start", plane)
-	case p.authority == nil:
+	case p.ca == nil:
 		keyFlags := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
 		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, keyFlags[plane], otherIssuer)
-	case !p.trustsAuthority(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
+	case !p.trustsCA(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
 		j.refuse("the old members require another CA, or a specific CN or hostname, in %s certificates: %s", plane, otherIssuer)
 	default:
 		j.checkCopy(plane)
@@ -285,12 +285,12 @@ func (j *joining) checkIssuer(ctx context.Context, plane resource.Plane, secret 
 }
 
 // checkCopy checks that the operator can safely issue certificates from a copy of the old CA.
-func (j *joining) checkCopy(plane resource.Plane) {
+func (j *joiner) checkCopy(plane resource.Plane) {
 	p := j.old.planes[plane]
-	ca := p.authority.Certificate()
+	ca := p.ca.Certificate()
 	j.note("Secret %s gets a copy of the old CA, with the key from %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)
 	switch end := pki.LastRenewal(ca); {
-	case j.now().Add(authorityMargin).After(end):
+	case j.now().Add(caRotationMargin).After(end):
 		j.refuse("the CA for %s connections expires so soon that the operator would rotate it during the migration: %s", plane, otherIssuer)
 	case plane == resource.PeerPlane:
 	case !bytes.Equal(ca.RawIssuer, ca.RawSubject):
@@ -302,19 +302,19 @@ func (j *joining) checkCopy(plane resource.Plane) {
 	}
 }
 
-// addAuthorities adds the Secrets with the old CAs to the draft. They need the UID of the EtcdCluster.
-func (j *joining) addAuthorities() (err error) {
+// addCASecrets adds the Secrets with the old CAs to the draft. They need the UID of the EtcdCluster.
+func (j *joiner) addCASecrets() (err error) {
 	for _, plane := range autoPlanes(j.cluster) {
 		p := j.old.planes[plane]
-		if p.authority == nil {
+		if p.ca == nil {
 			continue // the old members use no TLS there
 		}
 		secret := resource.CertificateSecret(j.cluster, resource.CASecretName(j.cluster.Name, plane), "")
-		if secret.Data, err = p.authority.Data(pki.NewBundle(p.authority.Certificate())); err != nil {
+		if secret.Data, err = p.ca.Data(pki.NewBundle(p.ca.Certificate())); err != nil {
 			return err
 		}
 		if plane == resource.ClientPlane {
-			secret.Annotations = merged(secret.Annotations, map[string]string{pki.AnnotationCopiedCA: pki.Fingerprint(p.authority.Certificate())})
+			secret.Annotations = merged(secret.Annotations, map[string]string{pki.AnnotationCopiedCA: pki.Fingerprint(p.ca.Certificate())})
 		}
 		j.secrets[secret.Name] = secret
 	}

@@ -13,8 +13,8 @@ import (
 // JWT lifetimes: etcd's default, and the limits of auth.signedTokens.
 const (
 	defaultLifetime = 5 * time.Minute
-	leastLifetime   = 10 * time.Second
-	mostLifetime    = 87600 * time.Hour
+	minLifetime     = 10 * time.Second
+	maxLifetime     = 87600 * time.Hour
 )
 
 // signedTokens translates the flag --auth-token to auth.signedTokens. It returns nil unless the flag selects JWT.
@@ -27,21 +27,22 @@ func (s *settings) signedTokens() *v1alpha2.SignedTokens {
 	for _, part := range parts {
 		text, isLifetime := strings.CutPrefix(part, "ttl=")
 		if ttl, err := time.ParseDuration(text); isLifetime && err == nil {
-			lifetime = min(max(ttl.Round(time.Second), leastLifetime), mostLifetime)
+			lifetime = min(max(ttl.Round(time.Second), minLifetime), maxLifetime)
 		}
 	}
 	return &v1alpha2.SignedTokens{Lifetime: &metav1.Duration{Duration: lifetime}}
 }
 
 // keepSignedTokens enables JWT if the old members use it, so that tokens still survive member restarts.
-func (j *joining) keepSignedTokens(spec *v1alpha2.EtcdClusterSpec) {
+func (j *joiner) keepSignedTokens(spec *v1alpha2.EtcdClusterSpec) {
 	if auth := spec.Auth; auth != nil && auth.Enabled && auth.SignedTokens == nil {
 		auth.SignedTokens = j.old.first().signedTokens()
 	}
 }
 
-// noteLogins warns that clients with a password must re-authenticate. If root uses only a certificate, all clients are assumed to.
-func (j *joining) noteLogins() {
+// noteReauthentication warns that clients with a password must re-authenticate. If root uses only a certificate, all clients are assumed
+// to.
+func (j *joiner) noteReauthentication() {
 	const whichClients = "etcd's Go client and etcdctl do so automatically. Others, such as APISIX, get \"invalid auth token\" until they do"
 	switch auth := j.cluster.Spec.Auth; {
 	case auth == nil, auth.RootCredentialsSecretRef == nil:

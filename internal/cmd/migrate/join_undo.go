@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 )
 
-// giveUp is --undo.
-func (j *joining) giveUp(ctx context.Context) error {
+// runUndo is --undo.
+func (j *joiner) runUndo(ctx context.Context) error {
 	if err := j.checkQuorum(); err != nil {
 		return err
 	}
@@ -30,12 +30,12 @@ func (j *joining) giveUp(ctx context.Context) error {
 	var steps []step
 	if !j.isUnstarted() && j.cluster.DeletionTimestamp == nil {
 		steps = []step{
-			{"switch the old Services back to the old members", j.returnClients},
+			{"switch the old Services back to the old members", j.switchClientsBack},
 			{"remove the new members", j.leave},
 		}
 	}
-	steps = append(steps, j.holdSource("enable reconciliation of the old EtcdCluster", false)...)
-	steps = append(steps, j.markSource("remove the annotation from the source", false)...)
+	steps = append(steps, j.sourceReconcileStep("enable reconciliation of the old EtcdCluster", false)...)
+	steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
 	locked, err := j.findLocked(ctx)
 	if err != nil {
 		return err
@@ -44,11 +44,11 @@ func (j *joining) giveUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return j.perform(ctx, slices.Concat(steps, j.unlockStep(locked), []step{{"delete the new EtcdCluster", j.deleteCluster}}), closing)
+	return j.runSteps(ctx, slices.Concat(steps, j.unlockStep(locked), []step{{"delete the new EtcdCluster", j.deleteCluster}}), closing)
 }
 
 // afterUndo returns the closing message. It distinguishes removed members from members that are only down, and still need their data.
-func (j *joining) afterUndo(ctx context.Context) (string, error) {
+func (j *joiner) afterUndo(ctx context.Context) (string, error) {
 	var removed, down []string
 	for i, m := range j.record.Members {
 		stopped, err := j.isStopped(ctx, i)
@@ -74,7 +74,7 @@ func (j *joining) afterUndo(ctx context.Context) (string, error) {
 }
 
 // countOld counts the old members that are still serving, and those that were stopped but still have a vote.
-func (j *joining) countOld(ctx context.Context) (running, leaving int, err error) {
+func (j *joiner) countOld(ctx context.Context) (running, leaving int, err error) {
 	for i, m := range j.record.Members {
 		switch stopped, err := j.isStopped(ctx, i); {
 		case err != nil:
@@ -89,9 +89,9 @@ func (j *joining) countOld(ctx context.Context) (running, leaving int, err error
 	return running, leaving, nil
 }
 
-// returnClients switches the Services back. First it waits until the operator has removed any member that was just stopped, because
+// switchClientsBack switches the Services back. First it waits until the operator has removed any member that was just stopped, because
 // that member would still count towards the old etcd's quorum.
-func (j *joining) returnClients(ctx context.Context) error {
+func (j *joiner) switchClientsBack(ctx context.Context) error {
 	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
 		err := j.await(ctx, func() (bool, error) {
 			running, leaving, err := j.countOld(ctx)
@@ -104,12 +104,12 @@ func (j *joining) returnClients(ctx context.Context) error {
 			return err
 		}
 	}
-	return j.returnServices(ctx)
+	return j.restoreServices(ctx)
 }
 
 // dropProtection lets the new PVCs be deleted with their members. Leftover PVCs would block another attempt.
-func (j *joining) dropProtection(ctx context.Context) error {
-	return change(ctx, j.reader, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+func (j *joiner) dropProtection(ctx context.Context) error {
+	return patchObject(ctx, j.api, j.cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		if o.Spec.Join != nil && (o.Spec.Join.Stage == v1alpha2.JoinLeave || j.isUnstarted()) {
 			o.Spec.DeletionProtection = false
 			o.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil
@@ -117,7 +117,7 @@ func (j *joining) dropProtection(ctx context.Context) error {
 	})
 }
 
-func (j *joining) leave(ctx context.Context) error {
+func (j *joiner) leave(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinLeave); err != nil {
 		return err
 	}
@@ -127,17 +127,17 @@ func (j *joining) leave(ctx context.Context) error {
 	if err := j.reachStage(ctx, v1alpha2.JoinLeave); err != nil {
 		return err
 	}
-	return j.returnServices(ctx) // again: a concurrent --finish may have moved them before it saw the stage
+	return j.restoreServices(ctx) // again: a concurrent --finish may have moved them before it saw the stage
 }
 
-func (j *joining) deleteCluster(ctx context.Context) error {
+func (j *joiner) deleteCluster(ctx context.Context) error {
 	uid := j.cluster.UID
 	if err := j.dropProtection(ctx); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	var err error
 	if j.cluster.DeletionTimestamp == nil { // in the foreground, so that the names are free for another attempt when the command ends
-		err = j.reader.Delete(ctx, j.cluster, client.Preconditions{UID: &uid}, client.PropagationPolicy(metav1.DeletePropagationForeground))
+		err = j.api.Delete(ctx, j.cluster, client.Preconditions{UID: &uid}, client.PropagationPolicy(metav1.DeletePropagationForeground))
 	}
 	if err == nil {
 		err = everySecond.Await(ctx, func() (bool, error) { return false, j.refresh(ctx) })

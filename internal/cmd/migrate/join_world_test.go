@@ -96,14 +96,14 @@ func stored[T client.Object](w *joinWorld, namespace, name string, o T) T {
 }
 
 func (w *joinWorld) newCommand() *command {
-	c := &command{now: time.Now, reader: reader{w.Client, w.scene}, apply: true, force: w.force, backup: backupFlags{skip: true}}
+	c := &command{now: time.Now, api: apiClient{w.Client, w.scene}, apply: true, force: w.force, backup: backupFlags{skip: true}}
 	c.Out, c.ErrOut = &w.out, &w.out
 	return c
 }
 
 // run runs the command in the mode plan, begin, finish or undo.
 func (w *joinWorld) run(mode string) error {
-	j := &joining{command: w.newCommand(), joinFlags: w.flags}
+	j := &joiner{command: w.newCommand(), joinFlags: w.flags}
 	j.to, j.apply, j.finish, j.undo = w.to, mode != "plan", mode == "finish", mode == "undo"
 	ctx, end := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer end()
@@ -121,7 +121,7 @@ func (w *joinWorld) operate() {
 	if c.Status.Join, status.Obstacle = status, w.obstacle; c.Spec.Join.Stage == v1alpha2.JoinLeave {
 		status.Obstacle = ""
 	}
-	if status.Obstacle == "" && !isHeld(c) { // a held cluster gets a status too
+	if status.Obstacle == "" && !isReconcileDisabled(c) { // a held cluster gets a status too
 		if status.Members == nil {
 			c.Status.ClusterID = c.Spec.Join.ClusterID
 			w.startMembers(c)
@@ -155,7 +155,7 @@ func (w *joinWorld) startMembers(c *v1alpha2.EtcdCluster) {
 	for name := range secretKeys(&c.Spec) {
 		stored(w, c.Namespace, name, &corev1.Secret{})
 	}
-	if strings.Contains(w.source, kindCluster) && !isHeld(stored(w, "shop", "etcd", &v1alpha2.EtcdCluster{})) {
+	if strings.Contains(w.source, kindCluster) && !isReconcileDisabled(stored(w, "shop", "etcd", &v1alpha2.EtcdCluster{})) {
 		w.scene.t.Error("both EtcdClusters decide")
 	}
 	clients := resource.ClientService(c)

@@ -231,12 +231,12 @@ func TestMembersOfTheOfficialOperatorKeepTheirData(t *testing.T) {
 
 func TestSharedVolumeIsRefused(t *testing.T) {
 	w := newOfficialWorld(t)
-	s, answers, err := (reader{w.Client, w.etcd}).read(t.Context(), shop)
+	s, statuses, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), shop)
 	kubetest.Must(t, err)
 	for i := range s.Pods {
 		s.Pods[i].Spec.Volumes[0].PersistentVolumeClaim.ClaimName = "shared"
 	}
-	if got := strings.Join(check(s, answers, false), "\n"); !strings.Contains(got, "the members share the PVC shared") {
+	if got := strings.Join(check(s, statuses, false), "\n"); !strings.Contains(got, "the members share the PVC shared") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -259,27 +259,27 @@ func TestThePlanNamesWhatMembersLose(t *testing.T) {
 	}
 }
 
-// oldMember is etcd before 3.5, which does not know the request for the state of authentication.
-type oldMember struct {
+// memberBefore35 is etcd before 3.5, which does not know the request for the state of authentication.
+type memberBefore35 struct {
 	etcd.Client
 	login error
 }
 
-func (oldMember) AuthStatus(context.Context) (etcd.AuthStatus, error) {
+func (memberBefore35) AuthStatus(context.Context) (etcd.AuthStatus, error) {
 	return etcd.AuthStatus{}, errors.New("unknown method AuthStatus")
 }
 
-func (m oldMember) LogIn(context.Context) error { return m.login }
+func (m memberBefore35) LogIn(context.Context) error { return m.login }
 
 // The table maps the result of a login to whether authentication is on. etcd checks the password only if it is on, so both a rejected
 // and an accepted login mean "on".
 func TestAuthenticationOfAnOldEtcdIsNoticed(t *testing.T) {
 	for login, want := range map[error]bool{etcd.ErrAuthOff: false, etcd.ErrAuthFailed: true, nil: true} {
-		if got, err := requiresLogin(t.Context(), oldMember{login: login}); got != want || err != nil {
+		if got, err := isAuthEnabled(t.Context(), memberBefore35{login: login}); got != want || err != nil {
 			t.Errorf("%v: got %v, %v", login, got, err)
 		}
 	}
-	if _, err := requiresLogin(t.Context(), oldMember{login: etcd.ErrUnreachable}); !errors.Is(err, etcd.ErrUnreachable) {
+	if _, err := isAuthEnabled(t.Context(), memberBefore35{login: etcd.ErrUnreachable}); !errors.Is(err, etcd.ErrUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }

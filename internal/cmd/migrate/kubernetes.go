@@ -19,14 +19,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// reader bundles the clients for Kubernetes and etcd.
-type reader struct {
+// apiClient bundles the clients for Kubernetes and etcd.
+type apiClient struct {
 	client.Client
 	dialer etcd.Dialer
 }
 
-func (r reader) get(ctx context.Context, namespace, name string, into client.Object) error {
-	if err := r.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, into); err != nil {
+func (api apiClient) get(ctx context.Context, namespace, name string, into client.Object) error {
+	if err := api.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, into); err != nil {
 		return fmt.Errorf("get %s: %w", name, err)
 	}
 	into.SetManagedFields(nil)
@@ -38,8 +38,8 @@ var everySecond = kube.Poll{Clock: clock.RealClock{}, Interval: time.Second}
 // fieldOwner is the field manager that the operator's admission policy allows to change the old Services of a join.
 const fieldOwner = client.FieldOwner("etcd-migrate")
 
-// change reads the current state of o, applies edit, and writes the difference, if there is one. It retries after a conflict.
-func change[T client.Object](ctx context.Context, c client.Client, o T, edit func(T)) error {
+// patchObject reads the current state of o, applies edit, and writes the difference, if there is one. It retries after a conflict.
+func patchObject[T client.Object](ctx context.Context, c client.Client, o T, edit func(T)) error {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		if err := c.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return err
@@ -66,8 +66,8 @@ func merged(have, more map[string]string) map[string]string {
 	return all
 }
 
-// clean removes the metadata that the API server sets, so that o can be created again.
-func clean(o client.Object) {
+// clearServerFields removes the metadata that the API server sets, so that o can be created again.
+func clearServerFields(o client.Object) {
 	o.SetUID("")
 	o.SetResourceVersion("")
 	o.SetGeneration(0)

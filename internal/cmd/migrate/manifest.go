@@ -68,7 +68,7 @@ func readManifest(file string) (cluster *v1alpha2.EtcdCluster, secrets []*corev1
 
 // asStored moves stringData into data, as the API server does.
 func asStored(secret *corev1.Secret) *corev1.Secret {
-	clean(secret)
+	clearServerFields(secret)
 	if secret.Data == nil {
 		secret.Data = map[string][]byte{}
 	}

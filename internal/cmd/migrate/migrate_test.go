@@ -241,21 +241,21 @@ func (w *world) plan() *migration {
 	var s *Source
 	stored := &corev1.Secret{}
 	if err := w.Get(w.t.Context(), types.NamespacedName{Namespace: "shop", Name: "etcd-migration"}, stored); err == nil {
-		if s, err = (reader{w.Client, w.etcd}).load(w.t.Context(), stored); err != nil {
+		if s, err = (apiClient{w.Client, w.etcd}).loadStored(w.t.Context(), stored); err != nil {
 			w.t.Fatal(err)
 		}
 	} else {
-		var answers map[string]answer
-		if s, answers, err = (reader{w.Client, w.etcd}).read(w.t.Context(), shop); err != nil {
+		var statuses map[string]probeResult
+		if s, statuses, err = (apiClient{w.Client, w.etcd}).readCluster(w.t.Context(), shop); err != nil {
 			w.t.Fatal(err)
 		}
-		if reasons := check(s, answers, false); len(reasons) > 0 {
+		if reasons := check(s, statuses, false); len(reasons) > 0 {
 			w.t.Fatal(reasons)
 		}
 	}
 	return &migration{
-		Client: w.Client, source: s, target: translate(s), out: io.Discard, mayWrite: func(context.Context) error { return nil },
-		isOperatorStopped: func(context.Context) bool { return false }, reader: reader{w.Client, w.etcd},
+		Client: w.Client, source: s, target: translate(s), out: io.Discard, checkEarlierStopped: func(context.Context) error { return nil },
+		isOperatorStopped: func(context.Context) bool { return false }, api: apiClient{w.Client, w.etcd},
 	}
 }
 
@@ -494,11 +494,11 @@ func TestUnhealthyOrUnsupportedClustersAreRefused(t *testing.T) {
 		}, nil, "comes from a Helm release, which may create it again: remove it from a Helm release in a way that keeps the object"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, answers, err := (reader{newWorld(t, tc.objects).Client, dialer{change: tc.status}}).read(t.Context(), shop)
+			s, statuses, err := (apiClient{newWorld(t, tc.objects).Client, dialer{change: tc.status}}).readCluster(t.Context(), shop)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := strings.Join(check(s, answers, false), "\n"); !strings.Contains(got, tc.want) {
+			if got := strings.Join(check(s, statuses, false), "\n"); !strings.Contains(got, tc.want) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

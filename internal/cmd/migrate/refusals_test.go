@@ -42,9 +42,9 @@ func TestServerCertificateWithoutItsCAIsRefused(t *testing.T) {
 			all[name] = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Data: data}
 		}
 	})
-	s, answers, err := (reader{w.Client, dialer{}}).read(t.Context(), shop)
+	s, statuses, err := (apiClient{w.Client, dialer{}}).readCluster(t.Context(), shop)
 	kubetest.Must(t, err)
-	if got := strings.Join(check(s, answers, false), "\n"); !strings.Contains(got, "Secret server") {
+	if got := strings.Join(check(s, statuses, false), "\n"); !strings.Contains(got, "Secret server") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -58,7 +58,7 @@ func TestMistypedNameIsReportedAsNotFound(t *testing.T) {
 		}
 		return nil
 	})
-	_, _, err := (reader{kube, w.etcd}).read(t.Context(), types.NamespacedName{Namespace: "shop", Name: "ectd"})
+	_, _, err := (apiClient{kube, w.etcd}).readCluster(t.Context(), types.NamespacedName{Namespace: "shop", Name: "ectd"})
 	if !apierrors.IsNotFound(err) {
 		t.Errorf("got %v", err)
 	}
@@ -69,7 +69,7 @@ func TestFlagsThatComeTooLateAreReported(t *testing.T) {
 	for _, flag := range []string{"--version", "--auth-secret"} {
 		w, out := newAuthWorld(t), &strings.Builder{}
 		w.takeSteps(1)
-		c := &command{reader: reader{w.Client, w.etcd}, now: time.Now}
+		c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 		if c.Out = out; flag == "--version" {
 			c.version = "3.6.17"
 		} else {
@@ -84,7 +84,7 @@ func TestFlagsThatComeTooLateAreReported(t *testing.T) {
 // The earlier operator was stopped before it had created everything for a new cluster. The other clusters can still be migrated.
 func TestClusterWithoutStatefulSetDoesNotStopTheOthers(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) { delete(all, "set") })
-	c := &command{reader: reader{w.Client, w.etcd}, now: time.Now}
+	c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 	c.Out = io.Discard
 	if m, err := c.plan(t.Context(), shop); m != nil || err != nil {
 		t.Errorf("the whole command ends: %v", err)
@@ -141,7 +141,7 @@ func TestBackupEndsIfItsPodIsEvicted(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save-x"}}
 	pod.Labels = map[string]string{batchv1.JobNameLabel: "save"}
 	pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "The node was low on resource: ephemeral-storage."}
-	c := &command{reader: reader{Client: kubetest.NewClient(job, pod)}}
+	c := &command{api: apiClient{Client: kubetest.NewClient(job, pod)}}
 	ctx, end := context.WithTimeout(t.Context(), 3*time.Second)
 	defer end()
 	if _, err := c.awaitReport(ctx, job); err == nil || ctx.Err() != nil {
@@ -158,9 +158,9 @@ func TestSecretOfAnEarlierMigrationIsNotUsedForAnotherCluster(t *testing.T) {
 		kubetest.Must(t, m.setState(t.Context(), state))
 		kubetest.Must(t, w.Delete(t.Context(), m.source.Cluster.DeepCopy()))
 		another := m.source.Cluster.DeepCopy()
-		clean(another)
+		clearServerFields(another)
 		kubetest.Must(t, w.Create(t.Context(), another))
-		c := &command{reader: reader{w.Client, w.etcd}, now: time.Now}
+		c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 		c.Out = out
 		planned, err := c.plan(t.Context(), shop)
 		kubetest.Must(t, err)
@@ -191,15 +191,15 @@ func forbidWebhooks(o client.Object) error {
 
 func TestMissingRightsOnWebhooksAreNoticedBeforeTheFirstChange(t *testing.T) {
 	w := newBackupWorld(t)
-	expectNoChange := func(does string, run func(*migration) error) {
+	expectNoChange := func(description string, run func(*migration) error) {
 		t.Helper()
 		before, m := w.state(), w.plan()
 		m.Client = refusing(m.Client, forbidWebhooks)
 		if err := run(m); !apierrors.IsForbidden(err) {
-			t.Errorf("%s: got %v", does, err)
+			t.Errorf("%s: got %v", description, err)
 		}
 		if diff := cmp.Diff(before, w.state()); diff != "" {
-			t.Errorf("%s was begun:\n%s", does, diff)
+			t.Errorf("%s was begun:\n%s", description, diff)
 		}
 	}
 	expectNoChange("the migration", func(m *migration) error { return m.run(t.Context()) })
@@ -244,11 +244,11 @@ func TestPodsInDifferentEtcdClustersAreReportedAsOneProblem(t *testing.T) {
 	for alone, want := range map[string]string{
 		"etcd-0": "(etcd-0 to a1, etcd-1 and etcd-2 to c1)", "etcd-2": "(etcd-2 to a1, etcd-0 and etcd-1 to c1)",
 	} {
-		s, answers, err := (reader{newWorld(t, nil).Client, dialer{alone: alone}}).read(t.Context(), shop)
+		s, statuses, err := (apiClient{newWorld(t, nil).Client, dialer{alone: alone}}).readCluster(t.Context(), shop)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := check(s, answers, false); len(got) != 1 || !strings.Contains(got[0], want) {
+		if got := check(s, statuses, false); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("%s is alone: got %q", alone, got)
 		}
 	}
@@ -269,9 +269,9 @@ func TestArgoCDIsRecognizedWithoutAnnotations(t *testing.T) {
 				return err
 			},
 		})
-		s, answers, err := (reader{kube, w.etcd}).read(t.Context(), shop)
+		s, statuses, err := (apiClient{kube, w.etcd}).readCluster(t.Context(), shop)
 		kubetest.Must(t, err)
-		if got := strings.Join(check(s, answers, false), "\n"); strings.Contains(got, "Argo CD") != want {
+		if got := strings.Join(check(s, statuses, false), "\n"); strings.Contains(got, "Argo CD") != want {
 			t.Errorf("%s: got %q", manager, got)
 		}
 		if len(s.Cluster.GetManagedFields()) > 0 {
@@ -288,9 +288,9 @@ func TestWrapperOfEtcdIsNamedAsTheReason(t *testing.T) {
 			etcd := &all["etcd-1"].(*corev1.Pod).Spec.Containers[0]
 			etcd.Command, etcd.Args = command, nil
 		})
-		s, answers, err := (reader{w.Client, w.etcd}).read(t.Context(), shop)
+		s, statuses, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), shop)
 		kubetest.Must(t, err)
-		if got := check(s, answers, false); len(got) != 1 || !strings.HasPrefix(got[0], "etcd-1 starts etcd through "+through+", ") {
+		if got := check(s, statuses, false); len(got) != 1 || !strings.HasPrefix(got[0], "etcd-1 starts etcd through "+through+", ") {
 			t.Errorf("got %q", got)
 		}
 	}
@@ -307,7 +307,7 @@ func TestTooOldEtcdIsRefusedUnlessTheVersionFlagNamesASupportedRelease(t *testin
 	} {
 		w := newWorld(t, nil)
 		w.etcd.change = func(s *etcd.Status) { s.Version = tc.running }
-		s, reasons, err := (&command{reader: reader{w.Client, w.etcd}, version: tc.wanted}).inspect(t.Context(), shop)
+		s, reasons, err := (&command{api: apiClient{w.Client, w.etcd}, version: tc.wanted}).inspect(t.Context(), shop)
 		kubetest.Must(t, err)
 		if got := strings.Join(reasons, "\n"); strings.Contains(got, "add --version 3.5.36") != tc.isRefused || !tc.isRefused && got != "" {
 			t.Errorf("%s with --version %q: got %q", tc.running, tc.wanted, got)
@@ -333,7 +333,7 @@ func TestThePlanReportsObjectsThatTheAPIRefuses(t *testing.T) {
 			}
 			return nil
 		}
-		c := &command{reader: reader{w.Client, w.etcd}, now: time.Now}
+		c := &command{api: apiClient{w.Client, w.etcd}, now: time.Now}
 		c.Out = out
 		planned, err := c.plan(t.Context(), shop)
 		kubetest.Must(t, err)

@@ -14,13 +14,13 @@ import (
 
 // step is one part of a migration. It is idempotent, even after the steps that follow it.
 type step struct {
-	does string
-	run  func(context.Context) error
+	description string
+	run         func(context.Context) error
 }
 
 func printSteps(out io.Writer, steps []step) {
 	for i, one := range steps {
-		fmt.Fprintf(out, "  %d. %s\n", i+1, printable.Line(one.does))
+		fmt.Fprintf(out, "  %d. %s\n", i+1, printable.Line(one.description))
 	}
 }
 
@@ -64,8 +64,8 @@ func printUnchanged(out io.Writer) error {
 	return err
 }
 
-// deletionOf returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
+// deleteCommand returns the command that deletes an EtcdCluster. It names the API group, because kubectl might otherwise
 // delete the EtcdCluster of another operator.
-func deletionOf(group string, key types.NamespacedName) string {
+func deleteCommand(group string, key types.NamespacedName) string {
 	return fmt.Sprintf("kubectl delete etcdclusters.%s %s -n %s", group, printable.ShellWord(key.Name), key.Namespace)
 }

@@ -116,9 +116,9 @@ func TestMigrationGoesOnAfterAPodIsLost(t *testing.T) {
 	w := newWorld(t, nil)
 	w.takeSteps(6) // the StatefulSet is gone
 	kubetest.Must(w.t, w.Delete(t.Context(), earlierPod("etcd-0")))
-	c := &command{reader: reader{w.Client, unreachable{}}, backup: backupFlags{directory: t.TempDir()}, now: time.Now}
+	c := &command{api: apiClient{w.Client, unreachable{}}, backup: backupFlags{directory: t.TempDir()}, now: time.Now}
 	c.Out = io.Discard
-	kubetest.Must(w.t, c.changeOne(t.Context(), w.plan()))
+	kubetest.Must(w.t, c.applyPlan(t.Context(), w.plan()))
 }
 
 func TestNothingChangesIfTheAPIRefusesTheNewEtcdCluster(t *testing.T) {
@@ -182,9 +182,9 @@ func TestNameConflictsAndAMissingCAAreRefused(t *testing.T) {
 			all[name] = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Data: map[string][]byte{"ca.crt": []byte(ca)}}
 		}
 	})
-	s, answers, err := (reader{w.Client, dialer{}}).read(t.Context(), shop)
+	s, statuses, err := (apiClient{w.Client, dialer{}}).readCluster(t.Context(), shop)
 	kubetest.Must(t, err)
-	reasons := check(s, answers, false)
+	reasons := check(s, statuses, false)
 	for _, want := range []string{
 		"delete it first, with kubectl delete etcdclusters.etcd-operator.cozystack.io etcd -n shop", "the name of Service etcd-client",
 		"the CA in Secret peer-ca",
@@ -216,7 +216,7 @@ func TestEachPodOwnsTheConfigMapOnceAfterAConflict(t *testing.T) {
 	m.Client = busyPods{m.Client, map[string]bool{}}
 	kubetest.Must(t, m.run(t.Context()))
 	state := &corev1.ConfigMap{}
-	kubetest.Must(t, w.Get(t.Context(), client.ObjectKeyFromObject(m.source.State), state))
+	kubetest.Must(t, w.Get(t.Context(), client.ObjectKeyFromObject(m.source.ConfigMap), state))
 	if len(state.OwnerReferences) != len(m.source.Pods) {
 		t.Errorf("the owners are %v", state.OwnerReferences)
 	}

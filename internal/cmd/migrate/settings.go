@@ -25,7 +25,7 @@ import (
 
 // settings are the effective flags of the etcd in a Pod, from its environment, command line and configuration file.
 type settings struct {
-	reader    reader
+	api       apiClient
 	pod       *corev1.Pod
 	container *corev1.Container
 	flags     map[string]string // by name, without the leading dashes; the variable ETCD_DATA_DIR is data-dir
@@ -33,9 +33,9 @@ type settings struct {
 }
 
 // readSettings reads the environment, the arguments and the configuration file of etcd.
-func (r reader) readSettings(ctx context.Context, pod *corev1.Pod) (*settings, error) {
+func (api apiClient) readSettings(ctx context.Context, pod *corev1.Pod) (*settings, error) {
 	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return strings.HasSuffix(c.Name, resource.EtcdContainer) })
-	s := &settings{reader: r, pod: pod, container: &pod.Spec.Containers[max(i, 0)], flags: map[string]string{}}
+	s := &settings{api: api, pod: pod, container: &pod.Spec.Containers[max(i, 0)], flags: map[string]string{}}
 	variables, err := s.readVariables(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the environment variables of Pod %s: %w", pod.Name, err)
@@ -107,17 +107,17 @@ func (s *settings) readData(ctx context.Context, secret, configMap string) (map[
 	data := map[string]string{}
 	if configMap != "" {
 		var o corev1.ConfigMap
-		err := s.reader.get(ctx, s.pod.Namespace, configMap, &o)
+		err := s.api.get(ctx, s.pod.Namespace, configMap, &o)
 		return o.Data, client.IgnoreNotFound(err)
 	}
 	if secret == "" {
 		return data, nil
 	}
 	var o corev1.Secret
-	if err := s.reader.get(ctx, s.pod.Namespace, secret, &o); err != nil {
+	if err := s.api.get(ctx, s.pod.Namespace, secret, &o); err != nil {
 		return data, client.IgnoreNotFound(err)
 	}
-	s.secrets = withText(s.secrets, secret)
+	s.secrets = appendUnique(s.secrets, secret)
 	for key, value := range o.Data {
 		data[key] = string(value)
 	}

@@ -58,7 +58,7 @@ func TestATimeoutEndsTheQuestion(t *testing.T) {
 	ctx, end := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer end()
 	c := &command{IOStreams: genericiooptions.IOStreams{In: in, Out: io.Discard}, now: time.Now, apply: true, skipCheck: true}
-	if err := c.change(ctx, []*migration{{}}); err == nil || !late.Stop() {
+	if err := c.applyPlans(ctx, []*migration{{}}); err == nil || !late.Stop() {
 		t.Errorf("it has waited for the answer, and returned %v", err)
 	}
 }

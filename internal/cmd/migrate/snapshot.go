@@ -23,7 +23,7 @@ func saveSnapshot(ctx context.Context, dialer etcd.Dialer, target etcd.Target, f
 	if !ok {
 		return errors.New("the etcd client of this program cannot take snapshots")
 	}
-	reading, cancel := context.WithTimeout(ctx, answerTimeout)
+	reading, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := saver.Read(reading); err != nil { // the snapshot of a lagging follower would miss acknowledged writes
 		return fmt.Errorf("wait until %s has caught up with the leader: %w", target, err)

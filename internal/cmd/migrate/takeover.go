@@ -64,7 +64,7 @@ func (c *command) run(ctx context.Context, args []string) error {
 			planned = append(planned, m)
 		}
 	}
-	if err := c.change(ctx, planned); err != nil {
+	if err := c.applyPlans(ctx, planned); err != nil {
 		return err
 	}
 	if len(refused) > 0 {
@@ -103,7 +103,7 @@ func (c *command) findEarlier(ctx context.Context) (keys []types.NamespacedName,
 	for _, from := range origins {
 		var clusters unstructured.UnstructuredList
 		clusters.SetGroupVersionKind(from.kind)
-		err := c.reader.List(ctx, &clusters, client.InNamespace(*c.flags.Namespace))
+		err := c.api.List(ctx, &clusters, client.InNamespace(*c.flags.Namespace))
 		if err != nil && !meta.IsNoMatchError(err) {
 			return nil, fmt.Errorf("list clusters of %s: %w", from.kind.Group, err)
 		}
@@ -117,7 +117,7 @@ func (c *command) findEarlier(ctx context.Context) (keys []types.NamespacedName,
 // findBegun adds the clusters whose migration has begun. It includes complete migrations only with --undo.
 func (c *command) findBegun(ctx context.Context, keys []types.NamespacedName) ([]types.NamespacedName, error) {
 	var begun corev1.SecretList
-	if err := c.reader.List(ctx, &begun, client.InNamespace(*c.flags.Namespace), client.HasLabels{labelMigration}); err != nil {
+	if err := c.api.List(ctx, &begun, client.InNamespace(*c.flags.Namespace), client.HasLabels{labelMigration}); err != nil {
 		return nil, fmt.Errorf("list migrations that have begun: %w", err)
 	}
 	for _, o := range begun.Items {
@@ -140,17 +140,17 @@ func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migratio
 		return nil, printReasons(c.Out, key, reasons)
 	}
 	m := &migration{
-		Client: c.reader.Client, source: s, target: translate(s), out: c.Out, mayWrite: c.mayWrite,
-		isOperatorStopped: c.isOperatorStopped, reader: c.reader,
+		Client: c.api.Client, source: s, target: translate(s), out: c.Out, checkEarlierStopped: c.checkEarlierStopped,
+		isOperatorStopped: c.isOperatorStopped, api: c.api,
 	}
 	if c.undo {
-		return c.planReturn(ctx, m)
+		return c.planUndo(ctx, m)
 	}
 	state, err := m.state(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the state of the migration: %w", err)
 	}
-	if reason, err := m.findSuccessor(ctx, state); err != nil {
+	if reason, err := m.checkRecreated(ctx, state); err != nil {
 		return nil, err
 	} else if reason != "" {
 		return nil, printReasons(c.Out, key, []string{reason})
@@ -171,14 +171,14 @@ func (c *command) readSource(ctx context.Context, key types.NamespacedName) (s *
 	return s, reasons, err
 }
 
-// planReturn prints the plan for --undo.
-func (c *command) planReturn(ctx context.Context, m *migration) (*migration, error) {
+// planUndo prints the plan for --undo.
+func (c *command) planUndo(ctx context.Context, m *migration) (*migration, error) {
 	key := client.ObjectKeyFromObject(m.source.Cluster)
 	isReturned, err := m.isRecorded(ctx, annotationReturned)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.hasSamePods(ctx); err != nil && !isReturned {
+	if err := m.checkSamePods(ctx); err != nil && !isReturned {
 		return nil, printReasons(c.Out, key, []string{err.Error()})
 	}
 	fmt.Fprintf(c.Out, "%s  returns to the earlier operator\n", key)
@@ -188,7 +188,7 @@ func (c *command) planReturn(ctx context.Context, m *migration) (*migration, err
 
 // explainMissing returns the reason to print if the earlier operator's EtcdCluster, or an object that belongs to it, was not found.
 func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, missing error) string {
-	if err := c.reader.Get(ctx, key, &v1alpha2.EtcdCluster{}); err == nil {
+	if err := c.api.Get(ctx, key, &v1alpha2.EtcdCluster{}); err == nil {
 		return "the cluster already belongs to the new operator, so there is nothing to migrate"
 	}
 	return "an object is missing: " + missing.Error() + `; if the cluster has no StatefulSet, use "etcd-migrate join"`
@@ -197,7 +197,7 @@ func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, 
 // loadBegun returns the objects that a migration stored in its Secret when it began, or nil if no migration has begun.
 func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Source, error) {
 	var stored corev1.Secret
-	err := c.reader.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: secretName(key.Name)}, &stored)
+	err := c.api.Get(ctx, types.NamespacedName{Namespace: key.Namespace, Name: secretName(key.Name)}, &stored)
 	switch {
 	case apierrors.IsNotFound(err) && c.undo:
 		return nil, errors.New("no Secret records a migration of this cluster, so there is nothing to undo")
@@ -206,7 +206,7 @@ func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Sou
 	case err != nil:
 		return nil, fmt.Errorf("get Secret %s: %w", secretName(key.Name), err)
 	}
-	s, err := c.reader.load(ctx, &stored)
+	s, err := c.api.loadStored(ctx, &stored)
 	if err != nil {
 		return s, err
 	}
@@ -220,29 +220,29 @@ func (c *command) loadBegun(ctx context.Context, key types.NamespacedName) (*Sou
 
 // inspect reads a cluster that was not changed yet, and returns the reasons not to migrate it.
 func (c *command) inspect(ctx context.Context, key types.NamespacedName) (*Source, []string, error) {
-	s, answers, err := c.reader.read(ctx, key)
+	s, statuses, err := c.api.readCluster(ctx, key)
 	if err != nil {
 		return nil, nil, err
 	}
 	s.Version = c.version
 	s.RootSecret = c.rootSecret
-	if err := c.reader.findRootSecret(ctx, s); err != nil {
+	if err := c.api.findRootSecret(ctx, s); err != nil {
 		return nil, nil, err
 	}
-	reasons := check(s, answers, c.force)
+	reasons := check(s, statuses, c.force)
 	if len(reasons) > 0 {
 		return s, reasons, nil
 	}
 	// Ignore Forbidden: users may view the plan without the RBAC permission to create these objects.
-	if err := translate(s).tryCreation(ctx, c.reader); kube.IsRefusal(err) && !apierrors.IsForbidden(err) {
+	if err := translate(s).tryCreation(ctx, c.api); kube.IsRefusal(err) && !apierrors.IsForbidden(err) {
 		reasons = append(reasons, fmt.Sprintf("the API server refuses the new objects: correct the earlier EtcdCluster first, or move the "+
 			"data with a snapshot (%v)", err))
 	}
 	return s, reasons, nil
 }
 
-// change carries out the plans, but only with --apply, and after the user has confirmed or given --yes.
-func (c *command) change(ctx context.Context, planned []*migration) error {
+// applyPlans carries out the plans, but only with --apply, and after the user has confirmed or given --yes.
+func (c *command) applyPlans(ctx context.Context, planned []*migration) error {
 	if len(planned) == 0 {
 		return nil
 	}
@@ -258,7 +258,7 @@ func (c *command) change(ctx context.Context, planned []*migration) error {
 	for _, m := range planned {
 		began := c.now()
 		fmt.Fprintf(c.Out, "%s/%s\n", m.source.namespace(), m.source.name())
-		if err := c.changeOne(ctx, m); err != nil {
+		if err := c.applyPlan(ctx, m); err != nil {
 			return fmt.Errorf("%s/%s: %w", m.source.namespace(), m.source.name(), err)
 		}
 		fmt.Fprintf(c.Out, "  done after %.0f s\n", c.now().Sub(began).Seconds())
@@ -266,7 +266,7 @@ func (c *command) change(ctx context.Context, planned []*migration) error {
 	return nil
 }
 
-func (c *command) changeOne(ctx context.Context, m *migration) error {
+func (c *command) applyPlan(ctx context.Context, m *migration) error {
 	if c.undo {
 		return m.undo(ctx)
 	}
@@ -287,7 +287,7 @@ func (c *command) changeOne(ctx context.Context, m *migration) error {
 	m.source = s
 	m.target = translate(s)
 	m.isNew = true
-	if err := c.save(ctx, s); err != nil {
+	if err := c.saveSafetySnapshot(ctx, s); err != nil {
 		return err
 	}
 	return m.run(ctx)

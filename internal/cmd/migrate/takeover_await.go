@@ -13,12 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// patience is how long the migration waits for Kubernetes, or for the operator.
-const patience = 5 * time.Minute
+// awaitTimeout is how long the migration waits for Kubernetes, or for the operator.
+const awaitTimeout = 5 * time.Minute
 
 // awaitGone waits until the object with this UID is deleted. A new object with the same name does not prolong the wait.
 func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UID) error {
-	limited, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	err := everySecond.Await(limited, func() (bool, error) {
 		err := m.Get(limited, client.ObjectKeyFromObject(o), o)
@@ -37,7 +37,7 @@ func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UI
 
 // awaitTakeOver waits until the operator reports that it has taken the cluster over.
 func (m *migration) awaitTakeOver(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	c := m.target.Cluster.DeepCopy()
 	err := everySecond.Await(ctx, func() (bool, error) {

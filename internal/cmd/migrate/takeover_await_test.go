@@ -51,7 +51,7 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 				Name: resource.AgentContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}},
 			}}
 			kube := kubetest.NewClient(job, pod)
-			_, err := (&command{reader: reader{Client: restarting(kube)}}).awaitReport(t.Context(), job)
+			_, err := (&command{api: apiClient{Client: restarting(kube)}}).awaitReport(t.Context(), job)
 			return err
 		},
 	} {

@@ -20,12 +20,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// list reads the cluster's EtcdBackups or EtcdBackupSchedules, which are kinds of the earlier operator.
+// listBackups reads the cluster's EtcdBackups or EtcdBackupSchedules, which are kinds of the earlier operator.
 // A missing CRD is no error, because only some versions of etcd.aenix.io have these kinds.
-func (r reader) list(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
+func (api apiClient) listBackups(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
 	list.SetGroupVersionKind(s.origin().kind.GroupVersion().WithKind(kind))
-	err := r.List(ctx, &list, client.InNamespace(s.namespace()))
+	err := api.List(ctx, &list, client.InNamespace(s.namespace()))
 	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 		} else if err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)
 		}
-		err := m.changeStatus(ctx, snapshot, func() {
+		err := m.patchStatus(ctx, snapshot, func() {
 			if snapshot.Status.Artifact == nil && snapshot.Spec.ClusterRef == desired.Spec.ClusterRef {
 				snapshot.Status = desired.Status
 			}
@@ -170,12 +170,12 @@ func (m *migration) replaceSchedules(ctx context.Context) error {
 	return nil
 }
 
-// returnSchedules reverses replaceSchedules and createSnapshots. The stored files stay.
-func (m *migration) returnSchedules(ctx context.Context) error {
+// restoreSchedules reverses replaceSchedules and createSnapshots. The stored files stay.
+func (m *migration) restoreSchedules(ctx context.Context) error {
 	for _, o := range m.source.Schedules {
 		earlier := o.DeepCopy()
-		clean(earlier)
-		if err := m.createAgain(ctx, earlier); err != nil {
+		clearServerFields(earlier)
+		if err := m.recreate(ctx, earlier); err != nil {
 			return fmt.Errorf("create EtcdBackupSchedule %s: %w", o.GetName(), err)
 		}
 	}
@@ -202,7 +202,7 @@ func (m *migration) deleteOwn(
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || clusterRef.Name != m.source.name() {
 		return client.IgnoreNotFound(err)
 	}
-	if err := change(ctx, m, o, func(client.Object) { *policy = v1alpha2.SnapshotRetain }); err != nil {
+	if err := patchObject(ctx, m, o, func(client.Object) { *policy = v1alpha2.SnapshotRetain }); err != nil {
 		return client.IgnoreNotFound(err)
 	}
 	return client.IgnoreNotFound(m.Delete(ctx, o))

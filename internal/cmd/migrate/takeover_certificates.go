@@ -12,9 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
-// checkAuthorities finds trusted CAs that are missing from ca.crt in the Secret of the members' certificate. The earlier operator has
+// checkTrustedCAs finds trusted CAs that are missing from ca.crt in the Secret of the members' certificate. The earlier operator has
 // separate Secrets for CAs, but this operator reads that ca.crt.
-func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
+func (api apiClient) checkTrustedCAs(ctx context.Context, s *Source) error {
 	const clientCAField = "clientTrustedCASecret"
 	for _, pair := range [][2]string{
 		{"serverSecret", clientCAField}, {"serverSecret", "serverTrustedCASecret"}, {"peerSecret", "peerTrustedCASecret"},
@@ -24,8 +24,8 @@ func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
 			continue
 		}
 		var used, trusted corev1.Secret
-		if err := errors.Join(r.get(ctx, s.namespace(), s.secretName(certificate), &used),
-			r.get(ctx, s.namespace(), s.secretName(caField), &trusted)); err != nil {
+		if err := errors.Join(api.get(ctx, s.namespace(), s.secretName(certificate), &used),
+			api.get(ctx, s.namespace(), s.secretName(caField), &trusted)); err != nil {
 			return err
 		}
 		switch {
@@ -41,14 +41,14 @@ func (r reader) checkAuthorities(ctx context.Context, s *Source) error {
 }
 
 // checkCoverage warns of certificates that list each Pod instead of a wildcard, because new members get new names.
-func (r reader) checkCoverage(ctx context.Context, s *Source) error {
+func (api apiClient) checkCoverage(ctx context.Context, s *Source) error {
 	service := s.StatefulSet.Spec.ServiceName + "." + s.namespace() + ".svc"
 	for _, name := range slices.Compact([]string{s.secretName("serverSecret"), s.secretName("peerSecret")}) {
 		if name == "" {
 			continue
 		}
 		var secret corev1.Secret
-		if err := r.get(ctx, s.namespace(), name, &secret); err != nil {
+		if err := api.get(ctx, s.namespace(), name, &secret); err != nil {
 			return err
 		}
 		if m, _ := pki.Parse(secret.Data); len(m.Chain) > 0 && m.Leaf().VerifyHostname("new-member."+service) != nil {

@@ -24,7 +24,7 @@ var (
 
 // check returns the reasons not to migrate a cluster, each with advice for the user. answers has the status of each Pod's etcd.
 // The check runs only before the migration changes anything.
-func check(s *Source, answers map[string]answer, force bool) (reasons []string) {
+func check(s *Source, statuses map[string]probeResult, force bool) (reasons []string) {
 	refuse := func(format string, args ...any) {
 		if reason := fmt.Sprintf(format, args...); reason != "" && !slices.Contains(reasons, reason) {
 			reasons = append(reasons, reason)
@@ -46,13 +46,13 @@ func check(s *Source, answers map[string]answer, force bool) (reasons []string) 
 		refuse("no member is running: scale the cluster up first")
 	}
 	for _, pod := range s.Pods {
-		for _, reason := range checkPod(s, &pod, answers[pod.Name].status.Version) {
+		for _, reason := range checkPod(s, &pod, statuses[pod.Name].status.Version) {
 			refuse("%s", reason)
 		}
 	}
 	refuse("%s", checkVolumes(s))
-	refuse("%s", checkWantedVersion(s))
-	for _, reason := range checkMembers(s, answers) {
+	refuse("%s", checkDesiredVersion(s))
+	for _, reason := range checkMembers(s, statuses) {
 		refuse("%s", reason)
 	}
 	return reasons
@@ -67,9 +67,9 @@ func (s *Source) runningVersion() string {
 	return cmp.Or(s.Running, resource.VersionOf(&s.Pods[0]))
 }
 
-// checkWantedVersion returns why the new cluster cannot have the version in --version or, without that flag, the
+// checkDesiredVersion returns why the new cluster cannot have the version in --version or, without that flag, the
 // running version. It returns an empty string if the version is acceptable.
-func checkWantedVersion(s *Source) string {
+func checkDesiredVersion(s *Source) string {
 	from, known := etcdversion.Parse(s.runningVersion())
 	to, requested := etcdversion.Parse(s.Version)
 	if known && requested {
@@ -103,12 +103,12 @@ func checkVolumes(s *Source) string {
 }
 
 // checkMembers returns what is wrong with the members in etcd.
-func checkMembers(s *Source, answers map[string]answer) (reasons []string) {
-	if reason := checkClusterIDs(s, answers); reason != "" {
+func checkMembers(s *Source, statuses map[string]probeResult) (reasons []string) {
+	if reason := checkClusterIDs(s, statuses); reason != "" {
 		return []string{reason} // the member list is that of only one of the clusters, and would blame the members of the others
 	}
 	for _, pod := range s.Pods {
-		reasons = append(reasons, checkMember(s, pod.Name, answers[pod.Name]))
+		reasons = append(reasons, checkMember(s, pod.Name, statuses[pod.Name]))
 	}
 	for _, m := range s.Etcd.Members {
 		reasons = append(reasons, checkListed(s, m))
@@ -117,10 +117,10 @@ func checkMembers(s *Source, answers map[string]answer) (reasons []string) {
 }
 
 // checkClusterIDs returns an error message if the members belong to different etcd clusters, or an empty string.
-func checkClusterIDs(s *Source, answers map[string]answer) string {
+func checkClusterIDs(s *Source, statuses map[string]probeResult) string {
 	pods := map[uint64][]string{}
 	for _, pod := range s.Pods {
-		if id := answers[pod.Name].status.ClusterID; id != 0 { // the member has responded
+		if id := statuses[pod.Name].status.ClusterID; id != 0 { // the member has responded
 			pods[id] = append(pods[id], pod.Name)
 		}
 	}
@@ -136,7 +136,7 @@ func checkClusterIDs(s *Source, answers map[string]answer) string {
 }
 
 // checkMember returns what is wrong with a member in etcd, or an empty string.
-func checkMember(s *Source, pod string, a answer) string {
+func checkMember(s *Source, pod string, a probeResult) string {
 	switch m := s.member(pod); {
 	case a.err != nil:
 		return fmt.Sprintf("%s does not respond: repair it first (%v)", pod, a.err)

@@ -21,7 +21,7 @@ func (c *command) deployment(ctx context.Context, flag, value string) (*appsv1.D
 		return nil, fmt.Errorf("--%s %q has no namespace: use NAMESPACE/NAME", flag, value)
 	}
 	deployment := &appsv1.Deployment{}
-	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, deployment); err != nil {
+	if err := c.api.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, deployment); err != nil {
 		if client.IgnoreNotFound(err) == nil {
 			return nil, nil
 		}
@@ -30,8 +30,8 @@ func (c *command) deployment(ctx context.Context, flag, value string) (*appsv1.D
 	return deployment, nil
 }
 
-// mayWrite returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
-func (c *command) mayWrite(ctx context.Context) error {
+// checkEarlierStopped returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
+func (c *command) checkEarlierStopped(ctx context.Context) error {
 	if c.skipCheck {
 		return nil
 	}
@@ -48,11 +48,11 @@ func (c *command) mayWrite(ctx context.Context) error {
 	}
 	for _, from := range origins { // its Deployment may have another name
 		var leases coordinationv1.LeaseList
-		if err := c.reader.List(ctx, &leases, client.MatchingFields{"metadata.name": from.lease}); err != nil {
+		if err := c.api.List(ctx, &leases, client.MatchingFields{"metadata.name": from.lease}); err != nil {
 			return fmt.Errorf("list the Leases of the earlier operator: %w", err)
 		}
 		for _, lease := range leases.Items {
-			if renewed := lease.Spec.RenewTime; renewed != nil && c.now().Sub(renewed.Time) < leaseLife {
+			if renewed := lease.Spec.RenewTime; renewed != nil && c.now().Sub(renewed.Time) < leaseDuration {
 				return fmt.Errorf("an earlier operator in namespace %s %w: stop it", lease.Namespace, errLeaseHeld)
 			}
 		}
@@ -60,16 +60,16 @@ func (c *command) mayWrite(ctx context.Context) error {
 	return nil
 }
 
-// leaseLife is how long after its last renewal the earlier operator's Lease counts as expired.
-const leaseLife = 30 * time.Second
+// leaseDuration is how long after its last renewal the earlier operator's Lease counts as expired.
+const leaseDuration = 30 * time.Second
 
 var errLeaseHeld = errors.New("still holds its Lease")
 
-// awaitEarlierStopped is like mayWrite, but gives an operator that was just stopped the time to lose its Lease.
+// awaitEarlierStopped is like checkEarlierStopped, but gives an operator that was just stopped the time to lose its Lease.
 func (c *command) awaitEarlierStopped(ctx context.Context) error {
-	deadline := c.now().Add(2 * leaseLife)
+	deadline := c.now().Add(2 * leaseDuration)
 	return everySecond.Await(ctx, func() (bool, error) {
-		err := c.mayWrite(ctx)
+		err := c.checkEarlierStopped(ctx)
 		if errors.Is(err, errLeaseHeld) && c.now().Before(deadline) {
 			c.report("waiting until the Lease of the earlier operator expires")
 			return false, nil

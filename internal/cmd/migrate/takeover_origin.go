@@ -17,18 +17,18 @@ import (
 type origin struct {
 	kind             schema.GroupVersionKind
 	lease            string // name of the Lease that the operator's leader holds
-	state            string // suffix of the name of the ConfigMap with etcd's environment variables
+	configMapSuffix  string // suffix of the name of the ConfigMap with etcd's environment variables
 	hasClientService bool
 }
 
 var origins = []origin{
 	{
 		kind:  schema.GroupVersionKind{Group: "etcd.aenix.io", Version: "v1alpha1", Kind: "EtcdCluster"},
-		lease: "1b04a718.etcd.aenix.io", state: "-cluster-state", hasClientService: true,
+		lease: "1b04a718.etcd.aenix.io", configMapSuffix: "-cluster-state", hasClientService: true,
 	},
 	{
 		kind:  schema.GroupVersionKind{Group: "operator.etcd.io", Version: "v1alpha1", Kind: "EtcdCluster"},
-		lease: "cc4a0f4b.etcd.io", state: "-state",
+		lease: "cc4a0f4b.etcd.io", configMapSuffix: "-state",
 	},
 }
 
@@ -40,10 +40,10 @@ func (s *Source) origin() origin {
 
 // variable returns an environment variable of etcd from the cluster's ConfigMap, or an empty string.
 func (s *Source) variable(name string) string {
-	if s.State == nil {
+	if s.ConfigMap == nil {
 		return ""
 	}
-	return s.State.Data[name]
+	return s.ConfigMap.Data[name]
 }
 
 // clusterToken returns the token that the members were started with. Without one, etcd uses its own default.

@@ -31,7 +31,7 @@ func (m *migration) setRootPassword(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	target, err := m.reader.target(ctx, m.source)
+	target, err := m.api.target(ctx, m.source)
 	if err != nil {
 		return err
 	}
@@ -44,15 +44,15 @@ func (m *migration) setRootPassword(ctx context.Context) error {
 }
 
 func (m *migration) createRoot(ctx context.Context, target etcd.Target, password etcd.Secret) error {
-	member, err := m.reader.dialer.Dial(target)
+	member, err := m.api.dialer.Dial(target)
 	if err != nil {
 		return fmt.Errorf("connect to etcd: %w", err)
 	}
 	defer func() { _ = member.Close() }()
 	for _, change := range []struct {
-		does string
-		call func() error
-		done error // error that only means that an earlier run has made this change
+		description string
+		call        func() error
+		done        error // error that only means that an earlier run has made this change
 	}{
 		{"turn authentication off", func() error { return member.DisableAuth(ctx) }, nil},
 		{"delete root", func() error { return member.DeleteUser(ctx, etcd.Root) }, etcd.ErrUserNotFound},
@@ -62,7 +62,7 @@ func (m *migration) createRoot(ctx context.Context, target etcd.Target, password
 		{"turn authentication on", func() error { return member.EnableAuth(ctx) }, nil},
 	} {
 		if err := change.call(); err != nil && (change.done == nil || !errors.Is(err, change.done)) {
-			return fmt.Errorf("%s: %w; authentication may be off until this command has succeeded", change.does, err)
+			return fmt.Errorf("%s: %w; authentication may be off until this command has succeeded", change.description, err)
 		}
 	}
 	return nil
@@ -92,7 +92,7 @@ func (m *migration) resumeAuthentication(ctx context.Context) error {
 func (m *migration) acceptsRoot(ctx context.Context, target etcd.Target, password etcd.Secret) bool {
 	target.Username = etcd.Root
 	target.Password = password
-	member, err := m.reader.dialer.Dial(target)
+	member, err := m.api.dialer.Dial(target)
 	if err != nil {
 		return false
 	}
@@ -122,12 +122,12 @@ func (m *migration) rootPassword(ctx context.Context) (etcd.Secret, error) {
 }
 
 // findRootSecret checks the Secret that holds the password of root. It adds any problem to s.conflicts, the reasons not to migrate.
-func (r reader) findRootSecret(ctx context.Context, s *Source) error {
+func (api apiClient) findRootSecret(ctx context.Context, s *Source) error {
 	if !s.Authentication {
 		return nil
 	}
 	secret := &corev1.Secret{}
-	err := r.Get(ctx, types.NamespacedName{Namespace: s.namespace(), Name: s.rootSecret()}, secret)
+	err := api.Get(ctx, types.NamespacedName{Namespace: s.namespace(), Name: s.rootSecret()}, secret)
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get Secret %s: %w", s.rootSecret(), err)
 	}

@@ -17,7 +17,7 @@ func TestRootSecretOfAnotherUserIsRefusedBeforeTheMigration(t *testing.T) {
 	kubetest.Must(t, w.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "etcd-root-credentials"}, secret))
 	secret.Data["username"] = []byte("admin")
 	kubetest.Must(t, w.Update(t.Context(), secret))
-	c := &command{reader: reader{w.Client, w.etcd}}
+	c := &command{api: apiClient{w.Client, w.etcd}}
 	_, reasons, err := c.inspect(t.Context(), shop)
 	kubetest.Must(t, err)
 	if got := strings.Join(reasons, "\n"); !strings.Contains(got, "etcd-root-credentials") {
@@ -92,7 +92,7 @@ func TestMigrationIsRefusedIfNoMemberSaysWhetherAuthenticationIsOn(t *testing.T)
 	for silent := range 4 {
 		w := newAuthWorld(t)
 		w.etcd.users.silent = silent
-		s, reasons, err := (&command{reader: reader{w.Client, w.etcd}}).inspect(t.Context(), shop)
+		s, reasons, err := (&command{api: apiClient{w.Client, w.etcd}}).inspect(t.Context(), shop)
 		kubetest.Must(t, err)
 		isRefused := strings.Contains(strings.Join(reasons, "\n"), "whether authentication is on")
 		if isRefused != (silent == 3) || !isRefused && !s.Authentication {

@@ -70,8 +70,8 @@ func (b *backupFlags) check() error {
 	return nil
 }
 
-// save takes a snapshot of the cluster before the first change.
-func (c *command) save(ctx context.Context, s *Source) error {
+// saveSafetySnapshot takes a snapshot of the cluster before the first change.
+func (c *command) saveSafetySnapshot(ctx context.Context, s *Source) error {
 	if c.backup.skip {
 		return nil
 	}
@@ -81,12 +81,12 @@ func (c *command) save(ctx context.Context, s *Source) error {
 	if at := c.backup.location(); at != (v1alpha2.SnapshotLocation{}) {
 		return c.saveToStore(ctx, s, at, name)
 	}
-	target, err := c.reader.target(ctx, s)
+	target, err := c.api.target(ctx, s)
 	if err != nil {
 		return err
 	}
 	file := filepath.Join(c.backup.directory, name+".db")
-	if err := saveSnapshot(ctx, c.reader.dialer, target, file); err != nil {
+	if err := saveSnapshot(ctx, c.api.dialer, target, file); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(c.Out, "  saved a snapshot to %s\n", file)

@@ -34,18 +34,18 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 		return err
 	}
 	if trust != nil {
-		defer func() { _ = c.reader.Delete(context.WithoutCancel(ctx), trust) }()
+		defer func() { _ = c.api.Delete(context.WithoutCancel(ctx), trust) }()
 	}
 	job, err := agentJob(s, at, name, image, trust)
 	if err != nil {
 		return fmt.Errorf("build the Job that saves the snapshot: %w", err)
 	}
 	job.Spec.ActiveDeadlineSeconds = new(int64(c.backup.timeout / time.Second))
-	if err := c.reader.Create(ctx, job); err != nil {
+	if err := c.api.Create(ctx, job); err != nil {
 		return fmt.Errorf("create Job %s: %w", job.Name, err)
 	}
 	defer func() {
-		_ = c.reader.Delete(context.WithoutCancel(ctx), job, client.PropagationPolicy(metav1.DeletePropagationBackground))
+		_ = c.api.Delete(context.WithoutCancel(ctx), job, client.PropagationPolicy(metav1.DeletePropagationBackground))
 	}()
 	report, err := c.awaitReport(ctx, job)
 	if err != nil {
@@ -64,9 +64,9 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 // checkStore returns an error if the store's PersistentVolumeClaim or Secret is missing. The Job's Pod would wait for it until the timeout.
 func (c *command) checkStore(ctx context.Context, s *Source, at v1alpha2.SnapshotLocation) error {
 	if at.PVC != nil {
-		return c.reader.get(ctx, s.namespace(), at.PVC.ClaimName, &corev1.PersistentVolumeClaim{})
+		return c.api.get(ctx, s.namespace(), at.PVC.ClaimName, &corev1.PersistentVolumeClaim{})
 	}
-	return c.reader.get(ctx, s.namespace(), at.S3.CredentialsSecretRef.Name, &corev1.Secret{})
+	return c.api.get(ctx, s.namespace(), at.S3.CredentialsSecretRef.Name, &corev1.Secret{})
 }
 
 // agentImage returns the image of this operator, which also saves snapshots.
@@ -91,14 +91,14 @@ func (c *command) createTrust(ctx context.Context, s *Source, name string) (*cor
 		return nil, nil
 	}
 	var server corev1.Secret
-	if err := c.reader.get(ctx, s.namespace(), s.secretName("serverSecret"), &server); err != nil {
+	if err := c.api.get(ctx, s.namespace(), s.secretName("serverSecret"), &server); err != nil {
 		return nil, err
 	}
 	trust := &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: name},
 		Data:       map[string]string{task.TrustKey: string(server.Data[task.TrustKey])},
 	}
-	if err := c.reader.Create(ctx, trust); err != nil {
+	if err := c.api.Create(ctx, trust); err != nil {
 		return nil, fmt.Errorf("create ConfigMap %s: %w", name, err)
 	}
 	return trust, nil
@@ -143,12 +143,12 @@ var errNoPod = errors.New("the snapshot Pod is gone, so its result is unknown")
 // awaitReport waits until the agent has exited, and returns its report.
 func (c *command) awaitReport(ctx context.Context, job *batchv1.Job) (report task.Report, err error) {
 	err = everySecond.Await(ctx, func() (bool, error) {
-		if err := c.reader.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
+		if err := c.api.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
 			return false, err
 		}
 		var pods corev1.PodList
 		ofJob := client.MatchingLabels{batchv1.JobNameLabel: job.Name}
-		if err := c.reader.List(ctx, &pods, client.InNamespace(job.Namespace), ofJob); err != nil {
+		if err := c.api.List(ctx, &pods, client.InNamespace(job.Namespace), ofJob); err != nil {
 			return false, err
 		}
 		if len(pods.Items) == 0 {

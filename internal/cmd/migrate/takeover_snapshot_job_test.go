@@ -33,7 +33,7 @@ func TestBackupEndsAlthoughAProxyStillRuns(t *testing.T) {
 		}
 		ctx, end := context.WithTimeout(t.Context(), time.Minute)
 		defer end()
-		c := &command{reader: reader{Client: kubetest.NewClient(job, pod)}}
+		c := &command{api: apiClient{Client: kubetest.NewClient(job, pod)}}
 		if report, err := c.awaitReport(ctx, job); err != nil || !report.Succeeded {
 			t.Errorf("got %+v, %v", report, err)
 		}

@@ -31,8 +31,8 @@ type Source struct {
 	Cluster     *unstructured.Unstructured     `json:"cluster"`
 	StatefulSet appsv1.StatefulSet             `json:"statefulSet"`
 	Services    []corev1.Service               `json:"services"` // for clients, and the headless one
-	Budget      *policyv1.PodDisruptionBudget  `json:"budget,omitempty"`
-	State       *corev1.ConfigMap              `json:"state,omitempty"` // etcd's environment for the first start of a member
+	PDB         *policyv1.PodDisruptionBudget  `json:"budget,omitempty"`
+	ConfigMap   *corev1.ConfigMap              `json:"state,omitempty"` // etcd's environment for the first start of a member
 	Pods        []corev1.Pod                   `json:"pods"`
 	PVCs        []corev1.PersistentVolumeClaim `json:"claims"` // in the order of the Pods
 	Etcd        etcd.MemberList                `json:"etcd"`
@@ -53,46 +53,50 @@ type Source struct {
 	manager       string   // tool that would create the EtcdCluster again, or an empty string
 }
 
-// answer is a member's status, or the error of querying it.
-type answer struct {
+// probeResult is a member's status, or the error of querying it.
+type probeResult struct {
 	status etcd.Status
 	err    error
 }
 
-// read returns the objects of a cluster, and the status of its members by Pod name.
-func (r reader) read(ctx context.Context, key types.NamespacedName) (*Source, map[string]answer, error) {
+// readCluster returns the objects of a cluster, and the status of its members by Pod name.
+func (api apiClient) readCluster(ctx context.Context, key types.NamespacedName) (*Source, map[string]probeResult, error) {
 	s := &Source{Cluster: &unstructured.Unstructured{}}
-	if err := r.findCluster(ctx, key, s.Cluster); err != nil {
+	if err := api.findCluster(ctx, key, s.Cluster); err != nil {
 		return nil, nil, err
 	}
 	s.manager = managedBy(s.Cluster)
 	s.Cluster.SetManagedFields(nil)
-	if err := r.get(ctx, key.Namespace, key.Name, &s.StatefulSet); err != nil {
+	if err := api.get(ctx, key.Namespace, key.Name, &s.StatefulSet); err != nil {
 		return nil, nil, err
 	}
-	if err := r.readOthers(ctx, s); err != nil {
+	if err := api.readOthers(ctx, s); err != nil {
 		return nil, nil, err
 	}
-	err := errors.Join(r.readPods(ctx, s), r.list(ctx, s, "EtcdBackup", &s.Backups), r.list(ctx, s, "EtcdBackupSchedule", &s.Schedules))
+	err := errors.Join(
+		api.readPods(ctx, s),
+		api.listBackups(ctx, s, "EtcdBackup", &s.Backups),
+		api.listBackups(ctx, s, "EtcdBackupSchedule", &s.Schedules),
+	)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(s.checkHosts(), r.findConflicts(ctx, s)); err != nil {
+	if err := errors.Join(s.checkHosts(), api.findConflicts(ctx, s)); err != nil {
 		return nil, nil, err
 	}
-	secure, err := r.clientTLS(ctx, s)
+	secure, err := api.clientTLS(ctx, s)
 	if err != nil {
 		return nil, nil, err
 	}
-	answers := r.ask(ctx, s, secure)
-	for _, a := range answers {
+	statuses := api.probeMembers(ctx, s, secure)
+	for _, a := range statuses {
 		s.databaseBytes = max(s.databaseBytes, a.status.DBSize)
 	}
-	return s, answers, nil
+	return s, statuses, nil
 }
 
-// load returns the objects that a migration has stored in a Secret.
-func (r reader) load(ctx context.Context, stored *corev1.Secret) (*Source, error) {
+// loadStored returns the objects that a migration has stored in a Secret.
+func (api apiClient) loadStored(ctx context.Context, stored *corev1.Secret) (*Source, error) {
 	s := &Source{}
 	if err := json.Unmarshal(stored.Data[sourceKey], s); err != nil {
 		return nil, fmt.Errorf("read Secret %s: %w", stored.Name, err)
@@ -101,14 +105,14 @@ func (r reader) load(ctx context.Context, stored *corev1.Secret) (*Source, error
 	if err := s.checkStored(key); err != nil {
 		return nil, fmt.Errorf("the Secret %s was not written by etcd-migrate; find out who wrote it: %w", stored.Name, err)
 	}
-	return s, r.list(ctx, s, "EtcdBackup", &s.Backups)
+	return s, api.listBackups(ctx, s, "EtcdBackup", &s.Backups)
 }
 
 // findCluster reads the EtcdCluster, with its managed fields, from the API group of each earlier operator until it finds one.
-func (r reader) findCluster(ctx context.Context, key types.NamespacedName, into *unstructured.Unstructured) (missing error) {
+func (api apiClient) findCluster(ctx context.Context, key types.NamespacedName, into *unstructured.Unstructured) (missing error) {
 	for _, from := range origins {
 		into.SetGroupVersionKind(from.kind)
-		err := r.Get(ctx, key, into)
+		err := api.Get(ctx, key, into)
 		isMissing := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
 		if !isMissing {
 			return err
@@ -121,35 +125,35 @@ func (r reader) findCluster(ctx context.Context, key types.NamespacedName, into 
 }
 
 // readOthers reads the Services, the ConfigMap and the PodDisruptionBudget. The last two may be missing.
-func (r reader) readOthers(ctx context.Context, s *Source) error {
+func (api apiClient) readOthers(ctx context.Context, s *Source) error {
 	for _, name := range []string{s.clientService(), s.StatefulSet.Spec.ServiceName} {
 		if name == "" {
 			continue
 		}
 		var service corev1.Service
-		if err := r.get(ctx, s.namespace(), name, &service); err != nil {
+		if err := api.get(ctx, s.namespace(), name, &service); err != nil {
 			return err
 		}
 		s.Services = append(s.Services, service)
 	}
-	s.State = &corev1.ConfigMap{}
-	s.Budget = &policyv1.PodDisruptionBudget{}
-	if err := r.get(ctx, s.namespace(), s.name()+s.origin().state, s.State); client.IgnoreNotFound(err) != nil {
+	s.ConfigMap = &corev1.ConfigMap{}
+	s.PDB = &policyv1.PodDisruptionBudget{}
+	if err := api.get(ctx, s.namespace(), s.name()+s.origin().configMapSuffix, s.ConfigMap); client.IgnoreNotFound(err) != nil {
 		return err
 	} else if err != nil {
-		s.State = nil
+		s.ConfigMap = nil
 	}
-	if err := r.get(ctx, s.namespace(), s.name(), s.Budget); client.IgnoreNotFound(err) != nil {
+	if err := api.get(ctx, s.namespace(), s.name(), s.PDB); client.IgnoreNotFound(err) != nil {
 		return err
 	} else if err != nil {
-		s.Budget = nil
+		s.PDB = nil
 	}
 	return nil
 }
 
-func (r reader) readPods(ctx context.Context, s *Source) error {
+func (api apiClient) readPods(ctx context.Context, s *Source) error {
 	var pods corev1.PodList
-	if err := r.List(ctx, &pods, client.InNamespace(s.namespace())); err != nil {
+	if err := api.List(ctx, &pods, client.InNamespace(s.namespace())); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
 	}
 	for _, pod := range pods.Items {
@@ -166,7 +170,7 @@ func (r reader) readPods(ctx context.Context, s *Source) error {
 		if !found {
 			continue // the check reports it
 		}
-		if err := r.get(ctx, s.namespace(), data.pvc, &s.PVCs[i]); err != nil {
+		if err := api.get(ctx, s.namespace(), data.pvc, &s.PVCs[i]); err != nil {
 			return err
 		}
 	}
@@ -174,20 +178,20 @@ func (r reader) readPods(ctx context.Context, s *Source) error {
 }
 
 // findConflicts looks for an EtcdCluster with the same name, and checks the certificates.
-func (r reader) findConflicts(ctx context.Context, s *Source) error {
-	err := r.Get(ctx, client.ObjectKeyFromObject(s.Cluster), &v1alpha2.EtcdCluster{})
+func (api apiClient) findConflicts(ctx context.Context, s *Source) error {
+	err := api.Get(ctx, client.ObjectKeyFromObject(s.Cluster), &v1alpha2.EtcdCluster{})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get EtcdCluster %s: %w", s.name(), err)
 	}
 	if err == nil {
 		s.conflicts = append(s.conflicts, fmt.Sprintf("an EtcdCluster of %s with this name exists: delete it first, with %s",
-			v1alpha2.GroupVersion.Group, deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(s.Cluster))))
+			v1alpha2.GroupVersion.Group, deleteCommand(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(s.Cluster))))
 	}
-	return errors.Join(r.checkAuthorities(ctx, s), r.checkCoverage(ctx, s))
+	return errors.Join(api.checkTrustedCAs(ctx, s), api.checkCoverage(ctx, s))
 }
 
 // clientTLS returns how to connect to the members, or nil if they use no TLS.
-func (r reader) clientTLS(ctx context.Context, s *Source) (*tls.Config, error) {
+func (api apiClient) clientTLS(ctx context.Context, s *Source) (*tls.Config, error) {
 	if s.secretName("serverSecret") == "" {
 		return nil, nil
 	}
@@ -198,7 +202,7 @@ func (r reader) clientTLS(ctx context.Context, s *Source) (*tls.Config, error) {
 			continue
 		}
 		var secret corev1.Secret
-		if err := r.get(ctx, s.namespace(), name, &secret); err != nil {
+		if err := api.get(ctx, s.namespace(), name, &secret); err != nil {
 			return nil, err
 		}
 		if field != "clientSecret" {
@@ -215,15 +219,15 @@ func (r reader) clientTLS(ctx context.Context, s *Source) (*tls.Config, error) {
 }
 
 // target returns how to connect to the first member that responds.
-func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
-	secure, err := r.clientTLS(ctx, s)
+func (api apiClient) target(ctx context.Context, s *Source) (etcd.Target, error) {
+	secure, err := api.clientTLS(ctx, s)
 	if err != nil {
 		return etcd.Target{}, err
 	}
 	for _, pod := range s.Pods {
 		target := etcd.Target{Endpoint: s.endpoint(pod.Name, secure != nil), TLS: secure}
 		var member etcd.Client
-		if member, err = r.dialer.Dial(target); err != nil {
+		if member, err = api.dialer.Dial(target); err != nil {
 			continue
 		}
 		_, err = member.Status(ctx)
@@ -235,19 +239,19 @@ func (r reader) target(ctx context.Context, s *Source) (etcd.Target, error) {
 	return etcd.Target{}, fmt.Errorf("connect to a member: %w", err)
 }
 
-// ask returns the status of every member, by Pod name. It also fills in s: etcd's member list, the running version, and whether
+// probeMembers returns the status of every member, by Pod name. It also fills in s: etcd's member list, the running version, and whether
 // authentication is on.
-func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[string]answer {
-	answers := map[string]answer{}
+func (api apiClient) probeMembers(ctx context.Context, s *Source, secure *tls.Config) map[string]probeResult {
+	statuses := map[string]probeResult{}
 	knowsAuth := false // one response is enough, because the setting is the same for all members
 	var authErr error
 	for _, pod := range s.Pods {
-		member, err := r.dialer.Dial(etcd.Target{Endpoint: s.endpoint(pod.Name, secure != nil), TLS: secure})
+		member, err := api.dialer.Dial(etcd.Target{Endpoint: s.endpoint(pod.Name, secure != nil), TLS: secure})
 		if err != nil {
-			answers[pod.Name] = answer{err: err}
+			statuses[pod.Name] = probeResult{err: err}
 			continue
 		}
-		var a answer
+		var a probeResult
 		a.status, a.err = member.Status(ctx)
 		if a.err == nil && len(s.Etcd.Members) == 0 {
 			s.Etcd, a.err = member.Members(ctx)
@@ -262,14 +266,14 @@ func (r reader) ask(ctx context.Context, s *Source, secure *tls.Config) map[stri
 			authErr = err
 		}
 		s.Running = cmp.Or(s.Running, a.status.Version)
-		answers[pod.Name] = a
+		statuses[pod.Name] = a
 		_ = member.Close()
 	}
 	if !knowsAuth && authErr != nil {
 		s.conflicts = append(s.conflicts, fmt.Sprintf("no member reports whether authentication is on: try again when etcd is healthy (%v)",
 			authErr))
 	}
-	return answers
+	return statuses
 }
 
 func (s *Source) name() string      { return s.Cluster.GetName() }

@@ -53,11 +53,11 @@ func (s *Source) hasAllMembers() bool {
 func (s *Source) objects() []client.Object {
 	all := slices.Concat(objectsOf(s.Services), objectsOf(s.Pods), objectsOf(s.PVCs), objectsOf(s.Schedules))
 	all = append(all, &s.StatefulSet)
-	if s.Budget != nil {
-		all = append(all, s.Budget)
+	if s.PDB != nil {
+		all = append(all, s.PDB)
 	}
-	if s.State != nil {
-		all = append(all, s.State)
+	if s.ConfigMap != nil {
+		all = append(all, s.ConfigMap)
 	}
 	return all
 }

@@ -16,7 +16,7 @@ import (
 func expectRefusedPlan(t *testing.T, w *world) {
 	t.Helper()
 	for _, undo := range []bool{false, true} {
-		c, out := &command{reader: reader{w.Client, w.etcd}, now: time.Now, undo: undo}, &strings.Builder{}
+		c, out := &command{api: apiClient{w.Client, w.etcd}, now: time.Now, undo: undo}, &strings.Builder{}
 		c.Out = out
 		if planned, err := c.plan(t.Context(), shop); planned != nil || err != nil {
 			t.Errorf("with undo %t: %v\n%s", undo, err, out)
@@ -35,8 +35,8 @@ func TestAStoredMigrationStaysInItsNamespaceAndKinds(t *testing.T) {
 		"schedule":     func(s *Source) { s.Schedules = append(s.Schedules, binding) },
 		"StatefulSet":  func(s *Source) { s.StatefulSet.Namespace = "bank" },
 		"Service":      func(s *Source) { s.Services[1].Namespace = "bank" },
-		"budget":       func(s *Source) { s.Budget.Namespace = "bank" },
-		"ConfigMap":    func(s *Source) { s.State.Namespace = "bank" },
+		"budget":       func(s *Source) { s.PDB.Namespace = "bank" },
+		"ConfigMap":    func(s *Source) { s.ConfigMap.Namespace = "bank" },
 		"Pod":          func(s *Source) { s.Pods[2].Namespace = "bank" },
 		"claim":        func(s *Source) { s.PVCs[2].Namespace = "bank" },
 		"host of Pods": func(s *Source) { s.StatefulSet.Spec.ServiceName = "db.bank.svc" },
@@ -61,7 +61,7 @@ func TestAStoredMigrationStaysInItsNamespaceAndKinds(t *testing.T) {
 
 func TestTheNameOfAPodLeadsToNoOtherNamespace(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) { all["etcd-0"].SetName("db-0.db.bank.svc") })
-	if _, _, err := (reader{w.Client, w.etcd}).read(t.Context(), shop); err == nil {
+	if _, _, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), shop); err == nil {
 		t.Error("the command has asked that Pod")
 	}
 }

@@ -42,7 +42,7 @@ func (m *migration) setState(ctx context.Context, state string) error {
 
 func (m *migration) annotate(ctx context.Context, annotation, value string) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: m.source.namespace(), Name: secretName(m.source.name())}}
-	return change(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
+	return patchObject(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
 }
 
 // Annotations of the Secret that record what was done. Secrets of earlier versions lack them.
@@ -65,29 +65,29 @@ func (m *migration) isRecorded(ctx context.Context, done string) (bool, error) {
 	return secret.Annotations[done] != "", nil
 }
 
-// findSuccessor returns a reason not to go on if the earlier operator's EtcdCluster was replaced: it has the same name as
+// checkRecreated returns a reason not to go on if the earlier operator's EtcdCluster was replaced: it has the same name as
 // the one in the Secret, but another UID. While --undo runs, that is expected, because --undo creates the EtcdCluster again.
-func (m *migration) findSuccessor(ctx context.Context, state string) (reason string, err error) {
+func (m *migration) checkRecreated(ctx context.Context, state string) (reason string, err error) {
 	if state == "" || state == stateReturning {
 		return "", nil
 	}
 	current := &unstructured.Unstructured{}
-	err = m.reader.findCluster(ctx, client.ObjectKeyFromObject(m.source.Cluster), current)
+	err = m.api.findCluster(ctx, client.ObjectKeyFromObject(m.source.Cluster), current)
 	isGone := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
 	if err != nil && !isGone {
 		return "", err
 	}
 	if isGone || current.GetUID() == m.source.Cluster.GetUID() {
-		return m.findLoss(ctx, state, isGone)
+		return m.checkDeleted(ctx, state, isGone)
 	}
 	return fmt.Sprintf("the earlier operator's EtcdCluster was recreated after the migration that Secret %s records: "+
 		"if it is a new cluster, delete that Secret; if a tool has recreated the migrated cluster, delete this EtcdCluster, with %s",
-		secretName(m.source.name()), deletionOf(current.GroupVersionKind().Group, client.ObjectKeyFromObject(current))), nil
+		secretName(m.source.name()), deleteCommand(current.GroupVersionKind().Group, client.ObjectKeyFromObject(current))), nil
 }
 
-// findLoss returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with its
-// name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
-func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
+// checkDeleted returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with
+// its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
+func (m *migration) checkDeleted(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
 	if state == stateComplete {
 		return "", nil // nothing is left to do
 	}
@@ -105,5 +105,5 @@ func (m *migration) findLoss(ctx context.Context, state string, isEarlierGone bo
 	}
 	return fmt.Sprintf("an EtcdCluster of %s with this name exists, but this migration did not create it: to keep it, delete Secret %s, "+
 		"which abandons the migration; to continue the migration, delete that EtcdCluster, with %s", v1alpha2.GroupVersion.Group, secret,
-		deletionOf(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
+		deleteCommand(v1alpha2.GroupVersion.Group, client.ObjectKeyFromObject(c))), nil
 }

@@ -24,10 +24,10 @@ type migration struct {
 	source *Source
 	target *Target
 	out    io.Writer
-	// mayWrite returns an error if the earlier operator runs, because that operator would undo every step.
-	mayWrite func(context.Context) error
-	reader   reader
-	isNew    bool // the source was read from the cluster, and not from the Secret
+	// checkEarlierStopped returns an error if the earlier operator runs, because that operator would undo every step.
+	checkEarlierStopped func(context.Context) error
+	api                 apiClient
+	isNew               bool // the source was read from the cluster, and not from the Secret
 	// isOperatorStopped reports whether this operator is installed, but stopped. Then it takes the cluster over when it starts.
 	isOperatorStopped func(context.Context) bool
 }
@@ -46,8 +46,8 @@ func (m *migration) steps() []step {
 		{"prevent members that lose their data from forming a new cluster", m.forbidNewCluster},
 	}
 	if m.source.Authentication {
-		does := "give etcd's user root a password, in Secret " + m.source.rootSecret() + "; authentication is off for a moment"
-		steps = append(steps, step{does, m.setRootPassword})
+		description := "give etcd's user root a password, in Secret " + m.source.rootSecret() + "; authentication is off for a moment"
+		steps = append(steps, step{description, m.setRootPassword})
 	}
 	if len(m.target.Snapshots) > 0 {
 		steps = append(steps, step{fmt.Sprintf("create EtcdSnapshots for %d complete backups", len(m.target.Snapshots)), m.createSnapshots})
@@ -62,7 +62,7 @@ func (m *migration) steps() []step {
 	if len(m.target.Schedules) > 0 {
 		steps = append(steps, step{"replace the EtcdBackupSchedules with EtcdSnapshotSchedules", m.replaceSchedules})
 	}
-	return append(steps, step{"let the operator take the cluster over", m.release})
+	return append(steps, step{"let the operator take the cluster over", m.enableReconcile})
 }
 
 // run takes all steps, and waits until the operator has taken the cluster over.
@@ -80,12 +80,12 @@ func (m *migration) run(ctx context.Context) error {
 			return fmt.Errorf("the migration would fail, so nothing was changed: %w", err)
 		}
 	}
-	released, err := m.isReleased(ctx)
+	enabled, err := m.isReconcileEnabled(ctx)
 	if err != nil {
 		return err
 	}
-	if !released {
-		if err := m.take(ctx, m.steps()); err != nil {
+	if !enabled {
+		if err := m.runSteps(ctx, m.steps()); err != nil {
 			return err
 		}
 	}
@@ -99,7 +99,7 @@ func (m *migration) run(ctx context.Context) error {
 
 // checkComplete returns an error if the operator ignores the migrated EtcdCluster. The EtcdCluster may have been deleted since.
 func (m *migration) checkComplete(ctx context.Context) error {
-	if released, err := m.isReleased(ctx); err != nil || released {
+	if enabled, err := m.isReconcileEnabled(ctx); err != nil || enabled {
 		return err
 	}
 	if _, err := m.clusterOwner(ctx); err == nil {
@@ -109,15 +109,15 @@ func (m *migration) checkComplete(ctx context.Context) error {
 	return nil
 }
 
-// take runs the steps in order. Before each one, it checks that the earlier operator is still stopped.
-func (m *migration) take(ctx context.Context, steps []step) error {
+// runSteps runs the steps in order. Before each one, it checks that the earlier operator is still stopped.
+func (m *migration) runSteps(ctx context.Context, steps []step) error {
 	for _, s := range steps {
-		if err := m.mayWrite(ctx); err != nil {
+		if err := m.checkEarlierStopped(ctx); err != nil {
 			return err
 		}
-		fmt.Fprintf(m.out, "  %s\n", s.does)
+		fmt.Fprintf(m.out, "  %s\n", s.description)
 		if err := s.run(ctx); err != nil {
-			return fmt.Errorf("%s: %w; run the command again to continue", s.does, err)
+			return fmt.Errorf("%s: %w; run the command again to continue", s.description, err)
 		}
 	}
 	return nil
@@ -145,8 +145,9 @@ func (t *Target) tryCreation(ctx context.Context, c client.Client) error {
 	return nil
 }
 
-// isReleased reports whether the last step was taken: the new EtcdCluster exists, and no annotation tells the operator to ignore it.
-func (m *migration) isReleased(ctx context.Context) (bool, error) {
+// isReconcileEnabled reports whether the last step was taken: the new EtcdCluster exists, and no annotation tells the operator to ignore
+// it.
+func (m *migration) isReconcileEnabled(ctx context.Context) (bool, error) {
 	c := &v1alpha2.EtcdCluster{}
 	err := m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
 	if client.IgnoreNotFound(err) != nil {
@@ -185,10 +186,10 @@ func (m *migration) store(ctx context.Context) error {
 // forbidNewCluster sets ETCD_INITIAL_CLUSTER_STATE to "existing". The earlier operator leaves it at "new", so a member
 // with an empty volume would form a cluster of its own. Members read the variable when their containers restart.
 func (m *migration) forbidNewCluster(ctx context.Context) error {
-	if m.source.State == nil {
+	if m.source.ConfigMap == nil {
 		return nil
 	}
-	err := change(ctx, m, m.source.State.DeepCopy(), func(o *corev1.ConfigMap) {
+	err := patchObject(ctx, m, m.source.ConfigMap.DeepCopy(), func(o *corev1.ConfigMap) {
 		if o.Data == nil {
 			o.Data = map[string]string{}
 		}
@@ -203,7 +204,7 @@ func (m *migration) createCluster(ctx context.Context) error {
 	if err := m.Create(ctx, c); err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	return m.changeStatus(ctx, c, func() {
+	return m.patchStatus(ctx, c, func() {
 		c.Status.ClusterID = observe.FormatID(m.source.Etcd.ClusterID)
 		c.Status.ClusterToken = m.source.clusterToken()
 		c.Status.AuthEnabled = m.source.Authentication
@@ -231,7 +232,7 @@ func (m *migration) createMembers(ctx context.Context) error {
 		if controller.UID != owner.UID { // the garbage collector will delete this EtcdMember, and with it the Pod that it would own
 			return fmt.Errorf("EtcdMember %s belongs to an EtcdCluster that was deleted: wait until Kubernetes has deleted it, too", member.Name)
 		}
-		if err := m.changeStatus(ctx, member, func() { member.Status = desired.Status }); err != nil {
+		if err := m.patchStatus(ctx, member, func() { member.Status = desired.Status }); err != nil {
 			return err
 		}
 	}
@@ -258,14 +259,14 @@ func (m *migration) moveServices(ctx context.Context) error {
 		o.SetLabels(merged(o.GetLabels(), map[string]string{v1alpha2.LabelCluster: m.source.name()}))
 	}
 	for i := range m.source.Services {
-		if err := restore(ctx, m, &m.source.Services[i], func(o *corev1.Service) { give(o) }); err != nil {
+		if err := patchOrRecreate(ctx, m, &m.source.Services[i], func(o *corev1.Service) { give(o) }); err != nil {
 			return err
 		}
 	}
-	if m.source.Budget == nil {
+	if m.source.PDB == nil {
 		return nil
 	}
-	return restore(ctx, m, m.source.Budget, func(o *policyv1.PodDisruptionBudget) { give(o) })
+	return patchOrRecreate(ctx, m, m.source.PDB, func(o *policyv1.PodDisruptionBudget) { give(o) })
 }
 
 func (m *migration) deleteEarlier(ctx context.Context) error {
@@ -303,7 +304,7 @@ func (m *migration) movePods(ctx context.Context) error {
 			o.SetOwnerReferences([]metav1.OwnerReference{owner})
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
 		}
-		err := change(ctx, m, m.source.PVCs[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
+		err := patchObject(ctx, m, m.source.PVCs[i].DeepCopy(), func(o *corev1.PersistentVolumeClaim) {
 			o.SetLabels(merged(o.GetLabels(), memberLabels(m.source.name(), member.Name)))
 			resource.MarkInheritedPVC(member, &m.source.Pods[i], o)
 			resource.ApplyRetention(c, o)
@@ -312,7 +313,7 @@ func (m *migration) movePods(ctx context.Context) error {
 			return err
 		}
 		pod := m.source.Pods[i].DeepCopy()
-		err = change(ctx, m, pod, func(o *corev1.Pod) {
+		err = patchObject(ctx, m, pod, func(o *corev1.Pod) {
 			give(o)
 			o.Labels[v1alpha2.LabelRole] = v1alpha2.RoleVoter
 		})
@@ -322,23 +323,25 @@ func (m *migration) movePods(ctx context.Context) error {
 			return err
 		}
 	}
-	if m.source.State == nil {
+	if m.source.ConfigMap == nil {
 		return nil
 	}
-	err := change(ctx, m, m.source.State.DeepCopy(), func(o *corev1.ConfigMap) { o.OwnerReferences = readers })
+	err := patchObject(ctx, m, m.source.ConfigMap.DeepCopy(), func(o *corev1.ConfigMap) { o.OwnerReferences = readers })
 	return client.IgnoreNotFound(err)
 }
 
-// release lets the operator take the cluster over, by removing the annotation that makes it ignore the EtcdCluster.
-func (m *migration) release(ctx context.Context) error {
+// enableReconcile lets the operator take the cluster over, by removing the annotation that makes it ignore the EtcdCluster.
+func (m *migration) enableReconcile(ctx context.Context) error {
 	if err := m.record(ctx, annotationReleased); err != nil {
 		return err
 	}
-	return change(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) { delete(o.Annotations, v1alpha2.AnnotationReconcile) })
+	return patchObject(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+		delete(o.Annotations, v1alpha2.AnnotationReconcile)
+	})
 }
 
-// changeStatus reads the current state of o, calls edit, which changes the status of o, and writes the difference.
-func (m *migration) changeStatus(ctx context.Context, o client.Object, edit func()) error {
+// patchStatus reads the current state of o, calls edit, which changes the status of o, and writes the difference.
+func (m *migration) patchStatus(ctx context.Context, o client.Object, edit func()) error {
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 		return fmt.Errorf("get %s: %w", o.GetName(), err)
 	}

@@ -41,7 +41,7 @@ func translate(s *Source) *Target {
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace(), Name: s.name()},
 		Spec: v1alpha2.EtcdClusterSpec{
 			Replicas: new(int32(len(s.Pods))), Version: s.runningVersion(), Storage: storage(s), Resources: pod.Spec.Containers[0].Resources,
-			TLS: transport(s), AdditionalMetadata: addedMetadata(template), Affinity: affinity(&template.Spec),
+			TLS: translateTLS(s), AdditionalMetadata: addedMetadata(template), Affinity: affinity(&template.Spec),
 			Tolerations:               template.Spec.Tolerations,
 			TopologySpreadConstraints: template.Spec.TopologySpreadConstraints, PriorityClassName: template.Spec.PriorityClassName,
 			ImagePullSecrets: template.Spec.ImagePullSecrets,
@@ -197,8 +197,8 @@ func storage(s *Source) v1alpha2.StorageSpec {
 	}
 }
 
-// transport returns spec.tls, which names the same Secrets as the earlier EtcdCluster. It returns nil if there are none.
-func transport(s *Source) *v1alpha2.EtcdClusterTLS {
+// translateTLS returns spec.tls, which names the same Secrets as the earlier EtcdCluster. It returns nil if there are none.
+func translateTLS(s *Source) *v1alpha2.EtcdClusterTLS {
 	secret := func(field string) *corev1.LocalObjectReference {
 		if name := s.secretName(field); name != "" {
 			return &corev1.LocalObjectReference{Name: name}

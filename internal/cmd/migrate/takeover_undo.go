@@ -23,12 +23,12 @@ import (
 // repeating the other steps would reverse what users have changed since.
 func (m *migration) undoSteps(isReturned bool) []step {
 	steps := []step{
-		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.returnCluster},
-		{"restore the labels of the Pods and PVCs, so that the StatefulSet adopts the Pods", m.returnPods},
-		{"create the StatefulSet again", m.returnStatefulSet},
-		{"create the EtcdBackupSchedules again, and delete the converted EtcdSnapshotSchedules and EtcdSnapshots", m.returnSchedules},
+		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.restoreCluster},
+		{"restore the labels of the Pods and PVCs, so that the StatefulSet adopts the Pods", m.restorePods},
+		{"create the StatefulSet again", m.restoreStatefulSet},
+		{"create the EtcdBackupSchedules again, and delete the converted EtcdSnapshotSchedules and EtcdSnapshots", m.restoreSchedules},
 		{"delete the new EtcdCluster", m.deleteCluster},
-		{"delete Secret " + secretName(m.source.name()), m.forget},
+		{"delete Secret " + secretName(m.source.name()), m.finishUndo},
 	}
 	if isReturned {
 		return steps[len(steps)-1:]
@@ -41,7 +41,7 @@ func (m *migration) undo(ctx context.Context) error {
 	if isReturned, err := m.isRecorded(ctx, annotationReturned); err != nil {
 		return err
 	} else if isReturned {
-		return m.take(ctx, m.undoSteps(true))
+		return m.runSteps(ctx, m.undoSteps(true))
 	}
 	if err := m.suspendWebhooks(ctx); err != nil { // --undo for another cluster may have resumed them
 		return err
@@ -49,19 +49,19 @@ func (m *migration) undo(ctx context.Context) error {
 	if err := m.dryRun().resumeWebhooks(ctx); err != nil { // fail now if the last step would not be allowed to do this
 		return err
 	}
-	if err := m.mayReturn(ctx); err != nil {
+	if err := m.checkUndo(ctx); err != nil {
 		return err
 	}
-	wasReleased, err := m.isReleased(ctx)
+	wasEnabled, err := m.isReconcileEnabled(ctx)
 	if err != nil {
 		return err
 	}
-	if err := m.hold(ctx); err != nil {
+	if err := m.disableReconcile(ctx); err != nil {
 		return err
 	}
-	if err := m.mayReturn(ctx); err != nil { // a member may have joined just before the operator was paused
-		if wasReleased {
-			err = errors.Join(err, m.release(ctx))
+	if err := m.checkUndo(ctx); err != nil { // a member may have joined just before the operator was paused
+		if wasEnabled {
+			err = errors.Join(err, m.enableReconcile(ctx))
 		}
 		return err
 	}
@@ -71,28 +71,28 @@ func (m *migration) undo(ctx context.Context) error {
 	if err := m.resumeAuthentication(ctx); err != nil {
 		return err
 	}
-	return m.take(ctx, m.undoSteps(false))
+	return m.runSteps(ctx, m.undoSteps(false))
 }
 
-// keepIt is the advice for a cluster that cannot go back to the earlier operator.
-const keepIt = "keep the cluster with the new operator, or move the data with a snapshot"
+// cannotUndoAdvice is the advice for a cluster that cannot go back to the earlier operator.
+const cannotUndoAdvice = "keep the cluster with the new operator, or move the data with a snapshot"
 
-// mayReturn returns an error if the StatefulSet cannot continue with the members of the cluster.
-func (m *migration) mayReturn(ctx context.Context) error {
-	if err := m.hasSamePods(ctx); err != nil {
+// checkUndo returns an error if the StatefulSet cannot continue with the members of the cluster.
+func (m *migration) checkUndo(ctx context.Context) error {
+	if err := m.checkSamePods(ctx); err != nil {
 		return err
 	}
 	earlier := m.source.Cluster.DeepCopy()
-	clean(earlier)
+	clearServerFields(earlier)
 	if err := m.Create(ctx, earlier, client.DryRunAll); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("the API server would refuse to create the earlier EtcdCluster again, so nothing was changed: %w", err)
 	}
 	return nil
 }
 
-// hasSamePods returns an error if a member has joined or left since the migration, or has another Pod.
-func (m *migration) hasSamePods(ctx context.Context) error {
-	if err := m.hasSameMembers(ctx); err != nil {
+// checkSamePods returns an error if a member has joined or left since the migration, or has another Pod.
+func (m *migration) checkSamePods(ctx context.Context) error {
+	if err := m.checkSameMembers(ctx); err != nil {
 		return err
 	}
 	for _, pod := range m.source.Pods {
@@ -102,14 +102,14 @@ func (m *migration) hasSamePods(ctx context.Context) error {
 			return fmt.Errorf("get Pod %s: %w", pod.Name, err)
 		}
 		if err == nil && !resource.IsInheritedPod(current) {
-			return fmt.Errorf("%s has a new Pod since the migration, which the earlier StatefulSet cannot adopt: %s", pod.Name, keepIt)
+			return fmt.Errorf("%s has a new Pod since the migration, which the earlier StatefulSet cannot adopt: %s", pod.Name, cannotUndoAdvice)
 		}
 	}
 	return nil
 }
 
-// hasSameMembers returns an error if a member has joined or left since the migration.
-func (m *migration) hasSameMembers(ctx context.Context) error {
+// checkSameMembers returns an error if a member has joined or left since the migration.
+func (m *migration) checkSameMembers(ctx context.Context) error {
 	mayHaveLeft, err := m.mayHaveLeft(ctx)
 	if err != nil {
 		return err
@@ -124,13 +124,14 @@ func (m *migration) hasSameMembers(ctx context.Context) error {
 			continue
 		}
 		if m.source.member(member.Name) == nil {
-			return fmt.Errorf("%s joined after the migration, and the earlier StatefulSet would not run this member: %s", member.Name, keepIt)
+			return fmt.Errorf("%s joined after the migration, and the earlier StatefulSet would not run this member: %s",
+				member.Name, cannotUndoAdvice)
 		}
 		remaining++
 	}
 	if mayHaveLeft && remaining < len(m.source.Pods) {
 		return fmt.Errorf("only %d of %d members are left, and the earlier StatefulSet would start the removed ones again: %s",
-			remaining, len(m.source.Pods), keepIt)
+			remaining, len(m.source.Pods), cannotUndoAdvice)
 	}
 	return nil
 }
@@ -156,9 +157,9 @@ func (m *migration) mayHaveLeft(ctx context.Context) (bool, error) {
 	return c.Status.TakeOver != nil, nil
 }
 
-// hold makes the operator ignore this cluster.
-func (m *migration) hold(ctx context.Context) error {
-	err := change(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
+// disableReconcile makes the operator ignore this cluster.
+func (m *migration) disableReconcile(ctx context.Context) error {
+	err := patchObject(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {
 		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled)
 	})
 	return client.IgnoreNotFound(err)
@@ -171,14 +172,14 @@ func restoreMetadata(o, before client.Object) {
 	o.SetOwnerReferences(nil)
 }
 
-func (m *migration) returnPods(ctx context.Context) error {
+func (m *migration) restorePods(ctx context.Context) error {
 	for i := range m.source.Pods {
 		pod, pvc := &m.source.Pods[i], &m.source.PVCs[i]
 		isTakenBack := func(o *corev1.Pod) bool {
 			owner := metav1.GetControllerOf(o)
 			return owner != nil && owner.Kind == "StatefulSet"
 		}
-		err := change(ctx, m, pod.DeepCopy(), func(o *corev1.Pod) {
+		err := patchObject(ctx, m, pod.DeepCopy(), func(o *corev1.Pod) {
 			if !isTakenBack(o) {
 				restoreMetadata(o, pod)
 			}
@@ -186,7 +187,7 @@ func (m *migration) returnPods(ctx context.Context) error {
 		if client.IgnoreNotFound(err) != nil { // the StatefulSet creates a missing Pod
 			return err
 		}
-		err = change(ctx, m, pvc.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, pvc) })
+		err = patchObject(ctx, m, pvc.DeepCopy(), func(o *corev1.PersistentVolumeClaim) { restoreMetadata(o, pvc) })
 		if client.IgnoreNotFound(err) != nil { // the StatefulSet also creates a missing PVC
 			return err
 		}
@@ -194,11 +195,11 @@ func (m *migration) returnPods(ctx context.Context) error {
 	return nil
 }
 
-func (m *migration) returnCluster(ctx context.Context) error {
+func (m *migration) restoreCluster(ctx context.Context) error {
 	earlier := m.source.Cluster.DeepCopy()
 	status, hasStatus := earlier.Object["status"]
-	clean(earlier)
-	if err := m.createAgain(ctx, earlier); err != nil {
+	clearServerFields(earlier)
+	if err := m.recreate(ctx, earlier); err != nil {
 		return fmt.Errorf("create the earlier EtcdCluster: %w", err)
 	}
 	if hasStatus {
@@ -210,7 +211,7 @@ func (m *migration) returnCluster(ctx context.Context) error {
 	}
 	for i := range m.source.Services {
 		before := &m.source.Services[i]
-		err := restore(ctx, m, before, func(o *corev1.Service) {
+		err := patchOrRecreate(ctx, m, before, func(o *corev1.Service) {
 			restoreMetadata(o, before)
 			o.Spec.Selector = before.Spec.Selector
 			o.Spec.Ports = before.Spec.Ports
@@ -221,12 +222,12 @@ func (m *migration) returnCluster(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.returnOthers(ctx, earlier)
+	return m.restorePDBAndConfigMap(ctx, earlier)
 }
 
-func (m *migration) returnOthers(ctx context.Context, earlier *unstructured.Unstructured) error {
-	if before := m.source.Budget; before != nil {
-		err := restore(ctx, m, before, func(o *policyv1.PodDisruptionBudget) {
+func (m *migration) restorePDBAndConfigMap(ctx context.Context, earlier *unstructured.Unstructured) error {
+	if before := m.source.PDB; before != nil {
+		err := patchOrRecreate(ctx, m, before, func(o *policyv1.PodDisruptionBudget) {
 			restoreMetadata(o, before)
 			o.Spec = before.Spec
 			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
@@ -235,8 +236,8 @@ func (m *migration) returnOthers(ctx context.Context, earlier *unstructured.Unst
 			return err
 		}
 	}
-	if before := m.source.State; before != nil {
-		return restore(ctx, m, before, func(o *corev1.ConfigMap) {
+	if before := m.source.ConfigMap; before != nil {
+		return patchOrRecreate(ctx, m, before, func(o *corev1.ConfigMap) {
 			restoreMetadata(o, before)
 			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
 		})
@@ -244,16 +245,17 @@ func (m *migration) returnOthers(ctx context.Context, earlier *unstructured.Unst
 	return nil
 }
 
-// restore applies edit to the current version of the object before. If that object was deleted, restore creates an edited copy of before.
-func restore[T client.Object](ctx context.Context, m *migration, before T, edit func(T)) error {
+// patchOrRecreate applies edit to the current version of the object before. If that object was deleted, it creates an edited copy of
+// before.
+func patchOrRecreate[T client.Object](ctx context.Context, m *migration, before T, edit func(T)) error {
 	o, _ := before.DeepCopyObject().(T)
-	err := change(ctx, m, o, edit)
+	err := patchObject(ctx, m, o, edit)
 	if !apierrors.IsNotFound(err) {
 		return err
 	}
 	o, _ = before.DeepCopyObject().(T)
 	edit(o)
-	clean(o)
+	clearServerFields(o)
 	return m.Create(ctx, o)
 }
 
@@ -268,7 +270,7 @@ func ownedBy(before client.Object, was, is *unstructured.Unstructured) []metav1.
 	return owners
 }
 
-func (m *migration) returnStatefulSet(ctx context.Context) error {
+func (m *migration) restoreStatefulSet(ctx context.Context) error {
 	earlier := &unstructured.Unstructured{}
 	earlier.SetGroupVersionKind(m.source.origin().kind)
 	if err := m.Get(ctx, client.ObjectKeyFromObject(m.source.Cluster), earlier); err != nil {
@@ -276,18 +278,18 @@ func (m *migration) returnStatefulSet(ctx context.Context) error {
 	}
 	set := m.source.StatefulSet.DeepCopy()
 	set.OwnerReferences = ownedBy(&m.source.StatefulSet, m.source.Cluster, earlier)
-	clean(set)
+	clearServerFields(set)
 	set.Status = appsv1.StatefulSetStatus{}
 	owners := set.OwnerReferences
-	if err := m.createAgain(ctx, set); err != nil {
+	if err := m.recreate(ctx, set); err != nil {
 		return err
 	}
 	// If the migration stopped before it deleted the StatefulSet, the StatefulSet has lost its owner when the earlier EtcdCluster was deleted.
-	return change(ctx, m, set, func(o *appsv1.StatefulSet) { o.OwnerReferences = owners })
+	return patchObject(ctx, m, set, func(o *appsv1.StatefulSet) { o.OwnerReferences = owners })
 }
 
-// createAgain creates o, or reads it if it still exists. If o is being deleted, createAgain first waits until it is gone.
-func (m *migration) createAgain(ctx context.Context, o client.Object) error {
+// recreate creates o, or reads it if it still exists. If o is being deleted, recreate first waits until it is gone.
+func (m *migration) recreate(ctx context.Context, o client.Object) error {
 	current, _ := o.DeepCopyObject().(client.Object)
 	err := m.Get(ctx, client.ObjectKeyFromObject(o), current)
 	if err == nil && !current.GetDeletionTimestamp().IsZero() {
@@ -313,8 +315,8 @@ func (m *migration) deleteCluster(ctx context.Context) error {
 	return m.awaitGone(ctx, c, uid)
 }
 
-// forget is the last step of --undo: it resumes the webhooks of the earlier operator, and deletes the Secret of the migration.
-func (m *migration) forget(ctx context.Context) error {
+// finishUndo is the last step of --undo: it resumes the webhooks of the earlier operator, and deletes the Secret of the migration.
+func (m *migration) finishUndo(ctx context.Context) error {
 	if err := client.IgnoreNotFound(m.record(ctx, annotationReturned)); err != nil {
 		return err
 	}

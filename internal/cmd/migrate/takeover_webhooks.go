@@ -73,7 +73,7 @@ func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.Failure
 		all = append(all, &mutating.Items[i])
 	}
 	for _, o := range all {
-		if err := change(ctx, m, o, func(o client.Object) { changed = m.changePolicies(o, to) || changed }); err != nil {
+		if err := patchObject(ctx, m, o, func(o client.Object) { changed = m.changePolicies(o, to) || changed }); err != nil {
 			return changed, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestTheSchedulerIsKeptAndExtraArgsAreSuggested(t *testing.T) {
 	w := newOfficialWorld(t)
-	s, _, err := (reader{w.Client, w.etcd}).read(t.Context(), shop)
+	s, _, err := (apiClient{w.Client, w.etcd}).readCluster(t.Context(), shop)
 	kubetest.Must(t, err)
 	s.StatefulSet.Spec.Template.Spec.SchedulerName = "own"
 	etcd := &s.Pods[0].Spec.Containers[0]
