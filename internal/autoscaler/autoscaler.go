@@ -1,5 +1,5 @@
-// Package autoscaler reads the VerticalPodAutoscalers of a cluster. It needs neither their Go types nor their definition, and it
-// watches nothing, so the definition may come and go.
+// Package autoscaler reads the VerticalPodAutoscalers of a cluster. It needs neither their Go types nor their CRD, and it watches nothing,
+// so the CRD may be installed or removed at any time.
 package autoscaler
 
 import (
@@ -26,18 +26,18 @@ import (
 // Kind is the kind of an autoscaler.
 var Kind = schema.GroupVersionKind{Group: "autoscaling.k8s.io", Version: "v1", Kind: "VerticalPodAutoscaler"}
 
-// Found is the autoscaler that counts for a cluster. Its Name is empty if there is none.
+// Found is the VerticalPodAutoscaler (VPA) that applies to a cluster. Its Name is empty if there is none.
 type Found struct {
 	plan.Autoscaler
 	PolicyHash string
-	Off        bool     // it is meant only to recommend
+	Off        bool     // its mode is Off: it only recommends
 	Obstacle   string   // why the operator cannot follow it
 	Ignored    []string // further autoscalers of the cluster that are not off
 }
 
 // +kubebuilder:rbac:groups=autoscaling.k8s.io,resources=verticalpodautoscalers,verbs=list
 
-// Find returns the oldest autoscaler of c that is not off, as the autoscaler's own updater chooses.
+// Find returns the oldest VPA of c whose mode is not Off. The VPA updater chooses the same way.
 func Find(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, now time.Time) (Found, error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(Kind.GroupVersion().WithKind(Kind.Kind + "List"))

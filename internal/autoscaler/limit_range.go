@@ -16,8 +16,8 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=limitranges,verbs=list
 
-// ReadLimitRanges sets the requests that the namespace admits. An autoscaler fits its values only when it applies them itself, so its
-// status may have others. A role that an administrator has written may lack the permission: Kubernetes then refuses such values later.
+// ReadLimitRanges sets the range of requests that the namespace admits. A VPA caps its values only when it applies them itself, so its
+// status may exceed the range. A missing RBAC permission is ignored: Kubernetes then rejects such values later.
 func (f *Found) ReadLimitRanges(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) error {
 	var list corev1.LimitRangeList
 	if err := from.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil && !apierrors.IsForbidden(err) {

@@ -54,7 +54,7 @@ var (
 	errBadAmount = errors.New("not an amount of CPU or memory")
 )
 
-// UnmarshalJSON reads a list of resources. It caps them, because the upper bound of a young autoscaler is enormous.
+// UnmarshalJSON reads a list of resources. It caps them, because the upper bound of a new VPA is enormous.
 func (a *amounts) UnmarshalJSON(text []byte) error {
 	var list map[corev1.ResourceName]json.RawMessage
 	if err := json.Unmarshal(text, &list); err != nil {
@@ -72,14 +72,15 @@ func (a *amounts) UnmarshalJSON(text []byte) error {
 		if err != nil {
 			return fmt.Errorf("%q: %w", value, errBadAmount)
 		}
-		if a[i] = resource.MaxAmount; q.Cmp(resource.Quantity(name, resource.MaxAmount)) < 0 {
+		a[i] = resource.MaxAmount
+		if q.Cmp(resource.Quantity(name, resource.MaxAmount)) < 0 {
 			a[i] = resource.Amount(name, q)
 		}
 	}
 	return nil
 }
 
-// methods has the update modes that change Pods. Those that allow a restart do not get one if a resize is enough.
+// methods maps the update modes that change Pods. Even if a mode allows a restart, an in-place resize is tried first.
 var methods = map[string]plan.ResizeMethod{
 	"": plan.InPlaceOrRestart, "Auto": plan.InPlaceOrRestart, "Recreate": plan.InPlaceOrRestart, "InPlaceOrRecreate": plan.InPlaceOrRestart,
 	"InPlace": plan.InPlaceOnly, "Initial": plan.WithNextPod,
@@ -110,7 +111,7 @@ func (o *object) convert(c *v1alpha2.EtcdCluster) Found {
 	return f
 }
 
-// policy returns the policy for etcd. One that names the container replaces that for all containers.
+// policy returns the policy for the etcd container. A policy that names it overrides the wildcard policy.
 func (o *object) policy() (policy containerPolicy) {
 	for _, p := range o.Spec.ResourcePolicy.ContainerPolicies {
 		switch p.ContainerName {
@@ -138,6 +139,7 @@ func (o *object) recommendation(policy containerPolicy) (target, upperBound plan
 	return target, upperBound
 }
 
+// indexes returns the positions of the named resources in plan.Amounts.
 func indexes(names []corev1.ResourceName) (all []int) {
 	for i, name := range resource.Resizable {
 		if slices.Contains(names, name) {

@@ -1,7 +1,7 @@
-// Package egress decides at which addresses a cluster may reach the running etcd that it joins.
+// Package egress is the allowlist for connections to an external etcd during a join.
 //
-// Tenants choose the endpoints, the member list behind them, and where their Services lead. So a name proves nothing: only its IP addresses
-// count. Each has to belong to a Pod in the namespace of the cluster, unless an administrator allows more.
+// Tenants choose the endpoints, the member list behind them, and the targets of their Services. So a host name proves nothing: only its IP
+// addresses count. Each has to belong to a Pod in the namespace of the cluster, unless an administrator allows more.
 package egress
 
 import (
@@ -16,9 +16,9 @@ import (
 )
 
 var (
-	// ErrNotAllowed: a URL leads to an address that the cluster must not use.
+	// ErrNotAllowed means that a URL resolves to an address that the cluster must not use.
 	ErrNotAllowed = errors.New("is not allowed")
-	// ErrNoAddress: the host of a URL has no address at present.
+	// ErrNoAddress means that the host of a URL does not resolve at present.
 	ErrNoAddress = errors.New("has no address in DNS")
 )
 
@@ -52,14 +52,14 @@ type Resolver interface {
 	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// Gate applies the rules.
+// Gate checks URLs against the rules.
 type Gate struct {
 	Rules     []Rule
 	APIReader client.Reader // the cache has only the operator's own Pods
 	Resolver  Resolver
 }
 
-// Place is where a URL leads.
+// Place is the resolved address of a URL.
 type Place struct {
 	// Address is the IP address and port. Connect to exactly that: another lookup may have another result.
 	Address string
@@ -67,10 +67,10 @@ type Place struct {
 	Local bool
 }
 
-// Locator returns where a URL leads, if a cluster may use it. It is safe for concurrent use.
+// Locator resolves a URL, and returns an error if the cluster must not use it. It is safe for concurrent use.
 type Locator func(ctx context.Context, url string) (Place, error)
 
-// For returns the Locator for one observation of a cluster in namespace. It asks Kubernetes each question once.
+// For returns the Locator for one observation of a cluster in namespace. The Locator caches its API reads.
 func (g *Gate) For(namespace string) Locator {
 	s := &survey{Gate: g, namespace: namespace, addresses: map[netip.Addr]bool{}}
 	for _, r := range g.Rules {

@@ -17,13 +17,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/hang"
 )
 
-// maxAddresses is the most addresses about which one survey asks Kubernetes. Tenants choose the member list and its DNS names.
+// maxAddresses limits the addresses that one observation looks up in Kubernetes. Tenants control the member list and its DNS names.
 const maxAddresses = 64
 
-// plainURL leaves no room for anything that etcd or a kubelet would interpret in the flag --initial-cluster.
+// plainURL excludes all characters that etcd or the kubelet would interpret in the flag --initial-cluster.
 var plainURL = regexp.MustCompile(`^https?://(?:([-.\w]+)|\[([0-9A-Fa-f:.]+)\]):(\d{1,5})$`)
 
-// survey locates the URLs of one observation.
+// survey resolves and checks the URLs of one observation.
 type survey struct {
 	*Gate
 	namespace string
@@ -40,7 +40,9 @@ func (s *survey) locate(ctx context.Context, url string) (Place, error) {
 		return Place{}, fmt.Errorf("%q %w: it must be http://HOST:PORT or https://HOST:PORT", url, ErrNotAllowed)
 	}
 	defer hang.Watch(ctx)()
-	addresses, port := s.resolve(ctx, s.namespace, parts[1]+parts[2]), parts[3]
+	host := parts[1] + parts[2] // a name or IPv4 address, or else an IPv6 address
+	port := parts[3]
+	addresses := s.resolve(ctx, s.namespace, host)
 	if len(addresses) == 0 {
 		return Place{}, fmt.Errorf("%s %w", url, ErrNoAddress)
 	}
@@ -51,7 +53,7 @@ func (s *survey) locate(ctx context.Context, url string) (Place, error) {
 	case err != nil:
 		return Place{}, fmt.Errorf("%s cannot be checked: %w", url, err)
 	case !allowed:
-		return Place{}, fmt.Errorf("%[1]s %[2]w, because it is no Pod in namespace %[3]s: use the name of a Pod, or ask an administrator to "+
+		return Place{}, fmt.Errorf("%[1]s %[2]w, because it is not a Pod in namespace %[3]s: use the name of a Pod, or ask an administrator to "+
 			"add %[3]s=NAMESPACE or %[3]s=CIDR to the operator's chart value join.allow", url, ErrNotAllowed, s.namespace)
 	default:
 		return Place{Address: net.JoinHostPort(addresses[0].String(), port), Local: local}, nil
@@ -78,6 +80,7 @@ func (g *Gate) resolve(ctx context.Context, namespace, host string) []netip.Addr
 	return nil
 }
 
+// hasRoomFor counts addresses against maxAddresses, and reports whether they fit.
 func (s *survey) hasRoomFor(addresses []netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +94,7 @@ func (s *survey) hasRoomFor(addresses []netip.Addr) bool {
 	return true
 }
 
-// judge reports whether all addresses are allowed, because a member may use any of them. local is as in Place.
+// judge reports whether all addresses are allowed, because a member may connect to any of them. For local, see Destination.
 func (s *survey) judge(ctx context.Context, addresses []netip.Addr, port string) (allowed, local bool, err error) {
 	open, err := s.withoutPodsOf(ctx, s.namespace, addresses)
 	if err != nil {
@@ -121,7 +124,7 @@ func (s *survey) hasServiceAt(ctx context.Context, address netip.Addr, port stri
 	return slices.ContainsFunc(services.Items, func(service corev1.Service) bool { return isAt(service, address, port) }), err
 }
 
-// withoutPodsOf returns the addresses that no Pod in a namespace has. Only a Pod's first address finds it, but all of them count.
+// withoutPodsOf removes the addresses of Pods in a namespace. The field selector finds a Pod only by its primary IP, but all its IPs count.
 func (s *survey) withoutPodsOf(ctx context.Context, namespace string, addresses []netip.Addr) ([]netip.Addr, error) {
 	open := slices.Clone(addresses)
 	for _, address := range addresses {
@@ -137,13 +140,13 @@ func (s *survey) withoutPodsOf(ctx context.Context, namespace string, addresses 
 	return open, nil
 }
 
-// askOnce returns the survey's first answer to a question.
+// askOnce calls read once for each key, and caches the result.
 func askOnce[T any](s *survey, question string, ask func() (T, error)) (T, error) {
 	first, _ := s.answers.LoadOrStore(question, sync.OnceValues(ask))
 	return first.(func() (T, error))()
 }
 
-// isOfPod ignores Pods in the network of their node, and Pods that have ended: others use their addresses.
+// isOfPod reports whether one of the Pods owns the address. Pods with hostNetwork and terminated Pods do not: others use their IPs.
 func isOfPod(address netip.Addr, pods []corev1.Pod) bool {
 	return slices.ContainsFunc(pods, func(p corev1.Pod) bool {
 		hasEnded := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
@@ -151,7 +154,7 @@ func isOfPod(address netip.Addr, pods []corev1.Pod) bool {
 	})
 }
 
-// isAt reports whether a Service has an address, or has the port on all nodes.
+// isAt reports whether a Service has the address, or has the port as a node port.
 func isAt(service corev1.Service, address netip.Addr, port string) bool {
 	addresses := slices.Concat(service.Spec.ClusterIPs, service.Spec.ExternalIPs)
 	for _, ingress := range service.Status.LoadBalancer.Ingress {

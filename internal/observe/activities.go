@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readDefragRequests finds the members that an EtcdDefrag wants defragmented. A request ends with its EtcdDefrag, so people can cancel it.
-// It bypasses the cache, which would block forever if the operator lacks the permission to read EtcdDefrags.
+// readDefragRequests finds the members that a running EtcdDefrag has selected. Deleting the EtcdDefrag cancels its request. The read
+// bypasses the cache, which would block forever without the RBAC permission for EtcdDefrags.
 func (s *State) readDefragRequests(ctx context.Context, live client.Reader) error {
 	for _, m := range s.Members {
 		request := m.Object.Annotations[v1alpha2.AnnotationDefrag]
@@ -43,7 +43,7 @@ func (s *State) isDefragRequested() bool {
 	return slices.ContainsFunc(s.Members, func(m *Member) bool { return m.defragRequested })
 }
 
-// ReadActivities reads what goes on in a cluster beside its members. An observation includes that only while the planner needs it.
+// ReadActivities reads whether a snapshot of the cluster is running. A normal observation reads that only while the planner needs it.
 func ReadActivities(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster) (plan.Activities, error) {
 	s := &State{Cluster: c}
 	err := s.listSnapshots(ctx, from)

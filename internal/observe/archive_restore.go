@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// addArchive adds a point of an archive to the sources of a recovery. Its name has the host only if another store has the same URI.
+// addArchive adds an archive with a restore target to the recovery sources. The name includes the host only if another store has the same
+// URI.
 func (ro *RecoveryObserver) addArchive(at v1alpha2.SnapshotLocation, until v1alpha2.ArchiveTarget) *RecoverySource {
 	at = task.FolderOf(task.Source(at))
 	name := task.URI(at)
@@ -24,12 +25,12 @@ func (ro *RecoveryObserver) addArchive(at v1alpha2.SnapshotLocation, until v1alp
 	return ro.addSource(name, plan.InArchive, &v1alpha2.MemberRestore{Source: at, Until: &until})
 }
 
-// ArchiveNameWithHost returns the name of an archive whose prefix another store has too.
+// ArchiveNameWithHost returns a name that tells an archive from one with the same URI in another object store.
 func ArchiveNameWithHost(folder v1alpha2.SnapshotLocation) string {
 	return task.URI(folder) + " at " + task.HostOf(folder)
 }
 
-// addArchives adds the end of each archive of the present data. Its revision and time are those that it reaches at least.
+// addArchives adds the latest point of each archive of the current cluster ID. Its revision and time are lower bounds.
 func (ro *RecoveryObserver) addArchives() {
 	id := ro.cluster.Status.ClusterID
 	var known []v1alpha2.SnapshotLocation
@@ -54,7 +55,7 @@ func (ro *RecoveryObserver) addArchives() {
 	}
 }
 
-// addEnd adds the end of an archive. It reaches its newest snapshot at least, which matters until a schedule has reported more.
+// addEnd adds the latest point of an archive: the one that its schedule reports, or its newest base snapshot if that is later.
 func (ro *RecoveryObserver) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
 	source := ro.addArchive(at, v1alpha2.ArchiveTarget{Timeline: ro.cluster.Status.ClusterID})
 	source.ClusterID = ro.cluster.Status.ClusterID
@@ -75,7 +76,7 @@ func (ro *RecoveryObserver) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
 	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
 }
 
-// FetchedPoint returns the point that a Pod has fetched, or nil. pod may be nil.
+// FetchedPoint returns the archive point that the fetch container of pod has restored, or nil. pod may be nil.
 func FetchedPoint(pod *corev1.Pod) *v1alpha2.ArchivePoint {
 	point, _ := FetchedOrigin(pod)
 	return point
@@ -90,7 +91,7 @@ func FetchedOrigin(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v
 	return report.Point, report.Ancestors
 }
 
-// RestoredFrom returns the point from which the members form the cluster, or nil, and its ancestors.
+// RestoredFrom returns the archive point that the members bootstrap from, or nil, and the ancestors of its timeline.
 func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
 	for _, m := range s.Members {
 		point, ancestors = FetchedOrigin(m.Pod)
@@ -101,7 +102,7 @@ func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alph
 	return s.Cluster.Status.RestoredFrom, s.Cluster.Status.Ancestors
 }
 
-// PlainDataNotice names the objects without encryption from which the members form the cluster, if their location has keys.
+// PlainDataNotice returns the fetch container's warning that it restored unencrypted objects although encryption keys are configured.
 func (s *State) PlainDataNotice() string {
 	for _, m := range s.Members {
 		if m.Pod == nil || isRemoved(m.Object) {
@@ -114,7 +115,7 @@ func (s *State) PlainDataNotice() string {
 	return ""
 }
 
-// askFetch returns the state of the container that fetches data in a Pod. It is empty unless that container answers.
+// askFetch returns the state of the fetch container of pod. It is empty if the container does not respond.
 func (o *Observer) askFetch(ctx context.Context, pod *corev1.Pod) task.FetchState {
 	if o.ReadFetch == nil || pod == nil || pod.Status.PodIP == "" || kube.ResultOf(pod, resource.FetchContainer).State != kube.Running {
 		return task.FetchState{}
@@ -123,7 +124,7 @@ func (o *Observer) askFetch(ctx context.Context, pod *corev1.Pod) task.FetchStat
 	return state
 }
 
-// FetchProgress describes a fetch in steps of a tenth, so that a status with this text is seldom written. It may be empty.
+// FetchProgress describes a fetch in steps of 10 %, so that the status is rarely written. It is empty if the size is unknown.
 func FetchProgress(p v1alpha2.SnapshotProgress) string {
 	if p.TotalBytes <= 0 {
 		return ""

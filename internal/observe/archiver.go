@@ -27,7 +27,7 @@ func (s *State) listArchivePods(ctx context.Context, from client.Reader) error {
 	return listError(&list, err)
 }
 
-// buildArchiving reads what the archive controller has noted on the Pods of archivers.
+// buildArchiving reads the annotations that the archive controller has put on the archiver Pods.
 func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 	request := resource.SyncRequest(s.Cluster)
 	for i := range s.archivePods {

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// readEarlierBackups reads the schedules of a new cluster that may wait for its first data. They only improve a message, so a user of the
-// plugin needs no right to them.
+// readEarlierBackups reads the schedules of a new cluster that may wait for its initial data. They only improve a message, so a missing
+// RBAC permission is ignored.
 func (s *State) readEarlierBackups(ctx context.Context, from client.Reader) error {
 	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.UnusedVolumes) > 0
 	if resource.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
@@ -26,6 +26,7 @@ func (s *State) readEarlierBackups(ctx context.Context, from client.Reader) erro
 	return nil
 }
 
+// buildOrigin collects the signs that a previous cluster of this name had data, and the user's choice of initial data.
 func (s *State) buildOrigin() plan.Origin {
 	c := s.Cluster
 	o := plan.Origin{

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// BuildCluster turns the observed state into the input for decisions. It is a pure function.
+// BuildCluster turns the observed state into the planner's input. It does no I/O, and does not change s.
 func BuildCluster(s *State, now time.Time) plan.Cluster {
 	c := plan.Assess(s.buildFacts(now))
 	s.setObjects(&c)

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// buildClients returns whether m takes clients.
+// buildClients returns whether m is excluded from the client Service, and whether it was restarted to disconnect its clients.
 func (s *State) buildClients(m *Member, now time.Time) (c plan.Clients) {
 	if without := m.Object.Spec.WithoutClients; without != nil {
 		service, _ := s.Objects[plan.ClientService].(*corev1.Service)
@@ -26,8 +26,8 @@ func (s *State) buildClients(m *Member, now time.Time) (c plan.Clients) {
 	return c
 }
 
-// clientService leaves out the members without clients, but only while the Pods of all others have the label that keeps them in. A Pod
-// of an earlier release gets it late, or never if a policy refuses that.
+// clientService returns the desired client Service. It excludes members with spec.withoutClients only if all other Pods have the label that
+// the narrower selector needs. A Pod of an earlier release gets that label late, or never if a policy rejects it.
 func (s *State) clientService() *corev1.Service {
 	service := resource.ClientService(s.Cluster)
 	isWithheld := func(m *Member) bool { return m.Object.Spec.WithoutClients != nil && m.Object.Spec.Removal == nil }

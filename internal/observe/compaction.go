@@ -25,13 +25,13 @@ const (
 	defaultCompactionBatch = 1000
 )
 
-// trackerKey has the cluster ID, because a recovery begins another history.
+// trackerKey includes the cluster ID, because a recovery starts a new revision history.
 type trackerKey struct {
 	uid       types.UID
 	clusterID string
 }
 
-// keptTracker is shared by the controllers that observe a cluster. None holds the lock while it waits for a member.
+// keptTracker is shared by the controllers that observe a cluster. The lock is not held during requests to members.
 type keptTracker struct {
 	mu     sync.Mutex
 	latest compaction.Tracker
@@ -44,7 +44,7 @@ func (k *keptTracker) load() compaction.Tracker {
 	return k.latest
 }
 
-// store keeps the result of a round, unless that of a later one has come first.
+// store saves the result of a measurement round, unless a later round has finished first.
 func (k *keptTracker) store(t compaction.Tracker, began time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -67,7 +67,7 @@ func (h *Histories) trackerOf(c *v1alpha2.EtcdCluster) *keptTracker {
 	return kept
 }
 
-// trackCompactions sets s.compactions. A small database with room costs no request.
+// trackCompactions sets s.compactions from the members' metrics. It sends no request for a small database that is far from its quota.
 func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *State) {
 	if !o.measures() || !s.hasCompactionsToTrack() {
 		return

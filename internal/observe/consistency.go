@@ -73,7 +73,7 @@ func (s *State) CompareData(ctx context.Context, observed plan.Cluster) consiste
 			return outcome
 		}
 	}
-	return consistency.Result{Agreement: consistency.Unclear, Message: "the comparison has not ended: " + context.Cause(ctx).Error()}
+	return consistency.Result{Agreement: consistency.Unclear, Message: "the comparison did not finish: " + context.Cause(ctx).Error()}
 }
 
 // compareHashes compares by HashKV. A difference counts only if a second comparison confirms it.
@@ -119,8 +119,8 @@ func readHashes(ctx context.Context, voters []voter) []consistency.Hash {
 	return all
 }
 
-// commonRevision returns a revision that all answering voters have reached, and an entry for each voter, with Missing set
-// if the voter does not answer. If all voters have the same revision, it returns latestRevision.
+// commonRevision returns a revision that all responding voters have reached, and an entry for each voter, with Missing set
+// if the voter does not respond. If all voters have the same revision, it returns latestRevision.
 func commonRevision(ctx context.Context, voters []voter) (int64, []consistency.Hash) {
 	all := make([]consistency.Hash, len(voters))
 	for i, v := range voters {
@@ -155,7 +155,7 @@ func lowestRevision(all []consistency.Hash) int64 {
 	return lowest
 }
 
-// readHash reads the hash of one voter. If the revision was compacted meanwhile, the voter counts as answering, but
+// readHash reads the hash of one voter. If the revision was compacted meanwhile, the voter counts as responding, but
 // its hash cannot be compared.
 func readHash(ctx context.Context, v voter, at int64) consistency.Hash {
 	ctx, cancel := context.WithTimeout(ctx, hashTimeout*time.Duration(1+v.dbSize/bytesPerTimeout))

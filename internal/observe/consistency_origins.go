@@ -13,10 +13,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-// maxSenders limits what the metrics of a member can add to the status.
+// maxSenders limits how many member IDs from the metrics of one member are copied into the status.
 const maxSenders = 16
 
-// raftSnapshots are those that a voter has received since its start.
+// raftSnapshots counts the Raft snapshots that a voter has received since its start. A Raft snapshot copies the sender's database with any
+// corruption, so the two members are no independent witnesses in a data comparison.
 type raftSnapshots struct {
 	voter   uint64 // 0 if its metrics were not read
 	count   int64
@@ -67,7 +68,7 @@ func (s *State) SnapshotsReceived() map[string]int64 {
 	return counts
 }
 
-// WithRaftSnapshots adds the copies that ReadRaftSnapshots has found to a value of status.copiedFrom.
+// WithRaftSnapshots adds the senders that ReadRaftSnapshots has found to a value of status.copiedFrom.
 func (s *State) WithRaftSnapshots(copiedFrom map[string][]string) map[string][]string {
 	return formatOrigins(s.originsOf(copiedFrom))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/consistency"
 )
 
-// BytesInUse returns the data of the largest database, according to the status.
+// BytesInUse returns the largest dbSizeInUse of a member in the status.
 func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
 	for _, m := range c.Status.Members {
 		if m.DBSizeInUse != nil {
@@ -21,7 +21,7 @@ func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
 	return most
 }
 
-// NeedsPages reports whether a voter, which may be an outside member, has too much data for HashKV.
+// NeedsPages reports whether the data must be compared page by page, because a member has too much of it for one HashKV call.
 func (s *State) NeedsPages() bool {
 	for answer := range s.answers {
 		if answer.Status != nil && !plan.MayHashAtOnce(answer.Status.DBSizeInUse).Allowed() {
@@ -41,6 +41,7 @@ func IsComparisonPending(c *v1alpha2.EtcdCluster, now time.Time) bool {
 	return consistency.IsPending(requested, last.Time, now, BytesInUse(c))
 }
 
+// disputedGroups returns the member IDs from the last comparison, grouped by identical data.
 func (s *State) disputedGroups() (groups [][]uint64) {
 	for _, group := range ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{}).Groups {
 		var ids []uint64

@@ -22,7 +22,7 @@ const (
 
 var errUnstable = errors.New("it has returned different data for the same revision")
 
-// Scan is a comparison in pages. It holds no connection, so a later State can continue it.
+// Scan is a data comparison that reads the keyspace page by page. It holds no connection, so a later reconcile can continue it.
 type Scan struct {
 	pages    *consistency.Scan
 	failures int // of the current page
@@ -48,7 +48,7 @@ func (s *State) BeginScan(observed plan.Cluster) *Scan {
 	return &Scan{pages: pages}
 }
 
-// ContinueScan reads pages while hasTime holds and none fails. It returns false if pages are left.
+// ContinueScan compares pages until one fails, or hasTime returns false. It reports whether the scan is complete.
 func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *Scan, hasTime func() bool) (consistency.Result, bool) {
 	voters := listVoters(s, observed)
 	for !scan.pages.Done {
@@ -62,7 +62,7 @@ func (s *State) ContinueScan(ctx context.Context, observed plan.Cluster, scan *S
 	}
 	outcome := consistency.Compare(hashes, s.origins())
 	if !outcome.Differs() && plan.IsCorruptionUnexplained(observed) {
-		return s.compareHashes(ctx, voters), true // the damage may be in the history, and etcd takes no writes anyway
+		return s.compareHashes(ctx, voters), true // older revisions may be corrupt, and the alarm blocks writes anyway
 	}
 	return outcome, true
 }
@@ -82,15 +82,16 @@ func (s *Scan) advance(ctx context.Context, all []voter) bool {
 		return true
 	}
 	page.Revision = 0 // it may be compacted
-	page.Limit = 1    // the answer may have been too large
-	if s.failures++; s.failures == maxRounds {
+	page.Limit = 1    // the response may have been too large
+	s.failures++
+	if s.failures == maxRounds {
 		s.failures = 0
 		s.pages.Drop(failed, err.Error())
 	}
 	return false
 }
 
-// readStablePage reads a page once more if the answers differ.
+// readStablePage reads a page once more if the responses differ.
 func readStablePage(ctx context.Context, voters []voter, page consistency.Page) (map[uint64]consistency.PageHash, uint64, error) {
 	first, failed, err := readPage(ctx, voters, page)
 	if err != nil || len(slices.Compact(slices.Collect(maps.Values(first)))) <= 1 {
@@ -105,7 +106,7 @@ func readStablePage(ctx context.Context, voters []voter, page consistency.Page) 
 	return second, failed, err
 }
 
-// readPage asks one voter after the other, so that a page of large values burdens only one. With an error, it returns that voter's ID.
+// readPage queries the voters one at a time, so that a page of large values loads only one. On an error, it returns that voter's ID.
 func readPage(ctx context.Context, voters []voter, page consistency.Page) (map[uint64]consistency.PageHash, uint64, error) {
 	answers := map[uint64]consistency.PageHash{}
 	for _, v := range voters {

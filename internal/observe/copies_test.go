@@ -78,7 +78,8 @@ func TestRestoredObjectsAreRecognized(t *testing.T) {
 	if len(s.Members) != 1 || s.Members[0].Pod == nil || len(s.Orphans) != 1 {
 		t.Errorf("the cluster has the members %v and the orphans %v", s.Members, s.Orphans)
 	}
-	if service := s.Objects[plan.HeadlessService]; service == nil || resource.IsCurrent(s.Desired(plan.HeadlessService, plan.Cluster{}), service) {
+	service := s.Objects[plan.HeadlessService]
+	if service == nil || resource.IsCurrent(s.Desired(plan.HeadlessService, plan.Cluster{}), service) {
 		t.Error("the Service without an owner is not taken over")
 	}
 	if s.Objects[plan.DisruptionBudget] == nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readCredentials reads the passwords with which the operator logs in as root. They come from the operator's own
-// Secret, because the user's Secret may already hold a newer password. If they cannot be read, the observation goes on:
-// only members that require a login reject the operator then.
+// readCredentials reads the passwords with which the operator authenticates as root. They come from the operator's own
+// Secret, because the user's Secret may already hold a newer password. If they cannot be read, the observation continues:
+// only members with authentication reject the operator then.
 func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *State) {
 	if s.Cluster.Spec.Auth == nil && s.Cluster.Status.Auth == nil && !s.Cluster.Status.AuthEnabled {
 		return
@@ -56,12 +56,13 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 	}
 	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)
 	if hasOtherPurpose(secret.Type) || entry == corev1.TLSPrivateKeyKey {
-		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is no password: use a Secret for root", entry, secret.Name, secret.Type)
+		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is not a password: use a dedicated Secret for root",
+			entry, secret.Name, secret.Type)
 	}
 	return []string{string(secret.Data[entry])}, nil
 }
 
-// hasOtherPurpose reports whether Secrets of a type hold tokens or keys. A join would send them to any endpoint.
+// hasOtherPurpose reports whether Secrets of a type must not be used as a password. A join would send it to any endpoint.
 func hasOtherPurpose(t corev1.SecretType) bool {
 	return slices.Contains([]corev1.SecretType{
 		corev1.SecretTypeServiceAccountToken, corev1.SecretTypeBootstrapToken, corev1.SecretTypeDockercfg, corev1.SecretTypeDockerConfigJson,
@@ -70,7 +71,12 @@ func hasOtherPurpose(t corev1.SecretType) bool {
 }
 
 // RootPassword returns the most likely password of root. It is empty if there is none, or if it could not be read.
-func (s *State) RootPassword() string { return append(s.passwords, "")[0] }
+func (s *State) RootPassword() string {
+	if len(s.passwords) == 0 {
+		return ""
+	}
+	return s.passwords[0]
+}
 
 // LoginError returns why the operator's passwords could not be read, or nil.
 func (s *State) LoginError() error { return s.loginError }
@@ -103,7 +109,7 @@ func (o *Observer) runningVoters(s *State) (all []etcd.Target) {
 		case !m.Object.Status.IsVoter || !isRunning(m.Pod):
 		case summaryOf(s.Cluster, m).Healthy:
 			all = slices.Insert(all, 0, voter)
-		default: // a voter on a dead node would use up the time for the login
+		default: // a voter on a dead node would use up the authentication timeout
 			all = append(all, voter)
 		}
 	}
@@ -126,7 +132,7 @@ func (s *State) authPending() string {
 	return ""
 }
 
-// VoterTargets returns how to connect to the voters, without username and password. Voters that answered a linearizable read come
+// VoterTargets returns how to connect to the voters, without username and password. Voters that served a linearizable read come
 // first, then those that rejected the operator's credentials.
 func (o *Observer) VoterTargets(s *State) (all []etcd.Target) {
 	for _, healthy := range []bool{true, false} {

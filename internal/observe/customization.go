@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// limitCustomization replaces a custom image, flags and variables that members may not get by the recorded ones, in the observed spec.
-// No later step sees them, and all other changes go on.
+// limitCustomization replaces a forbidden custom image, flags and environment variables in the observed spec by the recorded ones. No later
+// step sees the forbidden values, and all other changes still roll out.
 func (s *State) limitCustomization(allowed bool) {
 	s.allowsCustomization = allowed
 	if reason, message := resource.CustomizationObstacle(s.Cluster, s.Cluster.Spec.Customization, allowed); reason != "" {
@@ -17,7 +17,8 @@ func (s *State) limitCustomization(allowed bool) {
 	}
 }
 
-// hasForbiddenCustomization reports whether an EtcdMember asks for what its Pod does not get. A record of its template would permit it.
+// hasForbiddenCustomization reports whether an EtcdMember has a customization that is not allowed. Its template must not be recorded,
+// because a recorded customization counts as allowed.
 func (ro *RolloutObserver) hasForbiddenCustomization() bool {
 	return slices.ContainsFunc(ro.members, func(m *Member) bool {
 		reason, _ := resource.CustomizationObstacle(ro.cluster, m.Object.Spec.Customization, ro.allowsCustomization)

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Earlier operators state some facts only in messages. This file reads those if the status lacks the field. Earlier plugins look for the
-// same words, so the operator keeps writing them.
+// Earlier operator releases report some facts only in messages. This file parses those messages if the status lacks the field. Earlier
+// plugins parse them too, so their wording must not change.
 const (
 	earlierRisks     = "these checks found risks: "
 	earlierNoEffect  = "spec.recovery has no effect: "
@@ -46,7 +46,7 @@ func UnfitCertificate(c *v1alpha2.EtcdCluster) string {
 	return ""
 }
 
-// recoveryObstacle returns what keeps a recovery from going on. message is the operator's answer to the request.
+// recoveryObstacle returns what blocks a recovery. message is the condition message about the request.
 func recoveryObstacle(c *v1alpha2.EtcdCluster, message string) v1alpha2.RecoveryObstacle {
 	switch r := c.Status.Recovery; {
 	case r != nil && r.Obstacle != "":
@@ -59,7 +59,7 @@ func recoveryObstacle(c *v1alpha2.EtcdCluster, message string) v1alpha2.Recovery
 	return v1alpha2.RecoveryUnhindered
 }
 
-// causeOfNoEffect drops the part of a message that RequestNoEffect says already.
+// causeOfNoEffect removes the prefix of a message that only repeats the state RequestNoEffect.
 func causeOfNoEffect(message string) string {
 	if _, cause, ok := strings.Cut(message, earlierNoEffect); ok {
 		return cause

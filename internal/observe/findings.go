@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// setProblem sets what is wrong with m, and whether a user requested its replacement.
+// setProblem sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
 func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
 	p.Findings = new(s.findingsOf(m, p, now))
 	describeAnswer(m, p)
@@ -32,14 +32,15 @@ func meansNo(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "off", "0", "cancel"}, strings.ToLower(strings.TrimSpace(value)))
 }
 
-// describeAnswer sets the problem of a member without a known failure.
+// describeAnswer explains a failed probe. plan uses the explanation only if no failure is known.
 func describeAnswer(m *Member, p *plan.Member) {
 	switch {
 	case p.AccessDenied():
 		p.Findings.ProbeProblem = accessProblem(p)
 	case p.Healthy() || p.ShouldPause || p.RemovalConfirmed():
 	case m.Answer.Status != nil && !p.Answered():
-		p.Findings.ProbeProblem = fmt.Sprintf("answers as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
+		p.Findings.ProbeProblem = fmt.Sprintf(
+			"responds as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
 			m.Answer.Status.MemberID, m.Answer.Status.ClusterID)
 	case !kube.IsReady(m.Pod):
 		p.Findings.PodUnready = true
@@ -56,7 +57,7 @@ func accessProblem(p *plan.Member) string {
 		return errOperatorDistrusted.Error()
 	}
 	if p.Access == plan.LoginUnanswered {
-		return "it does not finish the operator's login: it is busy, or has no quorum"
+		return "authentication timed out: the member is overloaded, or has no quorum"
 	}
 	return "it rejects the operator's credentials"
 }
@@ -66,12 +67,12 @@ func silenceMessage(m *Member) string {
 		return m.Answer.Err.Error()
 	}
 	if m.Answer.Status != nil {
-		return "does not finish a read in time"
+		return "read request timed out"
 	}
-	return "does not answer"
+	return "does not respond"
 }
 
-// isSilent reports whether a member neither answered nor rejected the operator's credentials.
+// isSilent reports whether a member neither responded nor rejected the operator's credentials.
 func isSilent(p *plan.Member) bool { return !p.Answered() && !p.AccessDenied() }
 
 // findingsOf collects the evidence against m.
@@ -85,14 +86,14 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 	switch {
 	case p.RecordedVoter && m.PVC != nil && m.PVC.DeletionTimestamp != nil:
 		all.Volume.Reason = v1alpha2.FailureVolumeTerminating
-		all.Volume.Message = "the PersistentVolumeClaim " + m.PVC.Name + " was deleted, and disappears with the Pod"
+		all.Volume.Message = "PVC " + m.PVC.Name + " is terminating, and will be deleted when the Pod stops"
 	case s.isUnrecordedVoter(m, p):
 		all.Volume.Reason = v1alpha2.FailureDataLost
 		all.Volume.Message = "etcd lists it as a voter that has run, but no volume is known to hold its data"
 	}
 	if m.UnheardByLeader && isRunning(m.Pod) {
 		all.Leader = plan.Finding{
-			Reason: v1alpha2.FailureUnreachable, Message: "it does not answer the operator, and the leader does not hear from it either",
+			Reason: v1alpha2.FailureUnreachable, Message: "neither the operator nor the leader can reach it",
 			Unheard: true, ByNode: resource.NodeLossGracePeriod(s.Cluster),
 			// Count at most the time since etcd started: the member may just have left a node that was down.
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
@@ -112,8 +113,8 @@ func isQuotaFull(f *v1alpha2.MemberFailure) bool {
 	return f != nil && f.Reason == v1alpha2.FailurePodRefused && kube.QuotaExceeded.IsIn(f.Message)
 }
 
-// lacksRoom reports whether a member could start if another one left. A quota for PersistentVolumeClaims does not count, because the volume
-// of that member is kept for a while (set aside).
+// lacksRoom reports whether a member could start if another one left. A PVC quota does not count, because the PVC of a removed member is
+// retained for a while.
 func lacksRoom(f *v1alpha2.MemberFailure) bool {
 	return f.Reason == v1alpha2.FailureUnschedulable || (isQuotaFull(f) && !kube.PVCsCounted.IsIn(f.Message))
 }
@@ -142,7 +143,7 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 	return f
 }
 
-// unheardFor returns for how long neither the operator nor the leader has heard from m, according to the status.
+// unheardFor returns for how long neither the operator nor the leader has reached m, according to the status.
 func (s *State) unheardFor(m *Member, now time.Time) time.Duration {
 	if since := summaryOf(s.Cluster, m).MissedSince; since != nil {
 		return timeSince(since.Time, now)
@@ -244,7 +245,7 @@ func (s *State) isMemberName(name string, pvc *corev1.PersistentVolumeClaim) boo
 	return name == resource.MemberName(s.Cluster.Name, s.Cluster.UID, Ordinal(pvc)) || resource.IsInheritedPVC(pvc)
 }
 
-// setAlarms sets the alarms that any answering member reports, and whether the members' data agrees.
+// setAlarms sets the alarms that any responding member reports, and whether the members' data agrees.
 func (s *State) setAlarms(c *plan.Facts) {
 	c.DataAgrees = s.dataAgrees()
 	for answer := range s.answers {

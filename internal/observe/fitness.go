@@ -22,20 +22,21 @@ import (
 const (
 	// sampleTimeout limits the wait for the metrics of a member.
 	sampleTimeout = readyTimeout
-	// routineRounds is how many clusters are measured in a second without a suspicion. To a busy operator, all reads look slow.
+	// routineRounds limits how many clusters without a suspected fault are measured per second. To an overloaded operator, all reads look
+	// slow.
 	routineRounds = 10
-	// historyLifetime is how long the measurements of a cluster outlast its last reconcile.
+	// historyLifetime is how long the measurements of a cluster are kept after its last reconcile.
 	historyLifetime = 15 * time.Minute
 )
 
-// Histories keeps the recent measurements of all clusters.
+// Histories keeps the recent measurements of all clusters, for the detection of slow and stuck members and for compactions.
 type Histories struct {
 	mu        sync.Mutex
 	byCluster *cache.Expiring
 	routine   *rate.Limiter
 }
 
-// keptHistory is the history of one cluster. Several controllers observe it at once, and one of them measures.
+// keptHistory is the history of one cluster. Several controllers read it concurrently, and only one measures at a time.
 type keptHistory struct {
 	measuring sync.Mutex
 	latest    atomic.Pointer[fitness.History]
@@ -46,7 +47,7 @@ func NewHistories(c clock.Clock) *Histories {
 	return &Histories{byCluster: cache.NewExpiringWithClock(c), routine: rate.NewLimiter(routineRounds, routineRounds)}
 }
 
-// of returns the history of a cluster. After a start of the operator, it goes on from the status.
+// of returns the history of a cluster. After an operator restart, it is initialized from the status.
 func (h *Histories) of(c *v1alpha2.EtcdCluster) *keptHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -119,7 +120,7 @@ func (o *Observer) addSamples(ctx context.Context, history fitness.History, vote
 	wg.Wait()
 }
 
-// probeVoters returns the voters, and how each has answered.
+// probeVoters returns the voters, and how each has responded.
 func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.Probe) {
 	for _, m := range s.Members {
 		if m.Entry == nil || m.Entry.Learner {
@@ -142,7 +143,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 	return voters, probes
 }
 
-// FitnessSettings returns the settings by which the figures of m are judged.
+// FitnessSettings returns the settings that determine the thresholds for the metrics of m.
 func (m *Member) FitnessSettings() fitness.Settings {
 	heartbeat, _ := resource.Timers(m.Object.Spec.Options)
 	return fitness.Settings{
@@ -150,7 +151,7 @@ func (m *Member) FitnessSettings() fitness.Settings {
 	}
 }
 
-// leadsElsewhere reports whether another etcd has answered in place of the member. Its metrics would be that one's too.
+// leadsElsewhere reports whether another etcd responded at the member's address. The metrics would come from that etcd too.
 func (a ProbeResult) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) }
 
 // recordedHistory returns the verdicts that the status has.
@@ -162,7 +163,7 @@ func recordedHistory(c *v1alpha2.EtcdCluster) fitness.History {
 	return fitness.Resume(verdicts)
 }
 
-// RecordedVerdict returns the verdict on a member, as far as the status has it.
+// RecordedVerdict returns whether the status reports a member as slow or stuck, and its latencies.
 func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
 	v := fitness.Verdict{Slow: fitness.Cause(m.Slow)}
 	if m.NotServing != nil {
@@ -179,7 +180,7 @@ func RecordedVerdict(m v1alpha2.MemberSummary) fitness.Verdict {
 	return v
 }
 
-// setFitness sets the verdict on m, and for how long the status has had it as stuck.
+// setFitness sets whether m is slow or stuck, and for how long the status has reported it as stuck.
 func (s *State) setFitness(m *Member, p *plan.Member, now time.Time) {
 	p.Verdict = s.fitness.Of(p.Name)
 	if recorded := summaryOf(s.Cluster, m).NotServing; recorded != nil && p.Stuck != "" {

@@ -110,7 +110,7 @@ func TestJoinSaysThatAnEndpointIsNoEtcd(t *testing.T) {
 	defer web.Close()
 	j := newImpostorJoin(t, nil)
 	j.Dialer = etcd.Adapter{Connect: func(context.Context, string) (net.Conn, error) { return net.Dial("tcp", web.Listener.Addr().String()) }}
-	if _, seen := j.look(t.Context(), t); !strings.Contains(seen.Join.Contact.Message, "is not that of etcd") {
+	if _, seen := j.look(t.Context(), t); !strings.Contains(seen.Join.Contact.Message, "is not etcd's client port") {
 		t.Errorf("%+v", seen.Join.Contact)
 	}
 }
@@ -201,7 +201,7 @@ func TestJoinSendsNoTokenOrKeyAsAPassword(t *testing.T) {
 		secret.Data, j.others = map[string][]byte{tc.key: []byte("made up")}, []client.Object{secret}
 		j.cluster.Spec.Auth = &v1alpha2.AuthSpec{RootCredentialsSecretRef: &corev1.LocalObjectReference{Name: "some"}, RootPasswordKey: tc.key}
 		_, seen := j.look(t.Context(), t)
-		if sent.Load() != tc.sent || !tc.sent && !strings.Contains(seen.Join.Contact.Message, "is no password") {
+		if sent.Load() != tc.sent || !tc.sent && !strings.Contains(seen.Join.Contact.Message, "is not a password") {
 			t.Errorf("%s of %s: sent %t, %+v", tc.key, tc.kind, sent.Load(), seen.Join.Contact)
 		}
 	}

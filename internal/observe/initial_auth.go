@@ -5,8 +5,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// InitialAuth returns how root logs in from the first start of a new cluster on. It is empty if the cluster starts without
-// authentication, or is not new. The first member decides for all: members that start with different data would never agree.
+// InitialAuth returns how root authenticates in a new cluster from its first start. It is empty if the cluster starts without
+// authentication, or is not new. All members follow the first one: members that bootstrap with different data would never agree.
 func (s *State) InitialAuth() v1alpha2.RootLogin {
 	switch {
 	case !resource.IsFormingFirst(s.Cluster):
@@ -17,7 +17,7 @@ func (s *State) InitialAuth() v1alpha2.RootLogin {
 	return resource.RootLoginOf(s.Cluster)
 }
 
-// isRootUnprepared reports whether the first member needs authentication, and the operator has not recorded its access yet.
+// isRootUnprepared reports whether the first member needs authentication, and the operator has not recorded root's credentials yet.
 func (s *State) isRootUnprepared() bool {
 	login := s.InitialAuth()
 	record := s.Cluster.Status.Auth

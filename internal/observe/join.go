@@ -51,7 +51,7 @@ func joinRecord(cluster *v1alpha2.EtcdCluster) v1alpha2.JoinStatus {
 	return ptr.Deref(cluster.Status.Join, v1alpha2.JoinStatus{})
 }
 
-// recordOf returns what the status says about an outside member. It is empty for a new one.
+// recordOf returns what the status says about an external member. It is empty for a new one.
 func recordOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) v1alpha2.OutsideMember {
 	for _, m := range joinRecord(cluster).Members {
 		if m.PeerURL == peerURLOf(e) {
@@ -92,7 +92,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	}
 }
 
-// buildOutside returns the outside members in etcd's member list, or the recorded ones while that cannot be read.
+// buildOutside returns the external members in etcd's member list, or the recorded ones while that cannot be read.
 func (jo *JoinObserver) buildOutside() (all []plan.Member) {
 	members := jo.external
 	if jo.memberList == nil {
@@ -134,23 +134,24 @@ func (jo *JoinObserver) buildOutsideMember(m outsideMember) plan.Member {
 	return p
 }
 
+// problemOf returns why an external member is not healthy.
 func (jo *JoinObserver) problemOf(e *etcd.Member) string {
 	for _, endpoint := range clientURLsOf(jo.cluster, e) {
 		switch c := jo.contactAt(endpoint); {
 		case c == nil || c.Healthy:
 		case errors.Is(c.Err, egress.ErrNotAllowed) && jo.cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
-			return endpoint + " no longer leads to an allowed address, as is usual after a stop"
+			return endpoint + " no longer resolves to an allowed address, which is normal for a stopped member"
 		default:
 			return jo.problemAt(c).Message
 		}
 	}
-	return "does not answer"
+	return "does not respond"
 }
 
 // handshakeError finds the cause of a failed handshake. The rest of such an error has ports and times that change with each attempt.
 var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 
-// problemAt says why a client URL gave no healthy answer. The verdict holds if a person has to act.
+// problemAt returns why the probe of a client URL failed. Holds is true if the user has to act.
 func (jo *JoinObserver) problemAt(c *contact) plan.Condition {
 	rejected := func(message string) plan.Condition {
 		return plan.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
@@ -162,17 +163,17 @@ func (jo *JoinObserver) problemAt(c *contact) plan.Condition {
 	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadResponse):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
-		return rejected("set spec.tls.client, with the CA of the outside members")
+		return rejected("set spec.tls.client, with the CA of the external members")
 	case c.Client == nil:
 		return plan.Condition{Message: c.Err.Error()}
 	case c.access() == plan.LoginRejected && jo.loginError != nil:
 		return rejected(jo.loginError.Error())
 	case c.access() == plan.LoginRejected:
-		return rejected("it rejects the operator: name a Secret with root's present password in spec.auth.rootCredentialsSecretRef")
+		return rejected("it rejects the operator: name a Secret with root's current password in spec.auth.rootCredentialsSecretRef")
 	case handshakeError.MatchString(c.Err.Error()):
-		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the outside members")
+		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the external members")
 	}
-	return plan.Condition{Message: c.url + " does not answer a read" + causeOf(c.Err)}
+	return plan.Condition{Message: c.url + " does not respond to a read" + causeOf(c.Err)}
 }
 
 // causeOf names the usual causes of a failed connection, without the parts that change with each attempt.
@@ -181,12 +182,12 @@ func causeOf(err error) string {
 	case strings.Contains(text, "connection refused"):
 		return ": nothing listens at this port"
 	case strings.Contains(text, "server preface"):
-		return ": this port is not that of etcd, or needs the other of http:// and https://"
+		return ": this is not etcd's client port, or the scheme (http or https) is wrong"
 	}
 	return ""
 }
 
-// OutsideStatus returns the outside members for the status. Removed ones stay, because they may add themselves again.
+// OutsideStatus returns the external members for the status. Removed ones stay, because they may add themselves again.
 func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
 	all := slices.Clone(joinRecord(jo.cluster).Members)
 	for _, m := range jo.external {
@@ -219,7 +220,7 @@ func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
 	return all
 }
 
-// CommonRevision returns a revision that all healthy voters of both sides have reached, or 0 if none answers.
+// CommonRevision returns a revision that all healthy voters, own and external, have reached. It is 0 if none responds.
 func (s *State) CommonRevision() (lowest int64) {
 	for a := range s.answers {
 		if a.Healthy && !a.Status.Learner && (lowest == 0 || a.Status.Revision < lowest) {
@@ -230,7 +231,7 @@ func (s *State) CommonRevision() (lowest int64) {
 }
 
 // peerName returns the name of an entry for --initial-cluster. etcd matches the entries by their URLs, but needs distinct names. Those
-// of outside members may be empty, equal, or any text.
+// of external members may be empty, equal, or any text.
 func peerName(cluster *v1alpha2.EtcdCluster, list *etcd.MemberList, e etcd.Member) string {
 	isShared := slices.ContainsFunc(list.Members, func(o etcd.Member) bool { return o.Name == e.Name && o.ID != e.ID })
 	if resource.IsJoining(cluster) && (e.Name == "" || isShared || strings.ContainsAny(e.Name, ",=$")) {
@@ -244,7 +245,7 @@ func usesDeclaredPassword(c *v1alpha2.EtcdCluster) bool {
 	return resource.IsJoining(c) || (c.Status.Join != nil && (c.Status.Auth == nil || !c.Status.Auth.Adopted))
 }
 
-// MovedServices returns the old Services that etcd-migrate has led to the members of c. The namespace may be empty, for all of them.
+// MovedServices returns the old Services that etcd-migrate has pointed at the members of c. An empty namespace means all namespaces.
 func MovedServices(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, namespace string) ([]corev1.Service, error) {
 	isStopping := c.Spec.Join != nil && c.Spec.Join.Stage == v1alpha2.JoinOwn
 	if !isStopping && !resource.HasJoined(c) {

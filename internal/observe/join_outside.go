@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// The member list comes from others, so all work that follows from it has a limit.
+// The member list of an external etcd is untrusted input, so the work that it causes is limited.
 const (
 	maxOutside  = 32 // client URLs, members and peer URLs that one observation checks
 	maxRecorded = 64 // members in the status, with those that were removed
@@ -24,18 +24,18 @@ const (
 
 var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
 
-// joinState is what one observation has read about the outside members.
+// joinState is what one observation has read about the external members.
 type joinState struct {
 	queried  bool
 	locate   egress.Locator
 	contacts []*contact
 	external []outsideMember // in etcd's member list
-	barred   string
-	mismatch string
-	isCutOff bool
+	barred   string          // why the egress rules or the limits forbid the join
+	mismatch string          // how TLS or authentication in the spec conflicts with the external etcd
+	isCutOff bool            // see isLearnerCutOff
 }
 
-// contact is the answer at a client URL. That may be a Service, so only the answer shows which member it is.
+// contact is the result of probing a client URL. The URL may be a Service, so only the response identifies the member.
 type contact struct {
 	ProbeResult
 	url  string
@@ -45,8 +45,8 @@ type contact struct {
 type outsideMember struct {
 	entry   *etcd.Member
 	located bool // the cluster may use its peer URLs
-	remote  bool // none of them leads into the cluster's namespace
-	unheard bool // by the leader
+	remote  bool // none of its peer URLs points into the cluster's namespace
+	unheard bool // the leader receives no Raft messages from it
 }
 
 // queryOutside queries the known client URLs of the running cluster that the members join.
@@ -57,7 +57,7 @@ func (o *Observer) queryOutside(ctx context.Context, jo *JoinObserver) {
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)
 	for _, m := range joinRecord(jo.cluster).Members {
-		if m.Role == v1alpha2.MemberRoleUnlisted { // it would use up the time for an answer
+		if m.Role == v1alpha2.MemberRoleUnlisted { // a removed member would only time out
 			urls = slices.DeleteFunc(urls, func(u string) bool { return u == m.ClientURL })
 		}
 	}
@@ -69,8 +69,8 @@ func (o *Observer) queryOutside(ctx context.Context, jo *JoinObserver) {
 	o.queryURLs(ctx, jo, urls)
 }
 
-// queryURLs queries those URLs in parallel that this observation has not tried. It uses only the schemes of the endpoints, because an
-// endpoint without TLS is the consent to send the password unencrypted.
+// queryURLs probes, in parallel, the URLs that this observation has not tried. It skips a scheme that spec.join.endpoints does not use:
+// only an http endpoint permits sending the password unencrypted.
 func (o *Observer) queryURLs(ctx context.Context, jo *JoinObserver, urls []string) {
 	var wg conc.WaitGroup
 	for _, u := range urls {
@@ -145,8 +145,8 @@ func (jo *JoinObserver) outsideTarget(ctx context.Context, endpoint string) (t e
 	return t, nil
 }
 
-// isTwin recognizes outside members that have formed a cluster again with their first flags. Its cluster ID and member IDs are the same.
-// But it lists none of the operator's members, and its revisions begin again.
+// isTwin detects external members that have bootstrapped a new cluster from their original flags. That cluster has the same cluster ID and
+// member IDs. But it lists none of the operator's members, and its revisions start over.
 func (jo *JoinObserver) isTwin(c *contact) bool {
 	for _, m := range jo.members {
 		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
@@ -159,7 +159,7 @@ func (jo *JoinObserver) isTwin(c *contact) bool {
 
 func peerURLOf(e *etcd.Member) string { return strings.Join(e.PeerURLs, ",") }
 
-// matchOutside finds the outside members in etcd's member list, and completes what is known about them.
+// matchOutside finds the external members in etcd's member list, probes the remaining ones, and checks their peer URLs.
 func (o *Observer) matchOutside(ctx context.Context, s *State) {
 	if !resource.IsJoining(s.Cluster) {
 		return
@@ -187,7 +187,7 @@ func (o *Observer) matchOutside(ctx context.Context, s *State) {
 	s.Join().checkAuth(ctx, s.VoterClient())
 }
 
-// isLearnerCutOff reports whether the only member has data, and is not known to hear from another member of etcd.
+// isLearnerCutOff reports whether the operator's only member has data, and is not known to be connected to any peer.
 func (o *Observer) isLearnerCutOff(ctx context.Context, jo *JoinObserver) bool {
 	if o.Peers == nil || len(jo.members) != 1 || jo.members[0].Object.Status.Incarnation == nil {
 		return false
@@ -201,21 +201,22 @@ func (o *Observer) isLearnerCutOff(ctx context.Context, jo *JoinObserver) bool {
 	return err != nil || len(heard) == 0
 }
 
-// isOutside reports whether others run a member. In the stages Vote and Own, only recorded ones count: the operator must not remove a
-// member that people did not know of when they went on.
+// isOutside reports whether e is an external member. In the stages Vote and Own, only recorded ones count: the operator must not remove a
+// member that the user did not know of when they advanced the stage.
 func (s *State) isOutside(e *etcd.Member) bool {
 	if s.memberWithPeerURL(peerURLOf(e)) != "" || slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Entry == e }) {
 		return false
 	}
 	stage := s.Cluster.Spec.Join.Stage
-	return recordOf(s.Cluster, e).PeerURL != "" || s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
+	acceptsNew := s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
+	return acceptsNew || recordOf(s.Cluster, e).PeerURL != ""
 }
 
 func clientURLsOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) []string {
 	return append([]string{recordOf(cluster, e).ClientURL}, e.ClientURLs...)
 }
 
-// findStopped asks the leader which outside members it hears. It also asks while all answer, because the result needs an earlier sample.
+// findStopped reads which external members the leader is connected to. It also runs while all respond, because it needs a previous sample.
 func (o *Observer) findStopped(ctx context.Context, jo *JoinObserver, leader *Member) {
 	if o.Peers == nil || leader == nil {
 		return
@@ -228,7 +229,7 @@ func (o *Observer) findStopped(ctx context.Context, jo *JoinObserver, leader *Me
 	}
 }
 
-// checkAuth finds, before the first change, a spec that would lock the clients out at the end of the join.
+// checkAuth detects, before the join begins, a spec that would enable authentication and so lock out the existing clients.
 func (jo *JoinObserver) checkAuth(ctx context.Context, voter etcd.Client) {
 	if jo.cluster.Status.ClusterID != "" || resource.RootLoginOf(jo.cluster) == "" {
 		return
@@ -251,7 +252,7 @@ func (j *joinState) contactAt(endpoint string) *contact {
 	return j.findContact(func(c *contact) bool { return c.url == endpoint })
 }
 
-// contactOf returns the healthy answer of a member, or nil.
+// contactOf returns a successful probe of the member with this ID, or nil.
 func (j *joinState) contactOf(id uint64) *contact {
 	return j.findContact(func(c *contact) bool { return c.Healthy && c.Status.MemberID == id })
 }

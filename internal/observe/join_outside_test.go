@@ -42,7 +42,7 @@ func TestJoinNeedsTheSameKindOfPeerCertificates(t *testing.T) {
 	}{
 		"one CA":             {shared, false, ""},
 		"both self-signed":   {nil, true, ""},
-		"two CAs":            {foreign, false, "use the CA of the outside members"},
+		"two CAs":            {foreign, false, "use the CA of the external members"},
 		"theirs self-signed": {nil, false, "with join.peerAutoTLS"},
 		"ours self-signed":   {shared, true, "instead of join.peerAutoTLS"},
 	} {

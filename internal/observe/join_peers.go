@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// peerURL is a peer URL of an outside member, and where it leads.
+// peerURL is a peer URL of an external member, with its resolved address.
 type peerURL struct {
 	egress.Place
 	url    string
@@ -27,7 +27,8 @@ type peerURL struct {
 	err    error
 }
 
-// checkPeers checks the peer URLs to which a new member would connect. That of a recorded member may have no address while it is stopped.
+// checkPeers applies the egress rules to the peer URLs that a new member would connect to. A recorded member may have no DNS record while
+// it is stopped.
 func (o *Observer) checkPeers(ctx context.Context, jo *JoinObserver) {
 	var peers []*peerURL
 	for i := range jo.external {
@@ -108,9 +109,9 @@ func (o *Observer) firstMismatch(ctx context.Context, c *v1alpha2.EtcdCluster, p
 			switch shown, err := o.Certificates.Certificate(ctx, etcd.Target{Endpoint: p.url, Address: p.Address, TLS: config}); {
 			case shown == nil:
 			case c.Spec.Join.PeerAutoTLS && !bytes.Equal(shown.RawIssuer, shown.RawSubject):
-				found[i] = p.url + " has a certificate of a CA: create the EtcdCluster with that CA in tls.peer, instead of join.peerAutoTLS"
+				found[i] = p.url + " has a CA-signed certificate: create the EtcdCluster with that CA in tls.peer, instead of join.peerAutoTLS"
 			case unread == nil && (errors.As(err, &x509.UnknownAuthorityError{}) || errors.As(err, &x509.HostnameError{})):
-				found[i] = "the CA of tls.peer has not issued a certificate for " + p.url + ": use the CA of the outside members or, " +
+				found[i] = "the CA of tls.peer has not issued a certificate for " + p.url + ": use the CA of the external members or, " +
 					"if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
 			}
 		})

@@ -47,7 +47,7 @@ func (s *State) isUnstarted() bool {
 	})
 }
 
-// takeOverConflict returns the problem that a person has to repair before the cluster can be taken over, or an empty string.
+// takeOverConflict returns the problem that the user has to fix before the legacy adoption, or an empty string.
 func (s *State) takeOverConflict() string {
 	for _, m := range s.Members {
 		if resource.IsInherited(m.Object) && !resource.HasDesiredTLS(s.Cluster, m.Object) {
@@ -55,12 +55,12 @@ func (s *State) takeOverConflict() string {
 				"repeat the change after the take-over"
 		}
 		if errors.Is(m.Answer.Err, errForeignEtcd) {
-			return fmt.Sprintf("%s does not answer with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Answer.Err)
+			return fmt.Sprintf("%s does not respond with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Answer.Err)
 		}
 	}
 	for _, unknown := range s.unknownMembers() {
 		// If somebody has deleted the EtcdMember of a voter, the operator deals with that afterwards, as in any other cluster. But an entry
-		// with the name of an existing EtcdMember, but with another peer URL, has no safe explanation, so a person has to check it.
+		// with the name of an existing EtcdMember, but with another peer URL, has no safe explanation, so the user has to check it.
 		if !unknown.Learner && (unknown.Member == "" || s.Find(unknown.Member) != nil) {
 			return fmt.Sprintf("etcd lists the voter %x (%s), which has no EtcdMember", unknown.ID, unknown.PeerURL)
 		}

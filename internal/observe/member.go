@@ -131,14 +131,14 @@ func (s *State) setMembership(m *Member, p *plan.Member) {
 	}
 }
 
-// setHealth evaluates the answer of m. Only an answer from the recorded cluster and member counts.
+// setHealth evaluates the response of m. Only a response from the recorded cluster and member counts.
 func (s *State) setHealth(m *Member, p *plan.Member) {
 	st := m.Answer.Status
 	if st == nil || !s.isExpectedMember(m, p) {
 		return
 	}
 	switch {
-	// A new voter that still takes itself for a learner has answered from its own data only, and cannot lead yet.
+	// A new voter that still takes itself for a learner has responded from its own data only, and cannot lead yet.
 	case !m.Answer.Healthy, p.Role == plan.Voter && st.Learner:
 		p.Health = plan.Answers
 	case s.leaderID() == st.MemberID:
@@ -154,8 +154,8 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 	}
 }
 
-// isExpectedMember reports whether the answer of m comes from the recorded cluster, member ID and volume. Until ID and volume are recorded
-// (status.incarnation), a new member must run on the volume for which its first start was permitted (status.grant).
+// isExpectedMember reports whether the response of m comes from the recorded cluster, member ID and volume. Until ID and volume are
+// recorded (status.incarnation), a new member must run on the volume for which its first start was permitted (status.grant).
 func (s *State) isExpectedMember(m *Member, p *plan.Member) bool {
 	st := m.Answer.Status
 	if id := ParseID(s.Cluster.Status.ClusterID); id != 0 && st.ClusterID != id {

@@ -12,8 +12,8 @@ func isLeaving(m *Member) bool {
 	return m.Object.Spec.Removal != nil && !isRemoved(m.Object) && isRunning(m.Pod)
 }
 
-// listedLeavers returns the leaving members, except those that etcd has certainly removed. Such a member hears from no leader, and would
-// hold back a read until the time limit. The other members must have been queried.
+// listedLeavers returns the leaving members, except those that etcd has certainly removed. A removed member has no leader, so a read from
+// it would block until the timeout. The other members must have been probed first.
 func (s *State) listedLeavers(ctx context.Context) []*Member {
 	leavers := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return !isLeaving(m) })
 	voter := s.VoterClient()
@@ -36,7 +36,7 @@ func (s *State) listedLeavers(ctx context.Context) []*Member {
 	})
 }
 
-// isQuorumPaused reports whether a pause has stopped so many voters that the others cannot answer a read.
+// isQuorumPaused reports whether a pause has stopped so many voters that the others cannot serve a read.
 func (s *State) isQuorumPaused() bool {
 	voters := 0
 	stopped := 0

@@ -65,13 +65,13 @@ func (s *State) list(ctx context.Context, from client.Reader, into client.Object
 		client.MatchingLabels{v1alpha2.LabelCluster: s.Cluster.Name}))
 }
 
-// listWithHelpers is like list, and adds the objects that the operator creates beside the members of any cluster.
+// listWithHelpers is like list, but also returns helper Pods and their PVCs, which may belong to any cluster in the namespace.
 func (s *State) listWithHelpers(ctx context.Context, from client.Reader, into client.ObjectList, more ...client.ListOption) error {
 	ours := client.MatchingLabelsSelector{Selector: resource.PodSelector(s.Cluster)}
 	return listError(into, from.List(ctx, into, append(more, client.InNamespace(s.Cluster.Namespace), ours)...))
 }
 
-// ofCluster returns those of all objects that have the cluster's UID in their labels. A clone has it too, but no controller.
+// ofCluster keeps the objects that have the cluster's UID label and an owner. A clone has the label too, but no owner.
 func ofCluster[T client.Object](c *v1alpha2.EtcdCluster, all []T) []T {
 	return slices.DeleteFunc(all, func(o T) bool {
 		return o.GetLabels()[v1alpha2.LabelClusterUID] != string(c.UID) || len(o.GetOwnerReferences()) == 0
@@ -123,7 +123,8 @@ func (s *State) restoreLastOrdinal(now time.Time) {
 	}
 }
 
-// Ordinal returns the number of the member that o belongs to, or 0 if o has no valid label. A huge one would use up the numbers.
+// Ordinal returns the ordinal of the member that o belongs to, or 0 without a valid label. A huge value is invalid: it would exhaust the
+// range.
 func Ordinal(o client.Object) int64 {
 	n, err := strconv.ParseInt(o.GetLabels()[v1alpha2.LabelOrdinal], 10, 40)
 	if err != nil || n < 0 {
@@ -152,7 +153,7 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 
 func (s *State) readPods(ctx context.Context, from client.Reader) error {
 	var list corev1.PodList
-	if err := s.listWithHelpers(ctx, from, &list, client.UnsafeDisableDeepCopy); err != nil { // copies would be a sixth of a reconcile
+	if err := s.listWithHelpers(ctx, from, &list, client.UnsafeDisableDeepCopy); err != nil { // saves a sixth of the reconcile time
 		return err
 	}
 	for i := range list.Items {
@@ -165,9 +166,12 @@ func (s *State) readPods(ctx context.Context, from client.Reader) error {
 			s.recovery.recoveryPods = append(s.recovery.recoveryPods, p)
 			continue
 		}
-		if isCheck := resource.IsStartupCheck(p); (isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name)) || !s.isOurs("Pod", p) {
+		isCheck := resource.IsStartupCheck(p)
+		isOtherCheck := isCheck && p.Name != resource.StartupCheckName(s.Cluster.Name)
+		if isOtherCheck || !s.isOurs("Pod", p) {
 			continue
-		} else if isCheck {
+		}
+		if isCheck {
 			s.StartupCheck = p
 			continue
 		}

@@ -18,14 +18,14 @@ import (
 
 // Observer reads the state of clusters.
 type Observer struct {
-	// Cached may be out of date; Live must not be. Without a cache both are the same.
+	// Cached may be stale; APIReader must not be. Without a cache both are the same.
 	Cached, APIReader client.Reader
 	Dialer            etcd.Dialer
 	// Global reads Nodes, and the clusters of all namespaces. It is nil if the operator may not do that.
 	Global client.Reader
-	// Recent keeps answers about kinds that Cached does not have. If it is nil, each observation asks again.
+	// Recent caches reads of kinds that the operator does not watch. If it is nil, each observation reads them again.
 	Recent *cache.Expiring
-	// Peers reads from which peers a member receives raft messages. It is nil if the members' metrics cannot be read.
+	// Peers reads from which peers a member receives Raft messages. It is nil if the members' metrics cannot be read.
 	Peers etcd.PeerReader
 	// Histories keeps what was measured through Peers. If it is nil, the verdicts on slow and stuck members come from the status.
 	Histories *Histories
@@ -34,11 +34,11 @@ type Observer struct {
 	// ClientURL returns the URL where a member is reached.
 	ClientURL func(*v1alpha2.EtcdMember) string
 	Now       func() time.Time
-	// Timeout limits how long a member may take to answer. Zero selects the operator's own limits, which are short because
+	// Timeout limits how long a member may take to respond. Zero selects the operator's own limits, which are short because
 	// it runs close to the members.
 	Timeout time.Duration
-	// Locator says where a cluster in a namespace may reach the etcd that it joins, and Certificates reads what such a peer
-	// presents. Without Locator, the health of outside members comes from the status.
+	// Locator applies the egress rules of a namespace to the URLs of an external etcd. Certificates reads the certificates of its peers.
+	// Without Locator, the health of external members comes from the status.
 	Locator      func(namespace string) egress.Locator
 	Certificates etcd.CertificateReader
 	// AllowCustomization lets clusters have custom images, flags and variables.

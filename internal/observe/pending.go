@@ -9,7 +9,8 @@ import (
 )
 
 // setPending sets whether the Pod of m only waits for Kubernetes. The Pod shows that without delay. The condition PodPending adds what the
-// member controller has read in Events. A sandbox that fails is no mere wait, because settings such as a tiny memory limit can cause that.
+// member controller has read in Events. A failed sandbox does not count as waiting, because settings such as a tiny memory limit can cause
+// that.
 func setPending(m *Member, p *plan.Member) {
 	p.Pending = kube.IsBeingPrepared(m.Pod)
 	c := meta.FindStatusCondition(m.Object.Status.Conditions, v1alpha2.ConditionPodPending)

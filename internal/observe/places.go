@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readPlaces reads the nodes and zones ("places") of the members. To move a member means to replace it with one on another node. If a
-// member may have to move, readPlaces also reads which nodes could take it. If the operator cannot read that, no member moves.
+// readPlaces reads the nodes and zones of the members. If a member may have to move, that is, be replaced by one on another node, it also
+// reads the eligible nodes. Without permission to read Nodes, no member moves.
 func (o *Observer) readPlaces(ctx context.Context, s *State) {
 	if o.Global == nil || s.Cluster.Status.ClusterID == "" {
 		return

@@ -18,14 +18,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// How long a member may take to answer. A member that is still starting accepts connections before it can answer, and
+// How long a member may take to respond. A member that is still starting accepts connections before it can respond, and
 // must not delay the others.
 const (
 	readyTimeout    = 2 * time.Second
 	startingTimeout = 400 * time.Millisecond
-	// Under load, each read waits for several syncs of the leader. If these take 300 ms, that is about two seconds.
+	// patientTimeout applies beside a slow member. Under load, a read waits for several fsyncs of the leader: at 300 ms each, about two
+	// seconds.
 	patientTimeout = 6 * time.Second
-	// A member without a leader holds a read back. That outlasts an election, but after a loss of quorum it delays each step of a recovery.
+	// leaderlessTimeout applies if no leader is expected. A read blocks until there is one, which would delay each step of a recovery.
 	leaderlessTimeout = 50 * time.Millisecond
 )
 
@@ -48,7 +49,8 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 			o.queryLockedLearners(ctx, s)
 		}
 	}
-	if s.separateSpares(); s.MemberList != nil {
+	s.separateSpares()
+	if s.MemberList != nil {
 		o.queryLeader(ctx, s)
 		o.queryVersions(ctx, s, voter)
 	} else {
@@ -56,8 +58,8 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	}
 }
 
-// querySurvivors reads the status of members in memory that cannot check the operator's password without a quorum. A recovery has to know
-// which of them has the newest data. The operator's certificate is enough for that, as it is for the successor.
+// querySurvivors reads the status of in-memory members after quorum loss, because a recovery needs the one with the newest data. etcd
+// cannot check a password without a quorum, so the request uses only the operator's client certificate.
 func (o *Observer) querySurvivors(ctx context.Context, s *State) {
 	var wg conc.WaitGroup
 	for _, m := range s.membersAndSpares() {
@@ -101,11 +103,11 @@ func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
 	wg.Wait()
 }
 
-// errForeignEtcd means that another etcd answers at the address of a member.
-var errForeignEtcd = errors.New("another etcd answers at its address")
+// errForeignEtcd means that another etcd responds at the address of a member.
+var errForeignEtcd = errors.New("another etcd responds at its address")
 
-// dropForeignAnswer discards an answer from another cluster. While no cluster ID is recorded, the member ID has to match
-// instead. A DNS name may still lead to the previous address of a Pod, and an etcd without TLS answers every client.
+// dropForeignAnswer discards a response from another cluster. While no cluster ID is recorded, the member ID has to match
+// instead. A DNS name may still resolve to the previous address of a Pod, and an etcd without TLS serves every client.
 func (s *State) dropForeignAnswer(m *Member, a ProbeResult) ProbeResult {
 	st := a.Status
 	if st == nil || (s.isThisCluster(st.ClusterID) && (s.Cluster.Status.ClusterID != "" || st.MemberID == expectedID(m))) {
@@ -119,7 +121,7 @@ func (s *State) isThisCluster(id uint64) bool {
 	return s.Cluster.Status.ClusterID == "" || id == ParseID(s.Cluster.Status.ClusterID)
 }
 
-// expectedID returns the ID that a member should answer with: the recorded one, the one on its volume or, for an
+// expectedID returns the ID that a member should respond with: the recorded one, the one on its volume or, for an
 // initial member, the one that etcd derives from its peer URL and the cluster token. It returns 0 if none is known.
 func expectedID(m *Member) uint64 {
 	id := recordedID(m.Object)
@@ -137,8 +139,8 @@ func expectedID(m *Member) uint64 {
 	return 0
 }
 
-// queryLeader reads whether the leader receives raft messages from the voters that did not answer the operator, and sets HeardByLeader or
-// UnheardByLeader for each. If the leader cannot be queried, both stay false.
+// queryLeader reads whether the leader receives Raft messages from the voters that did not respond to the operator, and sets HeardByLeader
+// or UnheardByLeader for each. If the leader cannot be queried, both stay false.
 func (o *Observer) queryLeader(ctx context.Context, s *State) {
 	leader := s.Leader()
 	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isSilentVoter) {
@@ -163,10 +165,10 @@ func (a ProbeResult) distrustsOperator() bool {
 	return errors.Is(a.Err, errOperatorDistrusted) || errors.Is(a.Err, errNoOperatorCertificate)
 }
 
-// IsLoginUnanswered reports whether the member asked for a login, and neither accepted nor rejected it.
+// IsLoginUnanswered reports whether the member requires authentication, and the Authenticate call timed out.
 func (a ProbeResult) IsLoginUnanswered() bool { return errors.Is(a.Err, etcd.ErrLoginUnanswered) }
 
-// AccessDenied reports whether the member rejected the operator's certificate or credentials, or did not finish the login.
+// AccessDenied reports whether the member rejected the operator's certificate or credentials, or authentication timed out.
 func (a ProbeResult) AccessDenied() bool {
 	for _, denial := range []error{
 		errOperatorDistrusted, errNoOperatorCertificate, etcd.ErrAuthRequired, etcd.ErrAuthFailed, etcd.ErrPermission, etcd.ErrUserNotFound,
@@ -250,7 +252,7 @@ func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.D
 	return startingTimeout
 }
 
-// readTimeout is longer beside a slow member. Otherwise a slow leader would look like a failed one, and could not be asked to hand over.
+// readTimeout is longer if a member may be slow. Otherwise a slow leader would look failed, and its leadership could not be transferred.
 func (s *State) readTimeout() time.Duration {
 	if s.fitness.SuspectsSlowness() {
 		return patientTimeout

@@ -13,14 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// recentLifetime is how long an answer is used again. Autoscalers recommend once a minute.
+// recentLifetime is how long a cached result is used. Autoscalers recommend once a minute.
 const recentLifetime = time.Minute
 
-// recentReader stands in for a cache of the kinds that the operator does not watch, such as StorageClasses. It ignores selectors.
+// recentReader caches reads of the kinds that the operator does not watch, such as StorageClasses. It ignores selectors.
 type recentReader struct {
 	apiReader client.Reader
 	answers   *cache.Expiring
-	// refreshes makes it ask every time. It still keeps the answer, so that the next observation through the cache agrees with this one.
+	// refreshes makes every read go to the API server. The result is still cached, so that the next cached observation agrees with this one.
 	refreshes bool
 }
 

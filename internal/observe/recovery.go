@@ -104,12 +104,12 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	r.Served = active.LostSince == nil
 	r.Successor = ro.buildSuccessor(now)
 	r.Saving = ro.buildSaving()
-	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), func(name string) bool { return findMember(ro.membersAndSpares, name) != nil })
+	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
+	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), hasMember)
 	return r
 }
 
-// judgeRequest reports whether the spec has a valid token that was not used yet. If it has another one, inactive may say why that does
-// nothing.
+// judgeRequest reports whether spec.recovery has a valid, unused token. Otherwise inactive may explain why the request has no effect.
 func (ro *RecoveryObserver) judgeRequest(now time.Time) (requested bool, inactive plan.Condition) {
 	asked := ro.cluster.Spec.Recovery
 	last := ro.cluster.Status.Recovery
@@ -166,6 +166,7 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 	return plan.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
 }
 
+// buildConsent returns what the user has confirmed for the active recovery, and whether that is still valid.
 func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Consent{
@@ -178,7 +179,7 @@ func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Ti
 	}
 	switch {
 	case r.Data == nil:
-	case resource.IsFinal(r): // only that copy is a source now
+	case resource.IsFinal(r): // the chosen data is the only source now
 		c.Agreed.Complete = false
 	case c.NamesData && r.Data.Kind == "": // earlier operators recorded the newest copy here, whatever the request named
 		c.Agreed = plan.Promise{}
@@ -186,7 +187,7 @@ func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Ti
 	return c
 }
 
-// PromiseOf returns what the status says about a copy of the data. data may be nil.
+// PromiseOf returns what the status guarantees about a data source: how recent it is, and whether it is complete. data may be nil.
 func PromiseOf(data *v1alpha2.RecoveryData) (p plan.Promise) {
 	if data == nil {
 		return p
@@ -199,7 +200,7 @@ func PromiseOf(data *v1alpha2.RecoveryData) (p plan.Promise) {
 	return p
 }
 
-// DescribeData returns what is known about a copy of the data, for the status.
+// DescribeData returns what is known about a data source, for the status.
 func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData {
 	data := &v1alpha2.RecoveryData{
 		Name: source.Name, Kind: v1alpha2.RecoveryDataKind(source.Kind), ClusterID: source.ClusterID, Revision: source.Revision,
@@ -214,8 +215,8 @@ func DescribeData(source plan.DataSource, complete bool) *v1alpha2.RecoveryData 
 	return data
 }
 
-// possibleVoters returns how many voters the cluster has, or more. Without etcd's member list, a learner may have been promoted just now,
-// and a voter may be gone with its EtcdMember.
+// possibleVoters returns an upper bound for the number of voters. Without etcd's member list, a learner may just have been promoted, and
+// the EtcdMember of a voter may have been deleted.
 func (ro *RecoveryObserver) possibleVoters() int {
 	if ro.memberList != nil {
 		return ro.voters
@@ -227,7 +228,7 @@ func (ro *RecoveryObserver) possibleVoters() int {
 		}
 	}
 	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
-		return n // etcd has answered until the stop, and the operator has adopted every voter since
+		return n // etcd has responded until the stop, and the operator has adopted every voter since
 	}
 	return max(n, int(ro.cluster.Status.LastReplicas))
 }
@@ -242,7 +243,7 @@ func cannotPause(m *Member) bool {
 func (ro *RecoveryObserver) buildSaving() plan.Saving {
 	wanted := ro.RestoreSnapshot()
 	if wanted == nil {
-		return plan.Saving{Problem: "the cluster has neither a schedule nor an earlier snapshot, which would show where to store one"}
+		return plan.Saving{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
 	}
 	i := slices.IndexFunc(ro.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Name == wanted.Name })
 	if i < 0 {
@@ -256,8 +257,8 @@ func (ro *RecoveryObserver) buildSaving() plan.Saving {
 	return saving
 }
 
-// RestoreSnapshot returns the EtcdSnapshot that saves the present data before the active recovery. It is stored with the cluster's other
-// snapshots, or else beside the one that is restored. The result is nil if no place is known.
+// RestoreSnapshot returns the EtcdSnapshot that saves the current data before the active recovery. It is stored with the cluster's other
+// snapshots, or else beside the one that is restored. The result is nil if no destination is known.
 func (ro *RecoveryObserver) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
 	if spec, ok := usualSnapshotSpec(ro.snapshots, ro.schedules); ok {
 		return resource.RestoreSnapshot(ro.cluster, spec)

@@ -21,23 +21,23 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// RecoverySource is a copy of the data from which the cluster can form again.
+// RecoverySource is a data source from which a recovery can rebuild the cluster: a volume, a running member, a snapshot or an archive.
 type RecoverySource struct {
 	plan.DataSource
 	Restore  *v1alpha2.MemberRestore // where the data is; nil if it cannot be used
 	Bytes    int64                   // size of its database; 0 if that is unknown
-	LogBytes int64                   // size of its write-ahead log
+	LogBytes int64                   // size of its WAL
 	Address  task.Sender             // of the Pod that sends it
 
 	reader *corev1.Pod
 }
 
-// FindRecoverySource returns the copy of the data with this name. It panics if there is none.
+// FindRecoverySource returns the data source with this name. It panics if there is none.
 func (ro *RecoveryObserver) FindRecoverySource(name string) *RecoverySource {
 	return ro.Sources[slices.IndexFunc(ro.Sources, func(r *RecoverySource) bool { return r.Name == name })]
 }
 
-// readRecoverySources finds the copies of the data, if a recovery may need them.
+// readRecoverySources finds the data sources, if a recovery may need them.
 func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (err error) {
 	r := resource.ActiveRecovery(s.Cluster)
 	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || resource.IsFormingAgain(s.Cluster) {
@@ -96,7 +96,7 @@ func (s *RecoverySource) reject(why string) {
 	s.Restore = nil
 }
 
-// addChosenData adds the copy that the status records after the point of no return. The data of a running member is gone by then.
+// addChosenData adds the source that the status records after the point of no return. If that was a running member, it no longer exists.
 func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	switch at := r.Restore; {
 	case at.MemberData && at.Source.PVC != nil:
@@ -129,7 +129,8 @@ func (ro *RecoveryObserver) addPresentData() {
 	}
 }
 
-// hasPresentData also counts a volume whose member shows no sign of a start, because the signs go with a deleted Pod.
+// hasPresentData reports whether m is a possible source. A bound volume counts without a sign of a start, because such signs are lost with
+// the Pod.
 func (ro *RecoveryObserver) hasPresentData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
@@ -139,14 +140,15 @@ func (ro *RecoveryObserver) hasPresentData(m *Member) bool {
 	return mayHaveData && !isNodeOff && !isRemoved(m.Object)
 }
 
-// hasStarted does not need a record of m: a learner gets writes from its start on, but its record only while there is a quorum.
+// hasStarted reports whether there is any sign that etcd has run for m. status.incarnation is not required: a learner receives writes as
+// soon as it starts, but is recorded only while there is a quorum.
 func (ro *RecoveryObserver) hasStarted(m *Member) bool {
 	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
 	isAgreed := m.PVC != nil && ro.agreedData().Name == m.PVC.Name // the recovery deletes the Pod
 	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 }
 
-// agreedData returns the copy that the active recovery has recorded, or the zero value.
+// agreedData returns the data source that the active recovery has recorded, or the zero value.
 func (ro *RecoveryObserver) agreedData() v1alpha2.RecoveryData {
 	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Data != nil {
 		return *r.Data
@@ -154,7 +156,7 @@ func (ro *RecoveryObserver) agreedData() v1alpha2.RecoveryData {
 	return v1alpha2.RecoveryData{}
 }
 
-// hasRun reports whether the container of etcd runs in pod, or did so.
+// hasRun reports whether the etcd container runs in pod, or did so.
 func hasRun(pod *corev1.Pod) bool {
 	etcd := resource.EtcdStatus(pod)
 	if etcd == nil {
@@ -168,7 +170,8 @@ func isRecorded(m *Member) bool {
 	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || isPVCMarked(m)
 }
 
-// addSurvivor adds a member that cannot pause, if it runs. Its data has to come through etcd's Snapshot call, which learners serve too.
+// addSurvivor adds a running member that would lose its data with its Pod. The data is fetched with etcd's Snapshot call, which learners
+// serve too.
 func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	if !isRunning(m.Pod) {
 		return
@@ -176,15 +179,15 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	source := ro.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
 	ro.describeMember(source, m)
 	if agreed := ro.agreedData(); agreed.Name == source.Name {
-		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed answer does not make its data older
+		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed response does not make its data older
 	}
 	switch tls := m.Object.Spec.TLS; {
 	case ro.cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
-		source.reject("etcd checks no password without a quorum, and the cluster takes no client certificates")
+		source.reject("etcd cannot check passwords without a quorum, and the cluster does not accept client certificates")
 	case m.Answer.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
 		source.reject(m.Object.Status.Failure.Message)
 	case source.Revision == 0 && !isRecorded(m):
-		source.reject("it is new and does not answer, so it may have no data yet")
+		source.reject("it is new and does not respond, so it may have no data yet")
 	}
 }
 
@@ -192,7 +195,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	source.Member = m.Object.Name
 	source.MayBeEmpty = !ro.hasStarted(m)
 	source.ClusterID = ro.cluster.Status.ClusterID
-	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // etcd may have removed a leaving member, whose log then proves nothing
+	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // a leaving member may be removed already, and miss later writes
 	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {
 		source.Revision = st.Revision
 		source.Bytes = st.DBSize
@@ -205,7 +208,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	}
 }
 
-// addVolume adds a data directory on a volume of a present or earlier member. Without a directory, it is that of the volume's last member.
+// addVolume adds a data directory on a volume of a current or previous member. Without a directory, it is that of the volume's last member.
 func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	pvc := findNamed(ro.pvcs, pvcName)
 	if pvc == nil {
@@ -223,7 +226,7 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	case ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
 	}
-	// The last reader keeps a deleted volume until the successor has its data.
+	// The last inspection Pod keeps a terminating PVC alive until the successor has its data.
 	if pvc.DeletionTimestamp != nil && ro.findPod(resource.InspectionPodName(ro.cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}
@@ -258,7 +261,7 @@ func (ro *RecoveryObserver) addNamedSnapshot(ctx context.Context, from client.Re
 // offeredSnapshots is how many snapshots the status lists, unless none of them can be used.
 const offeredSnapshots = 5
 
-// addSnapshots adds the newest snapshots. Those with other data than the cluster had are only offered: a person has to name them.
+// addSnapshots adds the newest snapshots. Those of an unrelated cluster ID are only listed: the user has to name one explicitly.
 func (ro *RecoveryObserver) addSnapshots() {
 	count := 0
 	hasUsable := false
@@ -293,7 +296,7 @@ func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	}
 }
 
-// findReader adds what the Pod that reads and sends a copy on a volume has done so far.
+// findReader adds the progress of the Pod that inspects a volume and sends its data to the successor.
 func (ro *RecoveryObserver) findReader(source *RecoverySource) {
 	if source.Restore == nil || source.Restore.Source.PVC == nil {
 		return
@@ -341,7 +344,7 @@ func (s *RecoverySource) setInspection(pod *corev1.Pod) {
 	}
 }
 
-// inspectionOf returns what a reader has found, and false if it has no result.
+// inspectionOf returns the report of an inspection Pod, and false if there is none yet.
 func inspectionOf(pod *corev1.Pod) (task.Report, bool) {
 	agent := kube.ResultOf(pod, resource.AgentContainer)
 	report := task.ParseReport(agent.Exit.Message)

@@ -21,14 +21,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// successorState is what the objects of the first new member of a recovery do not show.
+// successorState has the facts about the successor that its own Pod and PVC do not show.
 type successorState struct {
 	missingMount string // a certificate that its Pod needs
 	isNodeDown   bool
 	progress     string // of its fetch
 }
 
-// SuccessorPod returns the Pod of the first new member of a recovery, while that is not a member's Pod yet. Otherwise it returns nil.
+// SuccessorPod returns the successor's Pod until its EtcdMember adopts it. Otherwise it returns nil.
 func (ro *RecoveryObserver) SuccessorPod() *corev1.Pod {
 	return ro.findPod(resource.SuccessorName(ro.cluster))
 }
@@ -46,8 +46,8 @@ func (ro *RecoveryObserver) SuccessorMember() *v1alpha2.EtcdMember {
 	return resource.SuccessorMember(ro.cluster, findNamed(ro.pvcs, ro.cluster.Status.Recovery.Successor.Beside))
 }
 
-// RestoredAccess returns how a recovery has to change authentication in its data, so that the operator has access afterwards. root
-// identifies the password for that.
+// RestoredAccess returns how a recovery must change authentication in the restored data, so that the operator has access afterwards. root
+// is the resource version of the Secret with the password.
 func (ro *RecoveryObserver) RestoredAccess(from *v1alpha2.MemberRestore) (access v1alpha2.RestoredAccess, root string) {
 	auth := ro.cluster.Spec.Auth
 	if auth == nil && (from.MemberData || from.Source == v1alpha2.SnapshotLocation{}) { // the cluster's own data stays as it is
@@ -133,7 +133,7 @@ func (ro *RecoveryObserver) hasSuccessorVolume(record *v1alpha2.RecoverySuccesso
 	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isOwn))
 }
 
-// lostPart names what the successor had and has no longer, or returns an empty string.
+// lostPart returns what the successor has lost: "volume", "Pod", "node", or an empty string.
 func (ro *RecoveryObserver) lostPart(record *v1alpha2.RecoverySuccessor) string {
 	pod := ro.SuccessorPod()
 	pvc := ro.SuccessorPVC()
@@ -157,7 +157,7 @@ func isLivePod(pod *corev1.Pod, uid string) bool {
 	return hasPlan && pod.DeletionTimestamp == nil && string(pod.UID) == uid
 }
 
-// judgePlan returns the source for which the Pod of a successor was created, and whether it lacks what the member wanted has.
+// judgePlan returns the source that the successor's Pod was created for, and whether the Pod differs from the desired member.
 func (ro *RecoveryObserver) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
 	p, ok := resource.SuccessorPlanOf(pod)
 	if !ok {
@@ -168,21 +168,22 @@ func (ro *RecoveryObserver) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMemb
 	}
 	given := &v1alpha2.EtcdMember{Spec: p.Member}
 	access, root := ro.RestoredAccess(given.Spec.Restore)
-	// Once members have stopped, settings that are proven beat newer ones. The usual rollout brings those later.
+	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
 	isSettled := isRunning(pod) && ro.cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
-	return p.Source, access != given.Spec.Restore.Access || root != p.Root || !p.Describes(wanted) ||
-		!equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS) ||
-		(!isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted)))
+	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
+	hasOtherTLS := !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
+	needsOtherTemplate := !isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
+	return p.Source, hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
 }
 
-// setProgress sets how far the containers of a successor are.
+// setProgress sets the state of a successor from the container statuses of its Pod.
 func setProgress(n *plan.Successor, pod *corev1.Pod) {
 	n.Problem = podDelay(pod, resource.EtcdContainer)
 	n.Lacks = shortageOf(pod)
 	switch {
 	case resource.HasEnded(pod):
 		n.State = plan.SuccessorFailed
-		n.Problem = OneLine("the Pod " + pod.Name + " has ended: " + pod.Status.Reason + " " + pod.Status.Message)
+		n.Problem = OneLine("the Pod " + pod.Name + " has terminated: " + pod.Status.Reason + " " + pod.Status.Message)
 		return
 	case isRunning(pod):
 		n.State = plan.SuccessorProven
@@ -204,7 +205,7 @@ func setbackOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) p
 	var report struct{ Reason, Message string } // of the launcher, or of an agent
 	if json.Unmarshal([]byte(end.Message), &report) != nil {
 		report.Reason = string(task.Interrupted)
-		report.Message = fmt.Sprintf("%s ended with %d (%s)", c.Name, end.ExitCode, end.Reason)
+		report.Message = fmt.Sprintf("%s exited with code %d (%s)", c.Name, end.ExitCode, end.Reason)
 	}
 	return plan.Setback{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
 }
@@ -222,7 +223,8 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 	return plan.LacksNode
 }
 
-// hosts returns the volumes that the successor has not tried to share. Those of members that answer come first: their disks work.
+// hosts returns the existing PVCs on which the successor could store its data, if it gets no new one. Those of running members come first,
+// because their disks work. PVCs that were tried already are left out.
 func (ro *RecoveryObserver) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
 	var working, others []*corev1.PersistentVolumeClaim
 	for _, m := range ro.membersAndSpares {
@@ -243,7 +245,7 @@ func (ro *RecoveryObserver) hosts(record *v1alpha2.RecoverySuccessor) (names []s
 	return names
 }
 
-// isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never hand over its volume.
+// isUnreadSpare reports whether m is a spare whose data the recovery has not read. It may never stop, and so never release its volume.
 func (ro *RecoveryObserver) isUnreadSpare(m *Member) bool {
 	isRead := func(r *RecoverySource) bool { return r.Member == m.Object.Name && r.State == plan.Read }
 	return resource.IsSpare(m.Object) && !slices.ContainsFunc(ro.Sources, isRead)

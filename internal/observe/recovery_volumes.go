@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file observes what recoveries leave: their Pods, volumes that new members can take over, and unused data on these.
+// This file observes what a recovery leaves behind: helper Pods, volumes that new members can reuse, and unused data directories.
 
 func findNamed[T metav1.Object](all []T, name string) (found T) {
 	if i := slices.IndexFunc(all, func(o T) bool { return o.GetName() == name }); i >= 0 {
@@ -42,7 +42,7 @@ func (ro *RecoveryObserver) podsOfMembers() (pods []*corev1.Pod) {
 	return pods
 }
 
-// isDisplaced reports whether a member needs the volume of a recovery's Pod on another node. One of the two could never start.
+// isDisplaced reports whether a recovery Pod and a member need the same volume on different nodes. One of the two could never start.
 func (ro *RecoveryObserver) isDisplaced(pod *corev1.Pod) bool {
 	if pod == nil || pod.Spec.NodeName == "" || resource.HasEnded(pod) {
 		return false
@@ -104,7 +104,8 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.Rec
 	return p
 }
 
-// needsSweeper is false for a deleted volume: even a Pod that has ended would keep it.
+// needsSweeper reports whether the directory of a cleanup Pod is still recorded. It is false for a terminating PVC, whose deletion even a
+// completed Pod would block.
 func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(ro.pvcs, func(pvc *corev1.PersistentVolumeClaim) bool {
 		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
@@ -115,15 +116,15 @@ func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
 
 func hasSwept(pod *corev1.Pod) bool { return kube.ResultOf(pod, resource.AgentContainer).Succeeded() }
 
-// isBrokenReader reports whether a reader has ended without a result, or although it has data to send.
+// isBrokenReader reports whether an inspection Pod has exited without a report, or although it has data to send.
 func isBrokenReader(pod *corev1.Pod) bool {
 	last := resource.LastInspectionContainer(pod)
 	report, hasResult := inspectionOf(pod)
 	return kube.ResultOf(pod, last).IsOver() && (!hasResult || (report.Succeeded && last == resource.SenderContainer))
 }
 
-// needsReader reports whether a Pod reads a source, or keeps its volume attached until the next reader has it. The volume of a snapshot is
-// given back as soon as possible, because other snapshots need it.
+// needsReader reports whether pod inspects a source, or keeps the volume attached until the next inspection Pod has it. A snapshot PVC is
+// released as soon as possible, because other snapshots need it.
 func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
 	to := ro.SuccessorPod()
 	return slices.ContainsFunc(ro.Sources, func(source *RecoverySource) bool {
@@ -135,7 +136,7 @@ func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
 	})
 }
 
-// unusedData returns the data directories that no member uses, as far as a Pod can get at them now.
+// unusedData returns the data directories that no member uses, and that a cleanup Pod could reach now.
 func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 	for _, pvc := range ro.pvcs {
 		for _, d := range resource.UnusedDataOf(pvc) {
@@ -159,7 +160,8 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 	return all
 }
 
-// maySweep reports whether no successor has a directory, and whether the node is known on which the volume's member needs the volume.
+// maySweep reports whether a cleanup Pod can run for d. No successor may use the volume. If a member uses it, the member's Pod must be
+// scheduled, so that the cleanup Pod can run on the same node.
 func (ro *RecoveryObserver) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := resource.ActiveRecovery(ro.cluster)
 	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
@@ -191,14 +193,14 @@ func isSound(pvc *corev1.PersistentVolumeClaim) bool {
 		!resource.IsCopy(pvc)
 }
 
-// recoveredPVCs returns the volumes that recoveries have set aside, and that a new member can take over.
+// recoveredPVCs returns the PVCs that recoveries have set aside, and that a new member can reuse.
 func (ro *RecoveryObserver) recoveredPVCs() []*corev1.PersistentVolumeClaim {
 	return slices.DeleteFunc(slices.Clone(ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
 		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(pvc) || ro.isClaimed(pvc)
 	})
 }
 
-// readBequests reads on which nodes or in which zones the volumes are, if the next member takes one over.
+// readBequests reads the node or zone that each volume is bound to, if the next member reuses one.
 func (o *Observer) readBequests(ctx context.Context, s *State) {
 	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.Recovery().recoveredPVCs()) == 0 {
 		return

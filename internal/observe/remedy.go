@@ -22,7 +22,8 @@ func (s *State) buildRemedies(now time.Time) (attempts []plan.Attempt) {
 	return attempts
 }
 
-// hashLimits covers what may let a remedy succeed after it has failed. A new member may have a better node or disk.
+// hashLimits hashes the members with their resources, quota and volume size. If the hash changes, a failed remediation is worth a retry.
+// Names are included, because a new member may have a better node or disk.
 func (s *State) hashLimits() string {
 	hash := fnv.New32a()
 	for _, m := range s.Members {

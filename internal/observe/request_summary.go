@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// RequestState says how far the request for a recovery or a restore in place has come.
+// RequestState is the progress of a request for a recovery or an in-place restore.
 type RequestState string
 
 // The values of RequestState.
@@ -19,7 +19,7 @@ const (
 	RequestNoEffect RequestState = "NoEffect" // the operator refuses it, at least for now
 )
 
-// RequestSummary describes the request for a recovery or a restore in place, for people.
+// RequestSummary describes the request for a recovery or an in-place restore to users.
 type RequestSummary struct {
 	State RequestState `json:"state"`
 	// Message says what the operator does, or why it does not carry out the request.
@@ -50,8 +50,8 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 	return r != nil && (r.Phase == v1alpha2.RecoveryChecking || r.Phase == v1alpha2.RecoveryStopping)
 }
 
-// AwaitsOtherData reports whether a recovery is stuck after its point of no return, so that the operator advises another restore. Until
-// then, it may still be setting the previous volumes aside.
+// AwaitsOtherData reports whether a recovery is stuck after its point of no return, and needs a restore from another source. Before the
+// operator reports that, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 	r := resource.ActiveRecovery(c)
 	return r != nil && resource.IsFinal(r) && recoveryObstacle(c, SummarizeRequest(c).Message) == v1alpha2.RecoveryLacksData
@@ -61,7 +61,8 @@ func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 	active := resource.ActiveRecovery(c)
 	unrecorded := UnrecordedRequest(c) != nil
-	s := &RequestSummary{State: RequestWaiting, Message: "the operator has not answered yet", CanCancel: unrecorded || CanCancel(active)}
+	s := &RequestSummary{State: RequestWaiting, Message: "the operator has not processed the request yet"}
+	s.CanCancel = unrecorded || CanCancel(active)
 	if CanCancel(active) {
 		s.ExpiresAt = active.ExpiresAt
 	}
@@ -73,7 +74,7 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 		s.setAnswer(c, condition)
 	case active == nil && !unrecorded:
 		return nil
-	default: // earlier operators answer in the condition Ready
+	default: // earlier operators report in the condition Ready
 		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 			s.setAnswer(c, ready)
 		}
@@ -83,7 +84,7 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 
 func (s *RequestSummary) setAnswer(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
 	switch seen := condition.ObservedGeneration; {
-	case s.CanCancel && seen != 0 && seen < c.Generation: // the answer to an earlier spec
+	case s.CanCancel && seen != 0 && seen < c.Generation: // the condition is about an earlier spec
 	case condition.Reason == v1alpha2.ReasonRecoveryFailed:
 		s.State = RequestFailed
 		s.Message = condition.Message

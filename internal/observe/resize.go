@@ -16,7 +16,7 @@ import (
 
 const fieldResources = "resources"
 
-// setResize takes resources out of the differences d if a running voter gets them in place, and puts them in if that has failed.
+// setResize removes "resources" from the changes d if a running voter can be resized in place. It adds them if that resize has failed.
 func (ro *RolloutObserver) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
 	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
@@ -32,7 +32,7 @@ func (ro *RolloutObserver) setResize(a rolloutTarget, m *Member, p *plan.Member,
 	d.Restart, d.Replace = rolloutFor(m.Object, p.Resize, begun)
 }
 
-// excuseUntriedSize keeps a failure of m from counting against resources that its Pod never got. They may be the cure.
+// excuseUntriedSize keeps a failure of m from being blamed on resources that its Pod never got. They may be what fixes it.
 func excuseUntriedSize(m *Member, p *plan.Member) {
 	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
 		p.HasNewTemplate = false
@@ -44,6 +44,7 @@ func keepsPod(m *Member, p *plan.Member) bool {
 	return p.RecordedVoter && !p.Leaving() && !p.Stopping() && !p.PodOutdated && resource.EtcdStatus(m.Pod) != nil
 }
 
+// rolloutFor returns the change that needs a restart or a replacement, if a resize cannot be done in place.
 func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, replace []string) {
 	field := fieldResources
 	if begun && r.Why != "" {
@@ -86,8 +87,8 @@ func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirem
 	return f
 }
 
-// answerOfNode returns why the kubelet will never resize a Pod, or not now. A condition without a generation may be about an
-// earlier request, so it counts only as a delay.
+// answerOfNode returns why the kubelet refuses or defers the resize of a Pod. A condition without a generation may be about an earlier
+// request, so it counts only as a delay.
 func answerOfNode(pod *corev1.Pod) (refusal, delay string) {
 	for _, c := range pod.Status.Conditions {
 		switch text := OneLine(c.Reason + ": " + c.Message); {

@@ -17,7 +17,7 @@ import (
 
 const autoscalerTimeout = 2 * time.Second
 
-// readAutoscaler never fails an observation: members keep their resources without it.
+// readAutoscaler reads the cluster's VerticalPodAutoscaler. An error does not fail the observation: members just keep their resources.
 func (o *Observer) readAutoscaler(ctx context.Context, from client.Reader, s *State) {
 	if !s.Cluster.Spec.VerticalAutoscaling {
 		return
@@ -62,7 +62,8 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 	return a
 }
 
-// extraMemory compares the memory of m with what the cluster asks for. A withdrawn recommendation is no wish for less.
+// extraMemory compares the memory of m, which may have been raised after an OOM kill, with the desired memory. A withdrawn recommendation
+// does not count as a request for less.
 func (ro *RolloutObserver) extraMemory(m *Member) plan.ExtraMemory {
 	has := m.Object.Spec.Resources
 	e := plan.ExtraMemory{Marked: resource.KeepsMemory(m.Object)}

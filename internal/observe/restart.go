@@ -22,7 +22,7 @@ func (s *State) buildContainer(m *Member, now time.Time) (c plan.Container) {
 	return c
 }
 
-// restartPhase compares no times of the node, whose clock may differ.
+// restartPhase returns the progress of status.containerRestart. It uses no timestamps of the node, whose clock may be skewed.
 func (s *State) restartPhase(m *Member) plan.RestartPhase {
 	record := s.Cluster.Status.ContainerRestart
 	if !isRunning(m.Pod) || string(m.Pod.UID) != record.PodUID || resource.EtcdStatus(m.Pod).RestartCount != record.RestartCount {

@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// defaultRevisionBump is the API's default, for objects that were created before the API had one. Only this value gets a floor from
-// the clock. The default itself has to stay: spec.bootstrap is immutable, so stored objects would refuse their own manifests.
+// defaultRevisionBump is the API's default, for objects that were created before the API had one. Only with this value, a minimum revision
+// is derived from the clock. The default must not change: spec.bootstrap is immutable, so reapplying an existing manifest would fail.
 const defaultRevisionBump = 1_000_000_000
 
 // findSnapshot finds the snapshot that the cluster starts from. As soon as there is a member, its EtcdMember records
@@ -64,7 +64,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 	return s.readSnapshot(ctx, from, spec.SnapshotRef.Name, found)
 }
 
-// sourceName names the first data in messages. It is empty for a snapshot.
+// sourceName names the initial data in messages. It is empty for a snapshot.
 func sourceName(spec *v1alpha2.RestoreSpec) string {
 	switch {
 	case spec.Until != nil:
@@ -131,7 +131,7 @@ func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
 }
 
 // holdsSnapshotVolume reports whether the Pod of m still mounts the volume with the snapshot, and a new Pod would not.
-// Members in memory do not count, because a restart would delete their data.
+// In-memory members do not count, because a restart would delete their data.
 func holdsSnapshotVolume(cluster *v1alpha2.EtcdCluster, m *Member) bool {
 	return cluster.Status.ClusterID != "" && m.Pod != nil && resource.HoldsSource(m.Pod) &&
 		m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory

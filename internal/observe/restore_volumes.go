@@ -86,7 +86,8 @@ func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.Persi
 	}
 }
 
-// runsOlderMinorThan makes up for a reader, which cannot see the version of a database that is in use.
+// runsOlderMinorThan reports whether the spec has an older minor version than m. An inspection Pod cannot read the version of a database in
+// use.
 func (s *State) runsOlderMinorThan(m *v1alpha2.EtcdMember) bool {
 	own, _ := etcdversion.Parse(s.Cluster.Spec.Version)
 	other, _ := etcdversion.Parse(m.Spec.Version)

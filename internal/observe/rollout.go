@@ -36,8 +36,8 @@ func (s *State) Rollout(choice plan.RolloutChoice) *RolloutObserver {
 	}
 }
 
-// isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template is the settings that
-// a rollout gives to members, such as version and options. A template that has failed is allowed only if members cannot be rolled back.
+// isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template that has failed is
+// allowed only if members cannot be rolled back.
 func (ro *RolloutObserver) isTemplateAllowed() bool {
 	return (!hasTemplateFailed(ro.cluster) || ro.choice.Version.NoWayBack) && !ro.templateObstacle().Holds
 }
@@ -48,7 +48,7 @@ func hasTemplateFailed(cluster *v1alpha2.EtcdCluster) bool {
 	return f != nil && f.Template == resource.TemplateHash(resource.Template(cluster))
 }
 
-// rolloutTarget holds the template that members should have now, and the templates that it is compared with.
+// rolloutTarget holds the template that members should have now, and the recorded one that a rollback returns to.
 type rolloutTarget struct {
 	target   *v1alpha2.EtcdCluster    // the cluster with the template that members should have now
 	wanted   v1alpha2.MemberTemplate  // the template of target
@@ -64,7 +64,7 @@ func (ro *RolloutObserver) newRolloutTarget(target *v1alpha2.EtcdCluster) rollou
 	return a
 }
 
-// forMember returns a with the memory that o keeps.
+// forMember returns the templates for o, which may keep the extra memory that it got after an OOM kill.
 func (a rolloutTarget) forMember(o *v1alpha2.EtcdMember) rolloutTarget {
 	if target := resource.TargetFor(a.target, o); target != a.target {
 		a.onlyKeepsMemory = !a.isNew()
@@ -74,7 +74,7 @@ func (a rolloutTarget) forMember(o *v1alpha2.EtcdMember) rolloutTarget {
 	return a
 }
 
-// isNew reports whether the wanted template differs from the recorded one.
+// isNew reports whether the desired template differs from the recorded one.
 func (a rolloutTarget) isNew() bool {
 	return a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded)
 }
@@ -122,7 +122,7 @@ func SharedTemplate(members []*Member) (shared v1alpha2.MemberTemplate, ok bool)
 	return shared, len(members) > 0 && !slices.ContainsFunc(members, differs)
 }
 
-// lacksRequestedForGood reports whether the spec has settings that m can never get.
+// lacksRequestedForGood reports whether the spec has settings that m can get only by being replaced.
 func (ro *RolloutObserver) lacksRequestedForGood(m *Member) bool {
 	return len(resource.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
 }
@@ -161,7 +161,7 @@ func (ro *RolloutObserver) urgentChanges(m *Member, p *plan.Member) (fields []st
 		fields = append(fields, "peerURL")
 	}
 	if needsNewTokenKey(ro.members, m) {
-		fields = append(fields, "key for tokens (the former one is lost)")
+		fields = append(fields, "JWT signing key (the previous one is lost)")
 	}
 	if holdsSnapshotVolume(ro.cluster, m) && !p.PodOutdated {
 		fields = append(fields, "snapshot volume (still mounted)")
@@ -172,7 +172,7 @@ func (ro *RolloutObserver) urgentChanges(m *Member, p *plan.Member) (fields []st
 	return fields
 }
 
-// setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the wanted and the recorded template.
+// setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the desired and the recorded template.
 func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
 	p.CannotRestart = resource.CannotRestart(o)
 	if p.CannotRestart && p.PodOutdated {
@@ -193,7 +193,7 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	}
 }
 
-// templateOf reports whether o has the recorded or the wanted template. Memory and volume size may go ahead of the other new settings.
+// templateOf reports whether o has the recorded or the desired template. Memory and volume size may go ahead of the other new settings.
 func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
@@ -213,7 +213,7 @@ func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew boo
 	return given == hash(ahead), false
 }
 
-// lacksOnlyStorage reports whether o has the wanted template on the recorded storage, as a voter has after a restart.
+// lacksOnlyStorage reports whether o has the desired template on the recorded storage, as a voter has after a restart.
 func (a rolloutTarget) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
 	restarted := a.wanted
 	restarted.Storage = a.recorded.Storage

@@ -51,7 +51,7 @@ func (s *State) buildHistory(now time.Time) plan.History {
 	return h
 }
 
-// Revision returns the newest revision that a member reports, or 0 if none answers.
+// Revision returns the newest revision that a member reports, or 0 if none responds.
 func (s *State) Revision() (newest int64) {
 	for _, m := range s.Members {
 		if st := m.Answer.Status; st != nil {
@@ -75,7 +75,7 @@ func quotaOf(m *Member) int64 {
 	return 0
 }
 
-// databaseSize returns the size of the largest database that members report. If no member answers, the recorded size
+// databaseSize returns the size of the largest database that members report. If no member responds, the recorded size
 // counts.
 func databaseSize(cluster *v1alpha2.EtcdCluster, members []*Member) (size int64) {
 	for _, m := range members {
@@ -103,7 +103,8 @@ func (ro *RolloutObserver) quotaTooSmall() plan.Condition {
 	return plan.QuotaBelowDatabase(quota, databaseSize(ro.cluster, ro.members))
 }
 
-// lowersQuota reports whether a member has more than quota. The margin of a former spare is of no use while another member lacks it.
+// lowersQuota reports whether quota is below that of a member. A promoted spare has a slightly higher quota, which is ignored if another
+// member already has exactly this one.
 func (ro *RolloutObserver) lowersQuota(quota int64) bool {
 	if slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
 		quota = resource.SpareQuota(quota)
@@ -125,7 +126,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
-// setLogs sets which members keep a short write-ahead log, now and after a restart.
+// setLogs sets which members keep few WAL files, now and after a restart.
 func (s *State) setLogs(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]

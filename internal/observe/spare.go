@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// separateSpares moves the spares from Members to Spares. One that a person has promoted in etcd is an ordinary member.
+// separateSpares moves the spares from Members to Spares. One that the user has promoted in etcd is an ordinary member.
 func (s *State) separateSpares() {
 	s.Members = slices.DeleteFunc(s.Members, func(m *Member) bool {
 		isSpare := resource.IsSpare(m.Object) && (m.Entry == nil || m.Entry.Learner)
@@ -23,7 +23,7 @@ func (s *State) separateSpares() {
 	})
 }
 
-// withoutSpares is for the time before separateSpares.
+// withoutSpares returns the members that are not spares. It also works before separateSpares has run.
 func (s *State) withoutSpares() []*Member {
 	return slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return resource.IsSpare(m.Object) })
 }
@@ -68,7 +68,7 @@ func summaryOf(cluster *v1alpha2.EtcdCluster, m *Member) v1alpha2.MemberSummary 
 	return v1alpha2.MemberSummary{}
 }
 
-// silenceOf returns for how long a voter has been away, according to the status.
+// silenceOf returns for how long a voter has been unhealthy or unreachable, according to the status.
 func (s *State) silenceOf(m *Member, now time.Time) (silence plan.Silence) {
 	summary := summaryOf(s.Cluster, m)
 	if since := summary.UnhealthySince; since != nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// readSparePlaces reads where a new member could run instead of the spare, and where silent members could. A cluster at rest reads nothing.
+// readSparePlaces reads on which nodes a new member or an unreachable one could run, and whether the spare blocks those nodes. It reads
+// nothing for a healthy cluster.
 func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s *State) {
 	var nodes corev1.NodeList
 	if o.Global == nil || !s.mayNeedSpare() || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
@@ -76,7 +77,7 @@ func nodesAtVolume(
 	return usable, true
 }
 
-// isSpareInTheWay reports whether a node is open to pod, and a spare takes room there or is too close to it.
+// isSpareInTheWay reports whether pod could run on node, but a spare runs there, or in a topology domain that pod must not share.
 func (s *State) isSpareInTheWay(pod *corev1.Pod, node *corev1.Node) bool {
 	keys := exclusiveKeys(pod)
 	for _, spread := range pod.Spec.TopologySpreadConstraints {
@@ -90,7 +91,7 @@ func (s *State) isSpareInTheWay(pod *corev1.Pod, node *corev1.Node) bool {
 	})
 }
 
-// exclusiveKeys returns the labels of nodes in which pod has to differ from all Pods like it.
+// exclusiveKeys returns the topology keys of the required anti-affinity terms of pod that match its own labels.
 func exclusiveKeys(pod *corev1.Pod) (keys []string) {
 	if pod == nil || pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAntiAffinity == nil {
 		return nil

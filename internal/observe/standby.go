@@ -21,7 +21,7 @@ import (
 // lagStep is the unit of the lag in the status, so that the status of an idle standby does not change.
 const lagStep = 5 * time.Second
 
-// readStandby asks the member of a standby how far it is. Without access to Pods, the status has to do.
+// readStandby queries the progress of a standby's member. Without access to Pods, it uses the status.
 func (o *Observer) readStandby(ctx context.Context, s *State) {
 	if !resource.IsStandby(s.Cluster) {
 		return
@@ -42,7 +42,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		s.standbySize = min(max(answer.Standby.Bytes, 0), resource.MaxAmount)
 	}
 	before := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
-	if len(s.Members) == 0 { // the next member starts without a copy
+	if len(s.Members) == 0 { // the next member starts without data
 		before = &v1alpha2.StandbyStatus{}
 	}
 	s.Standby = standbyStatus(before, answer, o.Now())
@@ -51,7 +51,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		s.Standby.Comparison = s.comparePrimary(answer.Standby.Primary)
 	case s.hasOldStandbyPod():
 		s.Standby.Comparison = &v1alpha2.StandbyComparison{Differences: []string{
-			"Pod " + s.Members[0].Pod.Name + " is of an older operator, and compares nothing: delete it",
+			"Pod " + s.Members[0].Pod.Name + " was created by an older operator, and cannot compare itself with the primary: delete it",
 		}}
 	case s.Standby.Reached != nil:
 		s.Standby.Comparison = cmp.Or(before.Comparison, &v1alpha2.StandbyComparison{})
@@ -62,7 +62,7 @@ func (s *State) hasOldStandbyPod() bool {
 	return len(s.Members) > 0 && s.Members[0].Pod != nil && !resource.ComparesAccess(s.Members[0].Pod)
 }
 
-// IsUnstarted reports whether the cluster is a standby whose member has no data of etcd yet.
+// IsUnstarted reports whether the cluster is a standby whose member has never started etcd.
 func (s *State) IsUnstarted() bool {
 	return len(s.Members) == 1 && resource.IsUnstarted(s.Cluster, s.Members[0].Object)
 }
@@ -95,6 +95,7 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	return found
 }
 
+// siteOf returns the settings that are compared between a standby and its primary.
 func siteOf(c *v1alpha2.EtcdCluster) plan.Site {
 	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
 	size := resource.StorageLike(c).Size
@@ -108,10 +109,10 @@ func siteOf(c *v1alpha2.EtcdCluster) plan.Site {
 	return site
 }
 
-// standbyStatus keeps the last known point of a standby that does not answer, but not the end record: the primary may have resumed.
+// standbyStatus returns status.standby. Without a response, it keeps the last known point, but clears Ended: the primary may have resumed.
 func standbyStatus(before *v1alpha2.StandbyStatus, answer task.FetchState, now time.Time) *v1alpha2.StandbyStatus {
 	state := cmp.Or(answer.Standby, &task.StandbyState{
-		Reached: before.Reached, Problem: cmp.Or(FetchProgress(answer.SnapshotProgress), "waiting for an answer of its Pod"),
+		Reached: before.Reached, Problem: cmp.Or(FetchProgress(answer.SnapshotProgress), "waiting for its Pod to respond"),
 	})
 	st := &v1alpha2.StandbyStatus{Reached: state.Reached, Message: OneLine(state.Problem)}
 	lag := state.Lag

@@ -19,7 +19,7 @@ import (
 
 // needsStartupCheck reports whether the spec asks for a version or options that etcd may refuse and that no member has
 // yet. The startup check starts etcd once with them, in a separate Pod and without data; the API calls it a rehearsal. If a
-// member already has them, that member shows whether they work. Orphaned members cannot be started again, so their successors
+// member already has them, that member shows whether they work. Orphaned members cannot be started again, so the members that replace them
 // always need the check.
 func (ro *RolloutObserver) needsStartupCheck() bool {
 	if ro.hasOrphanedMembers {
@@ -35,7 +35,7 @@ func (ro *RolloutObserver) needsStartupCheck() bool {
 		resource.NeedsStartupCheck(resource.Target(ro.cluster, false), asked)
 }
 
-// passedStartupCheck reports whether the settings of the spec (its "template") have passed the startup check, or need none.
+// passedStartupCheck reports whether the desired configuration (its "template") have passed the startup check, or need none.
 func (ro *RolloutObserver) passedStartupCheck() bool {
 	record := ro.startupCheckRecord()
 	return !ro.needsStartupCheck() || (record != nil && record.Result == v1alpha2.RehearsalPassed)
@@ -83,7 +83,7 @@ func StartupCheckResult(t plan.StartupResult) v1alpha2.RehearsalResult {
 }
 
 // templateObstacle returns why no member may get the template of the spec, whatever the startup check finds.
-// Verdict.Holds is true if there is an obstacle.
+// Holds is true if there is an obstacle.
 func (ro *RolloutObserver) templateObstacle() plan.Condition {
 	if conflict := ro.timerConflict(); conflict != "" {
 		return plan.Condition{Holds: true, Reason: v1alpha2.ReasonTimersTooFarApart, Message: conflict}
@@ -149,7 +149,7 @@ func repelsOtherPods(c *v1alpha2.EtcdCluster) bool {
 	return requires(c.Spec.Affinity) || (c.Status.Template != nil && requires(c.Status.Template.Affinity))
 }
 
-// isEndedByNode reports whether a Pod was ended from outside: evicted, preempted, or not admitted by its node.
+// isEndedByNode reports whether a Pod was evicted, preempted, or not admitted by its node.
 func isEndedByNode(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed && (pod.Status.Reason != "" || slices.ContainsFunc(pod.Status.Conditions,
 		func(c corev1.PodCondition) bool {
@@ -169,10 +169,10 @@ func startupCheckEnd(r kube.Result) (plan.StartupResult, string) {
 	case r.State != kube.Ended && r.State != kube.Prevented:
 		return plan.StartupUnknown, ""
 	case !resource.IsOwnContainer(r.Container):
-		return plan.StartupPrevented, fmt.Sprintf("the container %s, which the operator did not add, ended with exit code %d",
+		return plan.StartupPrevented, fmt.Sprintf("the container %s, which the operator did not add, exited with code %d",
 			r.Container, end.ExitCode)
 	case end.Reason == "OOMKilled":
-		return plan.StartupRefused, "the container was killed at its memory limit: spec.resources is too small for etcd to start"
+		return plan.StartupRefused, "the container was OOM-killed: spec.resources is too small for etcd to start"
 	}
 	var report struct{ Reason, Message string }
 	switch isReport := json.Unmarshal([]byte(end.Message), &report) == nil && report.Message != ""; {
@@ -181,7 +181,7 @@ func startupCheckEnd(r kube.Result) (plan.StartupResult, string) {
 	case isReport:
 		return plan.StartupPrevented, report.Message
 	}
-	return plan.StartupPrevented, OneLine(fmt.Sprintf("container %s ended with exit code %d: %s %s",
+	return plan.StartupPrevented, OneLine(fmt.Sprintf("container %s exited with code %d: %s %s",
 		r.Container, end.ExitCode, end.Reason, end.Message))
 }
 

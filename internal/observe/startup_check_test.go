@@ -119,15 +119,15 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "etcd did not become ready within 1m0s"}},
 		{"killed at its memory limit", ended(137, "OOMKilled", ""),
 			plan.StartupCheckPod{
-				Result: plan.StartupRefused, Message: "the container was killed at its memory limit: spec.resources is too small for etcd to start",
+				Result: plan.StartupRefused, Message: "the container was OOM-killed: spec.resources is too small for etcd to start",
 			}},
 		{"the launcher fails", ended(1, "Error", "etcd-launcher: \n no"),
-			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "container rehearsal ended with exit code 1: Error etcd-launcher: no"}},
+			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "container rehearsal exited with code 1: Error etcd-launcher: no"}},
 		{"evicted", func(p *corev1.Pod) {
 			ended(137, "Error", "")(p)
 			p.Status.Reason = "Evicted"
 		}, plan.StartupCheckPod{
-			Result: plan.StartupPrevented, Message: "container rehearsal ended with exit code 137: Error ", EndedByNode: true,
+			Result: plan.StartupPrevented, Message: "container rehearsal exited with code 137: Error ", EndedByNode: true,
 		}},
 		{"ended by its node", func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodFailed
@@ -155,7 +155,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			end := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "mesh", State: end}}
 		}, plan.StartupCheckPod{
-			Result: plan.StartupPrevented, Message: "the container mesh, which the operator did not add, ended with exit code 1",
+			Result: plan.StartupPrevented, Message: "the container mesh, which the operator did not add, exited with code 1",
 		}},
 		{"not schedulable", func(p *corev1.Pod) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes"}}

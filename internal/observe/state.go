@@ -41,7 +41,7 @@ type State struct {
 	isLegacyAdoptionOpen bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
-	// StartupCheck is the Pod of the startup check, nil if there is none.
+	// StartupCheck is the startup check Pod, nil if there is none.
 	StartupCheck *corev1.Pod
 	// archivePods are read only around a pause, a recovery or a compaction.
 	archivePods   []corev1.Pod
@@ -60,8 +60,7 @@ type State struct {
 	ClientTLS           *tls.Config
 	tlsError            error
 	operatorCertificate pki.Material // presented to members that require a client certificate
-	// passwords are the passwords that root may have, the most likely one first. It is empty if the operator does not log
-	// in.
+	// passwords are the passwords that root may have, the most likely one first. It is empty if the operator does not authenticate.
 	passwords   []string
 	loginError  error
 	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
@@ -74,7 +73,7 @@ type State struct {
 	restoreSource plan.Restore
 	// Standby is how far a standby has followed its archive. It is nil for other clusters.
 	Standby          *v1alpha2.StandbyStatus
-	standbySize      int64 // of its database; 0 if it has not answered
+	standbySize      int64 // of its database; 0 if it has not responded
 	standbyAnswer    task.FetchState
 	standbyDistrusts bool // see plan.Standby
 
@@ -88,7 +87,7 @@ type State struct {
 	snapshotsRead bool
 	schedules     []*v1alpha2.EtcdSnapshotSchedule
 
-	// allowsCustomization is the administrator's permission. ignored says why Cluster lacks the customization of the stored spec.
+	// allowsCustomization is the administrator's permission. ignored says why limitCustomization has changed the spec.
 	allowsCustomization bool
 	ignored             plan.Condition
 
@@ -99,7 +98,7 @@ type State struct {
 	fitness    fitness.History
 }
 
-// Member is one member with its Kubernetes objects, its answer and its entry in etcd's member list.
+// Member is one member with its Kubernetes objects, its response and its entry in etcd's member list.
 type Member struct {
 	Object *v1alpha2.EtcdMember
 	Pod    *corev1.Pod // shared with the cache: copy it before a change
@@ -107,7 +106,7 @@ type Member struct {
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
 	Answer ProbeResult
 	Entry  *etcd.Member // nil if the member is not listed or the list is unknown
-	// HeardByLeader and UnheardByLeader say whether the leader receives raft messages from a voter that did not answer the operator. Both
+	// HeardByLeader and UnheardByLeader say whether the leader receives Raft messages from a voter that did not respond to the operator. Both
 	// are false if the leader could not be queried.
 	HeardByLeader, UnheardByLeader bool
 
@@ -121,17 +120,17 @@ type Member struct {
 	hinderedBySpare plan.Tristate
 }
 
-// ProbeResult is how a member answered the operator.
+// ProbeResult is the result of the operator's status request and read on one member.
 type ProbeResult struct {
 	Client  etcd.Client  // the connection that was used, nil if there was none
-	Status  *etcd.Status // nil if the member did not answer
-	Healthy bool         // it answered a linearizable read, or as a learner a serializable one
+	Status  *etcd.Status // nil if the member did not respond
+	Healthy bool         // it served a linearizable read, or as a learner a serializable one
 	Err     error        // why Status is nil or Healthy is false
 
-	ReadTook time.Duration // of the read
+	ReadTook time.Duration // latency of the read
 }
 
-// VolumeUID identifies the volume with the member's data. For a member in memory that is its Pod. It is empty if there
+// VolumeUID identifies the volume with the member's data. For an in-memory member that is its Pod. It is empty if there
 // is none.
 func (m *Member) VolumeUID() string {
 	switch {
@@ -153,7 +152,7 @@ func (s *State) Close() {
 	}
 }
 
-// Alarms returns the alarms of a member, as any answering member reports them.
+// Alarms returns the alarms of a member, as any responding member reports them.
 func (s *State) Alarms(memberID uint64) (types []string) {
 	for _, m := range s.Members {
 		if m.Answer.Status == nil {
@@ -218,7 +217,7 @@ func (s *State) VoterClient() etcd.Client {
 }
 
 // NewestClient returns a connection to the healthy voter with the newest version. The end of a downgrade is requested
-// there, because etcd 3.5 does not always answer that request before the downgrade is over.
+// there, because etcd 3.5 does not always respond to that request before the downgrade is over.
 func (s *State) NewestClient() etcd.Client {
 	best := s.VoterClient()
 	newest := etcdversion.Version{}
@@ -289,7 +288,7 @@ func (s *State) countReadyLearners() (n int) {
 	return n
 }
 
-// countPromotable counts the learners that may become voters at any moment. The disruption budget includes them in
+// countPromotable counts the learners that may become voters at any moment. The PDB includes them in
 // advance, because the operator may not be running to correct it after the promotion.
 func (s *State) countPromotable() (n int) {
 	leader := s.Leader()
@@ -313,12 +312,12 @@ func (s *State) pvcs() []*corev1.PersistentVolumeClaim {
 	return all
 }
 
-// FindPVC returns the volume of a present or earlier member, or nil.
+// FindPVC returns the volume of a current or previous member, or nil.
 func (s *State) FindPVC(name string) *corev1.PersistentVolumeClaim {
 	return findNamed(s.pvcs(), name)
 }
 
-// answers yields the answers of the members, and then those from outside.
+// answers yields the probe results of the members, and then those of the external endpoints.
 func (s *State) answers(yield func(ProbeResult) bool) {
 	for _, m := range s.Members {
 		if !yield(m.Answer) {
@@ -332,7 +331,7 @@ func (s *State) answers(yield func(ProbeResult) bool) {
 	}
 }
 
-// LeaderIndex returns the end of the leader's log, and whether the leader has answered.
+// LeaderIndex returns the leader's Raft index, and whether the leader has responded.
 func (s *State) LeaderIndex() (uint64, bool) {
 	if leader := s.leaderAnswer().Status; leader != nil {
 		return leader.RaftIndex, true
@@ -340,7 +339,7 @@ func (s *State) LeaderIndex() (uint64, bool) {
 	return 0, false
 }
 
-// leaderAnswer returns the answer of the leader, even if that is an outside member. Its Status is nil if the leader is unknown.
+// leaderAnswer returns the probe result of the leader, which may be an external member. Its Status is nil if the leader is unknown.
 func (s *State) leaderAnswer() ProbeResult {
 	id := s.leaderID()
 	for a := range s.answers {

@@ -42,7 +42,7 @@ func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
 	}
 }
 
-// isTrialHeldUp reports whether only members that cannot restart, for lack of a certificate, were given the requested template. Other
+// isTrialHeldUp reports whether the only members with the requested template cannot restart, because a certificate is missing. The other
 // members do not wait for them.
 func (ro *RolloutObserver) isTrialHeldUp() bool {
 	others := slices.DeleteFunc(slices.Clone(ro.members), func(m *Member) bool {
@@ -51,8 +51,8 @@ func (ro *RolloutObserver) isTrialHeldUp() bool {
 	return len(others) < len(ro.members) && isGivenToMember(ro.members, ro.Requested()) && !isGivenToMember(others, ro.Requested())
 }
 
-// NewMember returns the EtcdMember for a new member or spare, with the settings that the planner chooses. It gets the memory that a voter
-// has needed.
+// NewMember returns the EtcdMember for a new member or spare, with the template that the planner chooses. If a voter needed more memory
+// after an OOM kill, the new member gets it too.
 func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluster) *v1alpha2.EtcdMember {
 	if from := intent.Restore; from != nil && from.OrEmpty {
 		intent.Restore = from.DeepCopy()

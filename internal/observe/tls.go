@@ -23,7 +23,7 @@ import (
 )
 
 // readTLS reads the trusted CAs and the operator's certificate for the members' client ports. Without them the operator cannot
-// query members with TLS, but the rest of the observation goes on.
+// query members with TLS, but the rest of the observation continues.
 func (o *Observer) readTLS(ctx context.Context, from client.Reader, s *State) {
 	bundle := resource.BundleOf(s.Cluster, resource.ClientPlane)
 	if bundle == "" {

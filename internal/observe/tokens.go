@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// queryLockedLearners reads the metrics of learners that reject the tokens of the voters, because they have another key or another kind
-// of tokens. A learner accepts no login of its own, so it would otherwise never be promoted.
+// queryLockedLearners reads the progress of learners from their metrics, if they reject the voters' auth tokens: they have another JWT key
+// or token type. A learner does not serve Authenticate, so it would otherwise never be promoted.
 func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
 	for _, m := range s.Members {
 		if o.Peers == nil || m.Entry == nil || !m.Entry.Learner || !errors.Is(m.Answer.Err, etcd.ErrAuthRequired) || !s.hasOtherTokens(m) {
@@ -34,8 +34,8 @@ func (s *State) hasOtherTokens(m *Member) bool {
 	})
 }
 
-// needsNewTokenKey reports whether m has to restart because its key is lost: the next member that starts would reject its tokens. The
-// only member of a cluster keeps running.
+// needsNewTokenKey reports whether m has to restart because its JWT signing key is lost: the next member that starts would reject its
+// tokens. The only member of a cluster keeps running.
 func needsNewTokenKey(members []*Member, m *Member) bool {
 	return resource.HasLostTokenKey(m.Pod) && len(members) > 1 && (!resource.IsStale(m.Object, m.Pod) || resource.IsOnDelete(m.Object))
 }

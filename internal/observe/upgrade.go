@@ -318,7 +318,9 @@ func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 }
 
 // usualSnapshotSpec returns where and how the cluster'snapshots are stored, and false if it has none.
-func usualSnapshotSpec(snapshots []*v1alpha2.EtcdSnapshot, schedules []*v1alpha2.EtcdSnapshotSchedule) (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
+func usualSnapshotSpec(
+	snapshots []*v1alpha2.EtcdSnapshot, schedules []*v1alpha2.EtcdSnapshotSchedule,
+) (spec v1alpha2.EtcdSnapshotSpec, ok bool) {
 	own := slices.DeleteFunc(slices.Clone(snapshots), resource.IsStoredWithOriginal)
 	switch {
 	case len(schedules) > 0:

@@ -3,6 +3,7 @@ package observe
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -79,7 +80,7 @@ func className(pvc *corev1.PersistentVolumeClaim) string {
 	return *pvc.Spec.StorageClassName
 }
 
-// canExpand reports whether the volume of m can reach the wanted size without being replaced, or already has it.
+// canExpand reports whether the volume of m can reach the desired size without being replaced, or already has it.
 func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member) bool {
 	if !resource.SizeOf(m.PVC, target.Spec.Storage.Size).IsTooSmall() {
 		return true
@@ -103,8 +104,8 @@ func isExpansionRefused(c *metav1.Condition) bool {
 	return c.Reason == v1alpha2.ReasonExpansionRefused || c.Reason == v1alpha2.ReasonExpansionFailed
 }
 
-// needsOtherSize reports whether the size in the EtcdMember has to change to the wanted size. It can go down only as long as the volume has
-// not reached the larger size that the EtcdMember asks for.
+// needsOtherSize reports whether the size in the EtcdMember has to change to the desired size. It can go down only as long as the volume
+// has not reached the larger size that the EtcdMember asks for.
 func needsOtherSize(m *Member, volume resource.VolumeSize, wanted apiresource.Quantity) bool {
 	requested := m.Object.Spec.Storage.Size
 	switch requested.Cmp(wanted) {
@@ -171,10 +172,10 @@ func growsAtRestart(m *Member, now time.Time) bool {
 
 // wrongOwners lists the volumes whose owner references do not match the cluster's persistentVolumeClaimRetentionPolicy.
 func (s *State) wrongOwners() (differing []plan.Ownership) {
-	pvcs := s.SetAside
+	pvcs := slices.Clone(s.SetAside)
 	for _, m := range s.membersAndSpares() {
 		if m.PVC != nil {
-			pvcs = append(pvcs[:len(pvcs):len(pvcs)], m.PVC)
+			pvcs = append(pvcs, m.PVC)
 		}
 	}
 	for _, pvc := range pvcs {

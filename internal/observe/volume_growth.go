@@ -10,10 +10,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// growthTimeout is how long an expansion may take before the cluster reports it. Some storage never answers.
+// growthTimeout is how long an expansion may take before the cluster reports it. Some storage drivers never report a result.
 const growthTimeout = 10 * time.Minute
 
-// setVolumeGrowth describes the volumes that may grow by themselves.
+// setVolumeGrowth describes the volumes that the operator may expand automatically, up to spec.storage.maxSize.
 func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		c.VolumeGrowth.Limit = limit.Value()
@@ -52,7 +52,8 @@ func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	return v
 }
 
-// needsGrownQuota does not let a standby wait until it is full, because its restart disturbs nobody.
+// needsGrownQuota reports whether m should restart to get the quota of its expanded volume. A standby does not wait until it is nearly
+// full, because its restart affects no clients.
 func (s *State) needsGrownQuota(m *Member) bool {
 	usable := resource.UsableSize(m.Object)
 	return needsQuotaOf(m, usable) || (s.standbySize > 0 && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
@@ -69,7 +70,8 @@ func growthRefusal(m *Member, now time.Time) string {
 	return c.Reason + ": " + c.Message
 }
 
-// GrownVolumeSize returns status.grownVolumeSize. The members bring back a lost value, and the value outlasts the members in a recovery.
+// GrownVolumeSize returns status.grownVolumeSize: the largest size in the status or on an EtcdMember. So it survives both a lost status and
+// a recovery that replaces all members.
 func (s *State) GrownVolumeSize() *apiresource.Quantity {
 	var reached []apiresource.Quantity
 	for _, m := range s.Members {

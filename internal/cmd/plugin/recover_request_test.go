@@ -236,11 +236,11 @@ func TestAnInterruptedCommandSaysThatTheRequestStays(t *testing.T) {
 
 func TestStatusAndDoctorShowARequest(t *testing.T) {
 	for want, steps := range map[string][]operatorStep{
-		"pending: the operator has not answered yet": nil,
-		"pending: the new member fetches the data":   {acceptsRequest},
-		"runs: the new member fetches the data":      {acceptsRequest, passesNoReturn},
-		"has no effect: the cluster is paused":       {acceptsRequest, holdsRequest},
-		"has failed: it has expired":                 {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
+		"pending: the operator has not processed the request yet": nil,
+		"pending: the new member fetches the data":                {acceptsRequest},
+		"runs: the new member fetches the data":                   {acceptsRequest, passesNoReturn},
+		"has no effect: the cluster is paused":                    {acceptsRequest, holdsRequest},
+		"has failed: it has expired":                              {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
 	} {
 		env := servingEnv("").after(asks(earlierToken)).after(steps...)
 		_, message, _ := strings.Cut(want, ": ")

@@ -11,15 +11,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// confirmingReader returns the reader for the second observation. A step that is not listed here reads everything from the API server.
-// None of the listed ones changes etcd's member list, stops a member or deletes anything.
+// confirmingReader returns the reader for the second observation, which confirms a step. By default, it reads everything from the API
+// server. The steps listed here may use the cache for some kinds: they do not change etcd's member list, stop a member or delete anything.
 func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) client.Reader {
 	live := r.Observer.APIReader
 	cached := r.Observer.Cached
 	if followsFromSpec(c, step) {
 		return kube.Mix(cached, live, &v1alpha2.EtcdCluster{})
 	}
-	// A write to a Service or the budget fails if that has changed. The name of a CA bundle has the hash of its content.
+	// These kinds are safe to cache: a write to a stale Service or PDB conflicts, and a CA bundle is named by the hash of its content.
 	light := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
 	case plan.CreateInitialMember:
@@ -29,14 +29,14 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) c
 		return light
 	case plan.NameInitialMembers, plan.GrantEmptyStart:
 		return light
-	case plan.Apply, plan.RecordCluster, plan.RecordMember, plan.RecordTemplate: // they need Secrets only to log in
+	case plan.Apply, plan.RecordCluster, plan.RecordMember, plan.RecordTemplate: // they need Secrets only to authenticate
 		return kube.Mix(light, cached, &corev1.Secret{})
 	default:
 		return live
 	}
 }
 
-// followsFromSpec reports whether a step applies the headless Service, or the budget of a cluster that has never had a member.
+// followsFromSpec reports whether a step applies the headless Service, or the PDB of a cluster that has never had a member.
 func followsFromSpec(c *v1alpha2.EtcdCluster, step plan.Step) bool {
 	apply, ok := step.(plan.Apply)
 	return ok && (apply.Object == plan.HeadlessService || (c.Status.ClusterID == "" && c.Status.LastOrdinal == 0))

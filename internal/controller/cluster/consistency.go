@@ -14,11 +14,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// requestLifetime is how long one comparison serves planned replacements that follow each other, or that wait for their turn.
+// requestLifetime is how long one data comparison stays valid for consecutive or queued planned replacements.
 const requestLifetime = time.Hour
 
 // setConsistency sets status.copiedFrom and the condition ComparisonRequested.
-// The time of the request bounds a wait, so it is in a condition, which no older CRD prunes.
+// A timeout starts at the request, so its time is stored in a condition: an older CRD would prune a new field.
 func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now time.Time) {
 	st.CopiedFrom = s.CopiedFrom()
 	request := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionComparisonRequested)
@@ -28,7 +28,7 @@ func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st
 		"a planned replacement has requested a comparison of the members' data: see status.consistency")
 }
 
-// recordAndPromote promotes a learner once its origin is on record. Earlier passes have seen to that, unless their writes failed.
+// recordAndPromote promotes a learner once status.copiedFrom has the source of its data. Usually an earlier reconcile has written that.
 func (r *Reconciler) recordAndPromote(ctx context.Context, s *observe.State, m plan.Ref) error {
 	copies := s.CopiedFrom()
 	if !equality.Semantic.DeepEqual(copies, s.Cluster.Status.CopiedFrom) {

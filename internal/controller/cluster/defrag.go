@@ -16,14 +16,14 @@ import (
 )
 
 // errOldDefinition means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
-var errOldDefinition = errors.New("the CustomResourceDefinition of EtcdMembers is older than the operator: upgrade it")
+var errOldDefinition = errors.New("the EtcdMember CRD is older than the operator: upgrade it")
 
 // defragmentOnRequest defragments a member for an EtcdDefrag, in two reconciles. The first reconcile records the request in the EtcdMember;
-// without that record, the member would be defragmented again and again. The second pass sends the request to etcd and records the start.
-// If the operator crashes before that write, the member is defragmented once more, which only takes time.
+// without that record, the member would be defragmented again and again. The second reconcile sends the request to etcd and records the
+// start. If the operator crashes before that write, the member is defragmented once more, which only takes time.
 //
-// The API server may have begun to refuse writes since the first reconcile, so the second pass also writes before it calls etcd. That write
-// contains the current time, because Kubernetes does not store a patch that changes nothing.
+// The API server may have begun to refuse writes since the first reconcile, so the second reconcile also writes before it calls etcd. That
+// write contains the current time, because Kubernetes does not store a patch that changes nothing.
 func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, ref plan.Ref) error {
 	m := s.Find(ref.Name)
 	record := m.Object.Status.Defragmentation.DeepCopy()
@@ -40,14 +40,13 @@ func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, 
 	if retryReason(err) != "" && !errors.Is(err, etcd.ErrAmbiguous) {
 		return err
 	}
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) { // etcd goes on after a deadline
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) { // etcd continues after a deadline
 		record.Message = err.Error()
 	}
 	return r.recordDefrag(ctx, m, record)
 }
 
-// recordDefrag writes the record of a defragmentation. Other writers do not change it, so it does not matter whether they
-// changed the rest of the EtcdMember in the meantime.
+// recordDefrag writes status.defragmentation. It needs no optimistic lock, because no other controller writes that field.
 func (r *Reconciler) recordDefrag(ctx context.Context, m *observe.Member, record *v1alpha2.MemberDefragmentation) error {
 	changed := m.Object.DeepCopy()
 	changed.Status.Defragmentation = record.DeepCopy()
@@ -61,10 +60,10 @@ func (r *Reconciler) recordDefrag(ctx context.Context, m *observe.Member, record
 	return nil
 }
 
-// endReasons are the messages for the reasons for which a defragmentation ends without shrinking the database.
+// endReasons has a message for each reason why a defragmentation finishes without shrinking the database.
 var endReasons = map[string]string{
-	v1alpha2.ReasonInterrupted:   "the container of etcd restarted before the defragmentation was done",
-	v1alpha2.ReasonNoRoomForCopy: "the volume has no room for a copy of the data; raise spec.storage.size",
+	v1alpha2.ReasonInterrupted:   "the etcd container restarted before the defragmentation was done",
+	v1alpha2.ReasonNoRoomForCopy: "the volume lacks free space for a copy of the database; raise spec.storage.size",
 }
 
 // recordDefragmentation records in the EtcdMember that its defragmentation has ended. reason is a key of endReasons, or empty if the

@@ -54,12 +54,12 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 // recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
 func (r *Reconciler) recordUnansweredStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
 	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
-		d.Message += "; etcd did not answer in time, but may have done it"
+		d.Message += "; the request to etcd timed out, but may have taken effect"
 		r.recordStepEvent(c, d)
 	}
 }
 
-// recordSpaceEvents records an Event when a volume turns out too small for quota or log, and when etcd has run out
+// recordSpaceEvents records an Event when a volume turns out too small for the quota or the WAL, and when etcd has run out
 // of space.
 func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
 	newMessage := func(kind, reason string) (string, bool) {

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// checkFirstDataIsKept fails if an older CRD would prune the choice from the status. The cluster would then start with other data, or none.
+// checkFirstDataIsKept fails if an older CRD would prune status.firstData. The cluster would then start with other data, or none.
 func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	chosen := resource.InitialDataOf(c)
 	if chosen == nil || (chosen.Restore == nil && resource.BootstrapOf(c) == nil) {
@@ -24,7 +24,7 @@ func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdC
 	trial := c.DeepCopy()
 	trial.Status.FirstData = chosen
 	if err := r.Client.Status().Patch(ctx, trial, client.MergeFrom(c), client.DryRunAll); err != nil && !kube.IsDryRunUnsupported(err) {
-		return fmt.Errorf("record the first data: %w", err)
+		return fmt.Errorf("record the initial data: %w", err)
 	}
 	if trial.Status.FirstData == nil {
 		return errors.New("the CRD of EtcdCluster lacks status.firstData: upgrade the CRDs")
@@ -32,7 +32,8 @@ func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdC
 	return nil
 }
 
-// stopPreviousMember deletes an orphaned member only if Kubernetes would accept the first new one. Nothing can start an orphan again.
+// stopPreviousMember deletes an orphaned member of a previous cluster. That cannot be undone, so it first checks that the first new member
+// could be created.
 func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
 		return err

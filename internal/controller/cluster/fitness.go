@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
 
-// relieveLeader records the attempt, and then moves the lead.
+// relieveLeader transfers leadership away from a slow leader. It records the attempt first.
 func (r *Reconciler) relieveLeader(ctx context.Context, s *observe.State, step plan.RelieveLeader) error {
 	attempt := &v1alpha2.Handover{From: step.From.Name, Time: metav1.NewTime(r.Now())}
 	if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.LastHandover = attempt }); err != nil {
@@ -21,7 +21,7 @@ func (r *Reconciler) relieveLeader(ctx context.Context, s *observe.State, step p
 	return moveLeader(ctx, s, step.From, step.To)
 }
 
-// setFitness copies the verdict on a member into its summary.
+// setFitness copies into the summary of a member whether it is slow or stuck, and its latencies.
 func setFitness(out *v1alpha2.MemberSummary, v fitness.Verdict, before v1alpha2.MemberSummary, now time.Time) {
 	out.Slow = string(v.Slow)
 	if v.Stuck != "" {

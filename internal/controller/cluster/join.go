@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// beginJoin records the running cluster. With its ID in the status, no Pod may ever form a cluster. The token only marks the volumes.
+// beginJoin records the external cluster. Once its ID is in the status, no Pod may bootstrap a new one. The cluster token only marks the
+// volumes.
 func (r *Reconciler) beginJoin(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(s.MemberList.ClusterID)
@@ -33,8 +34,8 @@ func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// setJoin sets status.join. If people have removed spec.join after a loss of quorum, the outside members stay on record until etcd
-// lists none of them: a recovery has to count their votes, and if they return, the join goes on.
+// setJoin sets status.join. If the user has removed spec.join after quorum loss, the external members stay recorded until etcd lists none
+// of them: a recovery has to count their votes, and the join resumes if they return.
 func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	hasOutside := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.Outside })
 	isAlone := (observed.Listed && !hasOutside) || st.ClusterID == ""

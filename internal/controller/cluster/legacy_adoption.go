@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// recordTakeOver records the phase of a take-over, in which this operator converts a cluster that version 0.5 created. In the phase
+// recordTakeOver records the phase of a legacy adoption, in which this operator converts a cluster that version 0.5 created. In the phase
 // Preparing, it also sets the cluster token, the initial members and the last ordinal, as for a new cluster.
 func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase v1alpha2.TakeOverPhase) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {

@@ -84,7 +84,7 @@ func (r *Reconciler) deleteMember(ctx context.Context, m *v1alpha2.EtcdMember) e
 	return nil
 }
 
-// deleteCopy deletes a Pod or EtcdMember that is a copy, such as a backup tool restores, unless it has changed since it was observed.
+// deleteCopy deletes a Pod or EtcdMember that a backup tool has recreated, unless it has changed since it was observed.
 func (r *Reconciler) deleteCopy(ctx context.Context, o client.Object) error {
 	err := r.Client.Delete(ctx, o, client.Preconditions{UID: ptr.To(o.GetUID()), ResourceVersion: ptr.To(o.GetResourceVersion())})
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -119,7 +119,7 @@ func (r *Reconciler) patchMember(ctx context.Context, m *v1alpha2.EtcdMember, ch
 // grantEmptyStart records that the member may start once on an empty volume. The first member of a recovery has done that already.
 func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
-		st.Grant = (&v1alpha2.StartGrant{State: v1alpha2.GrantOpen})
+		st.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}
 		if m.Object.Name == resource.SuccessorName(s.Cluster) {
 			st.Grant = s.Cluster.Status.Recovery.Successor.Grant
 		}

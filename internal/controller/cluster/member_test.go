@@ -16,7 +16,8 @@ func TestAClusterThatStartsFromASnapshotIsNeverFormedWithoutIt(t *testing.T) {
 	c := &v1alpha2.EtcdCluster{}
 	c.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: "now"}}}
 	c.Status.InitialMembers = []string{"a"}
-	if err := (&Reconciler{}).createInitialMember(t.Context(), &observe.State{Cluster: c}, plan.Cluster{}, "a"); !errors.Is(err, errNoSnapshot) {
+	err := (&Reconciler{}).createInitialMember(t.Context(), &observe.State{Cluster: c}, plan.Cluster{}, "a")
+	if !errors.Is(err, errNoSnapshot) {
 		t.Errorf("got %v, want errNoSnapshot", err)
 	}
 }

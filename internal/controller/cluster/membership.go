@@ -44,10 +44,10 @@ func addLearner(ctx context.Context, s *observe.State, m *v1alpha2.EtcdMember) e
 	})
 }
 
-// nudgeLearner writes an entry without effect to etcd's raft log, by disarming an alarm that a learner never has. A learner that has
+// nudgeLearner appends a no-op entry to the Raft log, by disarming an alarm that a learner never has. A learner that has
 // received a large snapshot begins to serve only after it has applied one more entry.
 func nudgeLearner(ctx context.Context, s *observe.State, m plan.Ref) error {
-	doing := "write a raft entry without effect, so that learner " + m.Name + " begins to serve"
+	doing := "write a no-op Raft entry, so that learner " + m.Name + " begins to serve"
 	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Disarm(ctx, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
 	})
@@ -66,7 +66,7 @@ func updatePeerURL(ctx context.Context, s *observe.State, m plan.Ref, url string
 }
 
 func moveLeader(ctx context.Context, s *observe.State, from, to plan.Ref) error {
-	doing := "move leadership from " + from.Name + " to " + to.Name
+	doing := "transfer leadership from " + from.Name + " to " + to.Name
 	return callEtcd(ctx, s.VoterClient(), doing, nil, func(ctx context.Context, c etcd.Client) error { return c.MoveLeader(ctx, to.ID) })
 }
 
@@ -86,7 +86,7 @@ func disarmAlarm(ctx context.Context, s *observe.State, a plan.Alarm) error {
 }
 
 // defragment starts the defragmentation of a member, and waits at most etcdTimeout for its end. etcd continues after the request was
-// cancelled, and answers no reads until it is done.
+// cancelled, and serves no reads until it is done.
 func defragment(ctx context.Context, s *observe.State, m plan.Ref) error {
 	return callEtcd(ctx, s.Find(m.Name).Answer.Client, "defragment "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Defragment(ctx)
@@ -95,7 +95,7 @@ func defragment(ctx context.Context, s *observe.State, m plan.Ref) error {
 
 // compactHistory compacts etcd's history up to revision, and marks status.compaction as done.
 func (r *Reconciler) compactHistory(ctx context.Context, s *observe.State, revision int64) error {
-	doing := fmt.Sprintf("drop the history before revision %d", revision)
+	doing := fmt.Sprintf("compact up to revision %d", revision)
 	err := callEtcd(ctx, s.VoterClient(), doing, etcd.ErrCompacted, func(ctx context.Context, c etcd.Client) error {
 		return c.Compact(ctx, revision)
 	})
@@ -109,7 +109,7 @@ func (r *Reconciler) compactHistory(ctx context.Context, s *observe.State, revis
 }
 
 func compactTwice(ctx context.Context, s *observe.State, revision int64) error {
-	doing := fmt.Sprintf("drop the history before revision %d", revision)
+	doing := fmt.Sprintf("compact up to revision %d", revision)
 	return callEtcd(ctx, s.VoterClient(), doing, etcd.ErrCompacted, func(ctx context.Context, c etcd.Client) error {
 		return c.CompactTwice(ctx, revision)
 	})

@@ -20,7 +20,7 @@ func isRoutine(c *v1alpha2.EtcdCluster, step plan.Step) bool {
 	}
 }
 
-// isQuiet reports whether a step that has succeeded needs neither an Event nor a new status. The next reconcile follows at once.
+// isQuiet reports whether a successful step can skip its Event and status update. That saves API writes while a new cluster bootstraps.
 func isQuiet(c *v1alpha2.EtcdCluster, observed plan.Cluster, step plan.Step) bool {
 	isRecent := c.Status.ObservedGeneration == c.Generation && observed.SinceLastStep < quietPeriod
 	return isRecent && isRoutine(c, step)

@@ -31,7 +31,7 @@ type Metrics interface {
 	CountRefusal(rule, invariant string)
 	// SetCluster sets the gauges of a cluster.
 	SetCluster(key types.NamespacedName, c plan.Cluster)
-	// SetRollout sets how many members have the settings of the spec, and whether a member failed with them.
+	// SetRollout sets how many members have the desired configuration, and whether the rollout has failed.
 	SetRollout(key types.NamespacedName, updated int, failed bool)
 	// SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster.
 	SetRisk(key types.NamespacedName, check string, warns bool)
@@ -50,7 +50,7 @@ type Reconciler struct {
 
 	OperatorImage, EtcdRepository string          // images of the startup check
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
-	Proxy                         []corev1.EnvVar // variables that name the proxy to the store of snapshots
+	Proxy                         []corev1.EnvVar // proxy variables for access to object stores
 
 	Replacements *slot.Limiter // limits how many clusters replace a member at once
 	Rollouts     *slot.Limiter // limits how many clusters roll out settings at once
@@ -95,7 +95,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req.NamespacedName, next, nil)
 }
 
-// confirmStep observes the cluster again, past the cache, and takes the step only if it is still the next one.
+// confirmStep observes the cluster again, without the cache, and takes the step only if it is still the next one.
 func (r *Reconciler) confirmStep(
 	ctx context.Context, from client.Reader, key types.NamespacedName, next plan.Decision, refused []plan.RefusedStep,
 ) (reconcile.Result, error) {
@@ -115,7 +115,7 @@ func (r *Reconciler) confirmStep(
 	return r.takeStep(ctx, state, observed, next)
 }
 
-// takeStep takes a step that was confirmed past the cache. If the step fails and others do not depend on it, takeStep
+// takeStep takes a step that was confirmed without the cache. If the step fails and others do not depend on it, takeStep
 // continues with the next one: a quota that rejects a Service must not delay the replacement of a lost member.
 func (r *Reconciler) takeStep(
 	ctx context.Context, state *observe.State, observed plan.Cluster, next plan.Decision,
@@ -163,7 +163,8 @@ func (r *Reconciler) finishReconcile(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: max(next.RequeueAfter, progress.CacheDelay), Priority: priorityOf(state.Cluster, observed, next)}, nil
+	delay := max(next.RequeueAfter, progress.CacheDelay)
+	return reconcile.Result{RequeueAfter: delay, Priority: priorityOf(state.Cluster, observed, next)}, nil
 }
 
 // priorityOf returns the priority of the next reconcile. With nil, it depends on how slow this reconcile was.
@@ -178,7 +179,7 @@ func priorityOf(c *v1alpha2.EtcdCluster, observed plan.Cluster, d plan.Decision)
 }
 
 // updateMetrics sets the gauges of the cluster. A cluster that version 0.5 of the operator created has no gauges until this operator has
-// the certificates to query its members. Nor has one that joins and has no clients yet: it would raise alerts for days.
+// the certificates to query its members. A joining cluster has none until it serves clients: they would raise alerts for days.
 func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	if (observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured) || (observed.Join != nil && observed.Lacks(plan.ClientService)) {
 		return

@@ -234,7 +234,7 @@ func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
 		_, err := b.takeStep(t.Context(), state, plan.Cluster{Members: []plan.Member{{}}}, next)
 		kubetest.Must(t, err)
 		close(recorder.Events)
-		if got := <-recorder.Events; strings.Contains(got, "dropping the history; etcd did not answer") != want {
+		if got := <-recorder.Events; strings.Contains(got, "dropping the history; the request to etcd timed out") != want {
 			t.Errorf("after %q, the Event is %q", failure, got)
 		}
 	}

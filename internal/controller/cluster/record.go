@@ -28,9 +28,9 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 	return nil
 }
 
-// identify annotates a cluster that has formed with its UID, which reveals later copies. Another UID stays: it reveals them too, and may
-// come from Git. This is no step, because a policy that rejects the annotation must not hold up the cluster. The next reconcile tries
-// again.
+// identify annotates a bootstrapped cluster with its UID, so that a copy from a backup tool can be recognized. An existing value stays: it
+// serves the same purpose, and may come from Git. This is not a step, because a policy that rejects the annotation must not block the
+// cluster. The next reconcile retries.
 func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.Open || c.Annotations[v1alpha2.AnnotationUID] != "" {
 		return
@@ -52,7 +52,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	r.warnUnusedVolumes(s)
 	chosen := resource.InitialDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.InitialMembers = nil // a standby in memory has had one before
+		st.InitialMembers = nil // an in-memory standby may have had an initial member before
 		for range count {
 			s.LastOrdinal++
 			st.InitialMembers = append(st.InitialMembers, resource.MemberName(s.Cluster.Name, s.Cluster.UID, s.LastOrdinal))
@@ -66,7 +66,8 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	})
 }
 
-// setToken gives a cluster its token. A cluster without a token and without members is new, so it also gets today's default spreading.
+// setToken sets the cluster token. A cluster without a token and without members is new, so it also gets the current default topology
+// spread.
 func setToken(s *observe.State, st *v1alpha2.EtcdClusterStatus) {
 	if st.ClusterToken == "" && len(s.Members) == 0 {
 		st.SpreadWithNodeAffinity = true
@@ -81,14 +82,15 @@ func (r *Reconciler) recordStandbyMember(ctx context.Context, s *observe.State, 
 	})
 }
 
-// recordPromotion makes a promotion final, whatever a tool does to the spec and the annotations afterwards.
+// recordPromotion makes the promotion of a standby final, even if a GitOps tool later reverts the spec or the annotations.
 func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step plan.RecordPromotion) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: step.KeepsAccess}
 	})
 }
 
-// recordCluster records the cluster ID together with the origin of its data, which its archive names as its parent.
+// recordCluster records the cluster ID, and the archive point that the data was restored from. That point is the parent of the new
+// timeline.
 func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
 	if notice := s.PlainDataNotice(); notice != "" {
 		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.PlainDataRestored, "Restore", "%s", notice)
@@ -151,7 +153,7 @@ func (r *Reconciler) recordRollout(ctx context.Context, s *observe.State, change
 	})
 }
 
-// recordFailure records in status.rollout that a member failed to start with the settings of the spec, and when to retry, if at all.
+// recordFailure records in status.rollout that a member failed to start with the desired configuration, and when to retry, if at all.
 func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step plan.RecordFailure) error {
 	failed := &v1alpha2.FailedRollout{
 		Template: resource.TemplateHash(resource.Template(s.Cluster)), Member: step.Name, Reason: step.Reason, Time: metav1.NewTime(r.Now()),
@@ -166,8 +168,9 @@ func (r *Reconciler) recordFailure(ctx context.Context, s *observe.State, step p
 }
 
 func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster, step plan.RecordStartupCheck) error {
+	requested := s.Rollout(observed.RolloutChoice).Requested()
 	result := &v1alpha2.RehearsalStatus{
-		Template: resource.StartupCheckHash(s.Rollout(observed.RolloutChoice).Requested()), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
+		Template: resource.StartupCheckHash(requested), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
 		Time: metav1.NewTime(r.Now()),
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Rehearsal = result })

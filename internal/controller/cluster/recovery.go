@@ -13,13 +13,13 @@ import (
 )
 
 // This file has the steps that record the phases of a recovery; plan.Recovery describes them. Each write fails if the EtcdCluster has
-// changed since it was observed, so no phase begins after a withdrawal.
+// changed since it was observed, so no phase begins after the user has canceled the request.
 
 func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, change func(*v1alpha2.RecoveryStatus)) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { change(st.Recovery) })
 }
 
-// beginRecovery records the request, with its deadline and the data that it agrees to.
+// beginRecovery records the request, with its deadline and the data source that the user has confirmed.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
 	c := s.Cluster
 	askedAt, followsSpec := resource.RequestOrigin(c, r.Now())
@@ -43,8 +43,8 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Recovery = recovery })
 }
 
-// beginStop records that the members pause. The newest data so far becomes the agreed one, so that a volume that is slow to be read again
-// is never given up.
+// beginStop enters the phase Stopping. The newest data found so far becomes the confirmed source, so that its volume is never skipped
+// because the second inspection is slow.
 func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	observed := observe.BuildCluster(s, r.Now())
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -65,7 +65,7 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// recordRecovery records that a recovery has failed, or starts over. Both give up its successor.
+// recordRecovery records that a recovery has failed, or starts over. Both discard its successor.
 func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
@@ -90,16 +90,16 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
 			pinPoint(recovery, point)
 		}
-		// The recovery may still need these, and no longer needs the spec.
+		// Copy the confirmations, because spec.recovery may be removed from now on.
 		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConfirmation(s.Cluster)
 	})
 }
 
-// pinPoint records what the successor has found in an archive. If it is lost, the next one gets the same data.
+// pinPoint records the archive point that the successor has restored. If the successor is lost, the next one restores the same point.
 func pinPoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
 	until := r.Restore.Until
 	until.Timeline = point.Timeline
-	if until.Time == nil { // a time is exact too, and also selects the users
+	if until.Time == nil { // a target time is already exact, and also selects the state of users and roles
 		until.Revision = point.Revision
 	}
 	r.Data.ClusterID = point.Timeline
@@ -145,7 +145,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// onlyHeld returns what a recovery keeps of status.auth: the declarations that are older than the data, or nil.
+// onlyHeld returns what a recovery keeps of status.auth: the declarations that are not applied because the data is newer, or nil.
 func onlyHeld(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
 	if auth == nil || len(auth.Held) == 0 {
 		return nil

@@ -37,6 +37,7 @@ const revisionGap = 1_000_000_000
 
 var errIncompleteSecret = errors.New("the Secret lacks keys")
 
+// nameSuccessor reserves the ordinal of the next successor. beside names an existing PVC to share, or is empty for a new one.
 func (r *Reconciler) nameSuccessor(ctx context.Context, s *observe.State, beside string) error {
 	next := &v1alpha2.RecoverySuccessor{Ordinal: s.LastOrdinal + 1, Since: metav1.NewTime(r.Now()), Beside: beside}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -115,6 +116,7 @@ func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) erro
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.Successor.Grant = grant })
 }
 
+// connectSuccessor annotates the successor's Pod with the address of the inspection Pod that sends the data.
 func (r *Reconciler) connectSuccessor(ctx context.Context, s *observe.State, source string) error {
 	pod := s.Recovery().SuccessorPod().DeepCopy()
 	resource.SetSender(pod, s.Recovery().FindRecoverySource(source).Address)
@@ -136,7 +138,7 @@ func (r *Reconciler) agentIntent() resource.AgentIntent {
 	return resource.AgentIntent{OperatorImage: r.OperatorImage, PlatformUserIDs: r.PlatformUserIDs}
 }
 
-// readData creates the Pod that reads a copy of the data on a volume.
+// readData creates the Pod that inspects the data on a volume.
 func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string) error {
 	if resource.ActiveRecovery(s.Cluster) != nil {
 		if err := r.createTransferSecret(ctx, s.Cluster); err != nil {
@@ -148,7 +150,8 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, reader, source.Restore, r.agentIntent()))
 }
 
-// createTransferSecret creates the certificate for readers and successors, unless it exists. Its CA signs nothing else, and is forgotten.
+// createTransferSecret creates the certificate for the transfer from inspection Pods to the successor. Its CA key is used once, and
+// discarded.
 func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	const life = 100 * 365 * 24 * time.Hour
 	secret := resource.TransferSecret(c)
@@ -171,7 +174,7 @@ func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdC
 	return r.createOnce(ctx, secret)
 }
 
-// createVolumeHelper creates a reader or a sweeper. If Kubernetes refuses the settings of the spec, it gets those of the members.
+// createVolumeHelper creates an inspection or cleanup Pod. If Kubernetes rejects it, it retries with the members' recorded configuration.
 func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
 	recorded := resource.WithRecordedResources(s.Cluster, pod)
 	differs := !equality.Semantic.DeepEqual(recorded, pod)
@@ -196,7 +199,7 @@ func (r *Reconciler) createOnce(ctx context.Context, o client.Object) error {
 	return nil
 }
 
-// deleteLeftover deletes a Pod or a volume of a recovery. It no longer waits for the node of a Pod that was deleted before.
+// deleteLeftover deletes a Pod or PVC of a recovery. A Pod that is already terminating is force-deleted.
 func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error {
 	options := []client.DeleteOption{client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}}
 	options = append(options, client.GracePeriodSeconds(1))

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// setRecovery sets the parts of the status that describe a loss of quorum and a recovery.
+// setRecovery sets the parts of the status that describe a quorum loss and a recovery.
 func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now.Time)
 	st.HighestRevision = highestRevision(s, st.HighestRevision)
@@ -122,7 +122,7 @@ func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClust
 	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || (observed.HasLostQuorum() && isReported))
 }
 
-// setPlannedData sets the copies of the data, and reports whether a consent to the previous plan covers the new one.
+// setPlannedData lists the data sources in loss, and reports whether a confirmation of the previous plan also covers the new one.
 func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
 	shown := observe.PromiseOf(loss.Data)
 	planned, ok := observed.PlannedData()

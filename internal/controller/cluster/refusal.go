@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// checkRefusal lets the rollout of refused settings begin again, unless Kubernetes would still refuse a new member with them. A dry
-// run that fails for another reason also postpones the retry: as an error, it would hold back every repair while a webhook is down.
+// checkRefusal retries a rollout that Kubernetes had rejected, if a dry run of a new member passes. Any failed dry run only postpones the
+// retry: an error would block every repair while a webhook is down.
 func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State, observed plan.Cluster) error {
 	err := r.dryRunMember(ctx, s, observed)
 	if err == nil || kube.IsDryRunUnsupported(err) {
@@ -28,6 +28,8 @@ func (r *Reconciler) checkRefusal(ctx context.Context, s *observe.State, observe
 	})
 }
 
+// dryRunMember checks whether Kubernetes would admit the PVC and Pod of a new member. An exceeded quota is ignored if deleting a spare or a
+// previous cluster's Pod would free enough of it.
 func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observed plan.Cluster) error {
 	m := resource.Member(s.Rollout(observed.RolloutChoice).Requested(), resource.MemberIntent{Ordinal: s.LastOrdinal + 1})
 	m.UID = s.Cluster.UID // Kubernetes refuses an owner without one

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// recordAndApply records a remedy before its step, so that a crash cannot hide an attempt. It adds the record to observed.
+// recordAndApply records a remediation before its step, so that a crash cannot hide an attempt. It adds the record to observed.
 func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
 	if attempts, isRemedy := plan.WithAttempt(*observed, step, r.Now()); isRemedy {
 		before := s.Cluster.DeepCopy()
@@ -22,7 +22,7 @@ func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, obser
 			return err
 		}
 		observed.Remedies = attempts
-		r.recordRemedyEvents(before, *observed) // this write may be the first with the outcome of another remedy
+		r.recordRemedyEvents(before, *observed) // this write may be the first with the outcome of another remediation
 	}
 	return r.applyStep(ctx, s, *observed, step)
 }
@@ -41,7 +41,7 @@ func remedyRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
 	return records
 }
 
-// recordRemedyEvents records an Event for each remedy that has just failed.
+// recordRemedyEvents records an Event for each remediation that has just failed.
 func (r *Reconciler) recordRemedyEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	for _, a := range observed.Remedies {
 		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }

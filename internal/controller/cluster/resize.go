@@ -19,7 +19,7 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=pods;pods/resize,verbs=patch
 
-// resizePod asks Kubernetes to resize the Pod of m, and records the answer. After a crash between the two, asking again changes nothing.
+// resizePod requests an in-place resize of the Pod of m, and records the result. The request is idempotent, so a crash in between is safe.
 func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 	patch := client.StrategicMergeFrom(m.Pod, client.MergeFromWithOptimisticLock{})
 	pod := resource.Resized(m.Object, m.Pod, true)
@@ -44,7 +44,7 @@ func (r *Reconciler) resizePod(ctx context.Context, m *observe.Member) error {
 	return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.RecordResize(o, record) })
 }
 
-// finishResize marks the Pod first, because the record in the EtcdMember makes the next reconcile repeat this step.
+// finishResize marks the Pod as resized, and then clears the annotation of the EtcdMember. After a crash in between, the step is repeated.
 func (r *Reconciler) finishResize(ctx context.Context, m *observe.Member) error {
 	pod := m.Pod.DeepCopy()
 	resource.MarkResized(m.Object, pod)
@@ -86,7 +86,7 @@ func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.Stat
 	})
 }
 
-// keepProvenMemory exempts the recommended memory from a withdrawal if all members have run with it, because they got it ahead.
+// keepProvenMemory keeps the recommended memory when a recommendation is withdrawn, if all members have already run with that memory.
 func keepProvenMemory(a *v1alpha2.AutoscalingStatus, recorded *v1alpha2.MemberTemplate) {
 	memory, recommended := a.Current.Requests[corev1.ResourceMemory]
 	if !recommended || recorded == nil || !recorded.Resources.Requests.Memory().Equal(memory) {
@@ -98,7 +98,7 @@ func keepProvenMemory(a *v1alpha2.AutoscalingStatus, recorded *v1alpha2.MemberTe
 	a.Previous.Requests[corev1.ResourceMemory] = memory
 }
 
-// autoscalingStatus returns status.autoscaling. A recommendation that all members have run with becomes the one to return to.
+// autoscalingStatus returns status.autoscaling. A recommendation that all members have run with becomes the rollback target.
 func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingStatus {
 	if !s.Cluster.Spec.VerticalAutoscaling {
 		return nil

@@ -28,7 +28,7 @@ func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed pl
 	var risks []string
 	var err error
 	subject.MovedServices, err = observe.MovedServices(ctx, r.Observer.APIReader, s.Cluster, s.Cluster.Namespace)
-	if err != nil && slices.Contains(s.Cluster.Status.Risks, doctor.OldServiceAstray) { // an alert must not end for a failed request
+	if err != nil && slices.Contains(s.Cluster.Status.Risks, doctor.OldServiceAstray) { // a failed read must not resolve an alert
 		risks = append(risks, doctor.OldServiceAstray)
 	}
 	if s.Cluster.Status.ClusterID != "" && observed.Want > 0 {

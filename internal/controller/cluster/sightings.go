@@ -12,11 +12,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// sightings remembers when each voter and the spare last had every acknowledged write. A recovery from its data loses none from before
-// that time.
+// sightings remembers when each voter and the spare were last known to have every acknowledged write. A recovery from a member's data loses
+// no write from before that time.
 //
-// The status gets this time only when the member's health changes, so that an idle cluster causes no writes. If the operator restarts, the
-// older time in the status is still true.
+// The status gets this time (currentAt) only when the member's health changes, so that an idle cluster causes no writes. After an operator
+// restart, the older time in the status is still a valid lower bound.
 type sightings struct{ byCluster sync.Map }
 
 // record remembers the members that have every write now, and sets currentAt in the status for all members and the spare.
@@ -37,7 +37,7 @@ func (g *sightings) record(s *observe.State) {
 	}
 	for i := range s.Cluster.Status.Members {
 		m := &s.Cluster.Status.Members[i]
-		serves := m.Healthy && m.Role == v1alpha2.MemberRoleVoter // it has answered a linearizable read
+		serves := m.Healthy && m.Role == v1alpha2.MemberRoleVoter // it has served a linearizable read
 		note(m, serves, serves)
 	}
 	if spare := s.Cluster.Status.Spare; spare != nil {

@@ -20,12 +20,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
 
-// limitNames says, for messages, what limits each line.
+// limitNames names each concurrency limit in messages.
 var limitNames = map[plan.Slot]string{
-	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "the operator",
+	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "moves",
 }
 
-// line returns nil, which has no limit, for work that needs no turn.
+// line returns the limiter for a kind of work. It is nil, which means unlimited, for work that needs no concurrency slot.
 func (r *Reconciler) line(t plan.Slot) *slot.Limiter {
 	switch t {
 	case plan.ReplacementSlot:
@@ -38,7 +38,8 @@ func (r *Reconciler) line(t plan.Slot) *slot.Limiter {
 	return nil
 }
 
-// decide returns the next step, or the decision to wait for a turn. A cluster that waits in one line may have other steps to take.
+// decide returns the next decision. If its step needs a concurrency slot and none is free, decide plans again without that kind of work: a
+// cluster whose rollout is queued may still replace a member.
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
 	observed.NoSlot = map[plan.Slot]string{}
 	next := plan.Next(observed)
@@ -48,7 +49,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 		if delay == 0 {
 			break
 		}
-		observed.NoSlot[next.Slot] = fmt.Sprintf("other clusters come first, and %s allows %d at a time",
+		observed.NoSlot[next.Slot] = fmt.Sprintf("concurrency limit reached (%s=%d)",
 			limitNames[next.Slot], r.line(next.Slot).MaxConcurrent)
 		askAgain = min(askAgain, delay)
 		next = plan.Next(observed)
@@ -62,7 +63,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 	return next
 }
 
-// askForSlot returns 0 if the cluster has its turn, and otherwise when to ask again.
+// askForSlot returns 0 if the cluster has the slot, and otherwise when to retry.
 func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, t plan.Slot) time.Duration {
 	if t == plan.RolloutSlot && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		return 0
@@ -72,15 +73,15 @@ func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 	if ready != nil && ready.Status != metav1.ConditionTrue {
 		unreadySince = ready.LastTransitionTime.Time
 	}
-	pvc := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
-	return r.line(t).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: pvc})
+	priority := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
+	return r.line(t).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: priority})
 }
 
-// setRollingOut records whether a rollout has its turn. The end of a wait is progress, so the deadline begins again.
+// setRollingOut sets the condition RollingOut while a rollout holds its slot. Leaving the queue restarts the progress deadline.
 func setRollingOut(st *v1alpha2.EtcdClusterStatus, observed *plan.Cluster, d plan.Decision, conditions condition.Writer, now time.Time) {
 	was := meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionRollingOut)
 	is := plan.IsRollingOut(*observed, d, was)
-	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, reasons.RolloutBegun, "members get new settings")
+	conditions.SetWhile(v1alpha2.ConditionRollingOut, is, reasons.RolloutBegun, "a new configuration is being rolled out")
 	last := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionProgressing)
 	if is && !was && last != nil && last.Reason == reasons.AwaitingTurn {
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
@@ -106,7 +107,8 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 	return runningWork(ctx, cached, shard, replacingSince)
 }
 
-// replacingSince returns the time of the first open replacement. Learners that fail in a row would otherwise renew the turn for ever.
+// replacingSince returns when the oldest unfinished replacement began. With the newest, repeatedly failing learners would hold the slot
+// forever.
 func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == reasons.AwaitingTurn {
@@ -134,7 +136,8 @@ func RunningMoves(ctx context.Context, cached client.Reader, shard string) (slot
 	})
 }
 
-// runningWork returns the clusters of a shard for which since is not zero, except those that are held up.
+// runningWork returns the clusters of a shard that occupy a slot. since returns when their work began, or zero. Blocked clusters occupy
+// none.
 func runningWork(
 	ctx context.Context, cached client.Reader, shard string, since func(*v1alpha2.EtcdClusterStatus) time.Time,
 ) (slot.Work, error) {

@@ -18,7 +18,7 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=create;delete
 
-// deleteStartupCheck deletes the Pod of the startup check. If forced is true, Kubernetes does not wait for the node to confirm that the Pod
+// deleteStartupCheck deletes the startup check Pod. If forced is true, Kubernetes does not wait for the node to confirm that the Pod
 // has stopped.
 func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, forced bool) error {
 	if forced {
@@ -27,7 +27,7 @@ func (r *Reconciler) deleteStartupCheck(ctx context.Context, s *observe.State, f
 	return helperpod.Delete(ctx, r.Client, s.StartupCheck)
 }
 
-// createStartupCheck creates the Pod of the startup check. If Kubernetes rejects the Pod or its name is in use, the
+// createStartupCheck creates the startup check Pod. If Kubernetes rejects the Pod or its name is in use, the
 // startup check is recorded as prevented.
 func (r *Reconciler) createStartupCheck(ctx context.Context, s *observe.State, observed plan.Cluster) error {
 	pod := resource.StartupCheck(s.Rollout(observed.RolloutChoice).Requested(), resource.StartupCheckIntent{

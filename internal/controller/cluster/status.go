@@ -127,7 +127,7 @@ func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
 	return resource.Selector(c)
 }
 
-// corruptSince returns when the CORRUPT alarm was first seen. While no member answers, the previous value stays.
+// corruptSince returns when the CORRUPT alarm was first seen. While no member responds, the previous value stays.
 func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, now time.Time) *metav1.Time {
 	raised := slices.ContainsFunc(observed.Alarms, func(a plan.Alarm) bool { return a.Corrupt })
 	switch {
@@ -187,7 +187,7 @@ func largerQuantity(a, b *apiresource.Quantity) *apiresource.Quantity {
 }
 
 // countMembers counts the ready, the updated and the broken members. A paused member counts as updated if it will
-// start with the settings of the spec, because nothing is left to do for it.
+// start with the desired configuration, because nothing is left to do for it.
 func countMembers(observed plan.Cluster) (ready, updated, broken int32) {
 	for _, m := range observed.Members {
 		if m.Role == plan.Voter && m.Healthy() && m.Ready {
@@ -240,4 +240,12 @@ func setConditions(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, d plan
 	conditions.SetWhile(v1alpha2.ConditionSmallVolume, small.Holds, small.Reason, small.Message)
 	conditions.SetWhile(v1alpha2.ConditionEvenSize, observed.Want > 0 && observed.Want%2 == 0, v1alpha2.ReasonEvenSizeGainsNothing,
 		fmt.Sprintf("a cluster of %d members tolerates no more failures than one of %d: use an odd number", observed.Want, observed.Want-1))
+}
+
+// recentReplacements returns the recorded replacements that still count: those of the last hour, and those that have
+// not finished. The record of a member that has recovered expires, so that its next loss needs a new decision.
+func recentReplacements(records []v1alpha2.ReplacementRecord, observed plan.Cluster, now time.Time) []v1alpha2.ReplacementRecord {
+	return slices.DeleteFunc(slices.Clone(records), func(r v1alpha2.ReplacementRecord) bool {
+		return !observe.Replacement(r, now).IsRecent() && !observed.IsReplacing(r.Member)
+	})
 }

@@ -174,7 +174,9 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 		return r.patchMember(ctx, s.Find(step.Name).Object, func(o *v1alpha2.EtcdMember) { resource.RenewStandby(rollout.Target(), o) })
 	case plan.BeginResize:
 		m := s.Find(step.Name)
-		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.BeginResize(resource.TargetFor(rollout.Target(), o), o, m.Pod) })
+		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) {
+			resource.BeginResize(resource.TargetFor(rollout.Target(), o), o, m.Pod)
+		})
 	case plan.AddMemory:
 		m := s.Find(step.Name)
 		return r.patchMember(ctx, m.Object, func(o *v1alpha2.EtcdMember) { resource.AddMemory(s.Cluster, o, m.Pod) })

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -48,7 +49,7 @@ func memberSummary(
 	}
 	st := m.Answer.Status
 	out.Version = st.Version
-	if st.DBSize > 0 { // a learner that takes no login does not tell
+	if st.DBSize > 0 { // unknown for a learner that was probed through its metrics
 		out.DBSize = resource.NewQuantity(st.DBSize, resource.BinarySI)
 		out.DBSizeInUse = resource.NewQuantity(st.DBSizeInUse, resource.BinarySI)
 	}
@@ -97,4 +98,28 @@ func keepSimilarSize(now, before *resource.Quantity) *resource.Quantity {
 		return before
 	}
 	return now
+}
+
+// unhealthySince returns since when a voter has been unhealthy. It is nil for healthy voters, learners and paused
+// members, and also for members that deny access, because they may well be healthy.
+func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
+	switch {
+	case p.Healthy() || p.AccessDenied() || p.Role != plan.Voter || p.ShouldPause:
+		return nil
+	case before != nil:
+		return before
+	}
+	return &metav1.Time{Time: now.Truncate(time.Second)}
+}
+
+// unheardSince returns since when neither the operator nor the leader has reached a voter, or nil. If the leader could not be queried, the
+// previous value stays.
+func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
+	switch {
+	case p.Answered() || p.AccessDenied() || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:
+		return nil
+	case before != nil || !m.UnheardByLeader:
+		return before
+	}
+	return &metav1.Time{Time: now.Truncate(time.Second)}
 }

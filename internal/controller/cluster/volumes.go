@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -72,38 +70,6 @@ func (r *Reconciler) deleteVolume(ctx context.Context, pvc *corev1.PersistentVol
 		return fmt.Errorf("delete volume %s: %w", pvc.Name, err)
 	}
 	return nil
-}
-
-// recentReplacements returns the recorded replacements that still count: those of the last hour, and those that have
-// not finished. The record of a member that has recovered expires, so that its next loss needs a new decision.
-func recentReplacements(records []v1alpha2.ReplacementRecord, observed plan.Cluster, now time.Time) []v1alpha2.ReplacementRecord {
-	return slices.DeleteFunc(slices.Clone(records), func(r v1alpha2.ReplacementRecord) bool {
-		return !observe.Replacement(r, now).IsRecent() && !observed.IsReplacing(r.Member)
-	})
-}
-
-// unhealthySince returns since when a voter has been unhealthy. It is nil for healthy voters, learners and paused
-// members, and also for members that deny access, because they may well be healthy.
-func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
-	switch {
-	case p.Healthy() || p.AccessDenied() || p.Role != plan.Voter || p.ShouldPause:
-		return nil
-	case before != nil:
-		return before
-	}
-	return &metav1.Time{Time: now.Truncate(time.Second)}
-}
-
-// unheardSince returns since when a voter has answered neither the operator nor the leader, or nil if it answers. If the leader could not
-// be queried, the previous value stays.
-func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
-	switch {
-	case p.Answered() || p.AccessDenied() || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:
-		return nil
-	case before != nil || !m.UnheardByLeader:
-		return before
-	}
-	return &metav1.Time{Time: now.Truncate(time.Second)}
 }
 
 // warnUnusedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
