@@ -52,15 +52,15 @@ type Resolver interface {
 	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// Gate checks URLs against the rules.
-type Gate struct {
+// Allowlist checks URLs against the rules.
+type Allowlist struct {
 	Rules     []Rule
 	APIReader client.Reader // the cache has only the operator's own Pods
 	Resolver  Resolver
 }
 
-// Place is the resolved address of a URL.
-type Place struct {
+// Destination is the resolved address of a URL.
+type Destination struct {
 	// Address is the IP address and port. Connect to exactly that: another lookup may have another result.
 	Address string
 	// Local is true if a Pod or a Service in the namespace of the cluster is behind the URL.
@@ -68,11 +68,11 @@ type Place struct {
 }
 
 // Locator resolves a URL, and returns an error if the cluster must not use it. It is safe for concurrent use.
-type Locator func(ctx context.Context, url string) (Place, error)
+type Locator func(ctx context.Context, url string) (Destination, error)
 
 // For returns the Locator for one observation of a cluster in namespace. The Locator caches its API reads.
-func (g *Gate) For(namespace string) Locator {
-	s := &survey{Gate: g, namespace: namespace, addresses: map[netip.Addr]bool{}}
+func (g *Allowlist) For(namespace string) Locator {
+	s := &checker{Allowlist: g, namespace: namespace, addresses: map[netip.Addr]bool{}}
 	for _, r := range g.Rules {
 		if r.from == "*" || r.from == namespace {
 			s.rules = append(s.rules, r)

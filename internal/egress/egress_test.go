@@ -46,7 +46,7 @@ func apiWith(objects ...client.Object) client.WithWatch {
 func TestOnlyOwnPodsNeedNoConsent(t *testing.T) {
 	onNode, ended := podAt("shop", "on-node", "192.0.2.3"), podAt("shop", "ended", "192.0.2.2")
 	onNode.Spec.HostNetwork, ended.Status.Phase = true, corev1.PodSucceeded
-	gate := &Gate{
+	gate := &Allowlist{
 		APIReader: apiWith(podAt("shop", "etcd-0", "192.0.2.1", "2001:db8::1"), podAt("bank", "etcd-0", "192.0.2.2"), onNode, ended),
 		Resolver: records{
 			"etcd-0.etcd.shop.svc": "2001:db8::1 ::ffff:192.0.2.1", "etcd-0.etcd.bank.svc": "192.0.2.2", "alias.shop.svc": "192.0.2.2",
@@ -88,7 +88,7 @@ func TestAPlaceIsLocalIfItLeadsIntoTheOwnNamespace(t *testing.T) {
 	service.Spec.ClusterIPs, service.Spec.Ports = []string{"192.0.2.10"}, []corev1.ServicePort{{NodePort: 32380}}
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.11"}}
 	rules, _ := Parse([]string{"shop=192.0.2.0/24", "shop=bank"})
-	locate := (&Gate{Rules: rules, APIReader: apiWith(podAt("shop", "a", "192.0.2.1"), podAt("bank", "b", "198.51.100.2"), service)}).For("shop")
+	locate := (&Allowlist{Rules: rules, APIReader: apiWith(podAt("shop", "a", "192.0.2.1"), podAt("bank", "b", "198.51.100.2"), service)}).For("shop")
 	for address, local := range map[string]bool{
 		"192.0.2.1:2380": true, "192.0.2.10:2380": true, "192.0.2.11:2380": true, "192.0.2.5:32380": true,
 		"192.0.2.5:2380": false, "198.51.100.2:2380": false,
@@ -107,7 +107,7 @@ func TestOneLocatorAsksAboutFewAddresses(t *testing.T) {
 	requests := 0
 	counting := kubetest.Intercept(apiWith(), func(_ kubetest.Request, send func() error) error { requests++; return send() })
 	rules, _ := Parse([]string{"shop=192.0.2.0/24"})
-	locate := (&Gate{Rules: rules, APIReader: counting, Resolver: records{"many.shop.svc": many.String()}}).For("shop")
+	locate := (&Allowlist{Rules: rules, APIReader: counting, Resolver: records{"many.shop.svc": many.String()}}).For("shop")
 	for range 3 {
 		if _, err := locate(t.Context(), "http://many:2380"); !errors.Is(err, ErrNotAllowed) || requests > 0 {
 			t.Fatalf("after %d requests: %v", requests, err)

@@ -20,7 +20,7 @@ import (
 
 // readDefragRequests finds the members that a running EtcdDefrag has selected. Deleting the EtcdDefrag cancels its request. The read
 // bypasses the cache, which would block forever without the RBAC permission for EtcdDefrags.
-func (s *State) readDefragRequests(ctx context.Context, live client.Reader) error {
+func (s *State) readDefragRequests(ctx context.Context, apiReader client.Reader) error {
 	for _, m := range s.Members {
 		request := m.Object.Annotations[v1alpha2.AnnotationDefrag]
 		if last := m.Object.Status.Defragmentation; request == "" || (last != nil && last.Request == request && last.StartedAt != nil) {
@@ -28,7 +28,7 @@ func (s *State) readDefragRequests(ctx context.Context, live client.Reader) erro
 		}
 		name, uid, _ := strings.Cut(request, "/")
 		var defrag v1alpha2.EtcdDefrag
-		err := live.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &defrag)
+		err := apiReader.Get(ctx, types.NamespacedName{Namespace: s.Cluster.Namespace, Name: name}, &defrag)
 		// The CRD may have been deleted, or the caller may lack the permission to read it. Both count as no request.
 		if client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) && !apierrors.IsForbidden(err) {
 			return fmt.Errorf("get EtcdDefrag %s: %w", name, err)
@@ -87,6 +87,6 @@ func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
 func needsLongerProbe(m *Member) bool { return m.defragRequested && isProbeTooShort(m) }
 
 func isProbeTooShort(m *Member) bool {
-	st := m.Answer.Status
+	st := m.Probe.Status
 	return st != nil && m.Pod != nil && resource.NeedsLongerProbe(m.Object, m.Pod, st.DBSizeInUse)
 }

@@ -43,20 +43,20 @@ func (ro *RecoveryObserver) addArchives() {
 		isRestorable := st != nil && st.Timeline == id && st.RestorableSince != nil
 		if isRestorable && task.InBucket(at) && !isKnown(at) {
 			known = append(known, at)
-			ro.addEnd(at, st.End)
+			ro.addLatestPoint(at, st.End)
 		}
 	}
 	// An archive outlives its schedule, and stays behind when the destination changes. Its snapshots still show where it is.
 	for _, o := range ro.snapshots {
 		if at := o.Spec.Destination; ro.isUsableBase(o) && !isKnown(at) {
 			known = append(known, at)
-			ro.addEnd(at, nil)
+			ro.addLatestPoint(at, nil)
 		}
 	}
 }
 
-// addEnd adds the latest point of an archive: the one that its schedule reports, or its newest base snapshot if that is later.
-func (ro *RecoveryObserver) addEnd(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
+// addLatestPoint adds the latest point of an archive: the one that its schedule reports, or its newest base snapshot if that is later.
+func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reported *v1alpha2.ArchivePoint) {
 	source := ro.addArchive(at, v1alpha2.ArchiveTarget{Timeline: ro.cluster.Status.ClusterID})
 	source.ClusterID = ro.cluster.Status.ClusterID
 	if reported != nil {
@@ -115,8 +115,8 @@ func (s *State) PlainDataNotice() string {
 	return ""
 }
 
-// askFetch returns the state of the fetch container of pod. It is empty if the container does not respond.
-func (o *Observer) askFetch(ctx context.Context, pod *corev1.Pod) task.FetchState {
+// queryFetch returns the state of the fetch container of pod. It is empty if the container does not respond.
+func (o *Observer) queryFetch(ctx context.Context, pod *corev1.Pod) task.FetchState {
 	if o.ReadFetch == nil || pod == nil || pod.Status.PodIP == "" || kube.ResultOf(pod, resource.FetchContainer).State != kube.Running {
 		return task.FetchState{}
 	}

@@ -25,7 +25,7 @@ func BuildCluster(s *State, now time.Time) plan.Cluster {
 
 func (s *State) buildFacts(now time.Time) plan.Facts {
 	c := plan.Facts{
-		Want:             wantedMembers(s.Cluster),
+		Want:             desiredReplicas(s.Cluster),
 		SizeBeforePause:  cmp.Or(int(s.Cluster.Status.LastReplicas), len(s.Members)),
 		InMemory:         s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory,
 		Disabled:         resource.IsDisabled(s.Cluster),
@@ -52,7 +52,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		Autoscaling: s.buildAutoscaling(now),
 
 		Measuring: s.fitness.IsOpen(),
-		Remedies:  s.buildRemedies(now),
+		Remedies:  s.buildRemediations(now),
 		Limits:    s.hashLimits(),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
@@ -64,25 +64,25 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
 	c.Consistency = s.buildConsistency(now)
-	c.FreePlaces = s.freePlaces
+	c.FreePlaces = s.eligibleNodes
 	c.Versions = s.buildVersions(now)
 	c.Space = s.buildSpace()
 	c.History = s.buildHistory(now)
 	c.RolloutChoice, c.StartupCheck = s.rolloutChoice(c, now)
 	rollout := s.Rollout(c.RolloutChoice)
-	a := rollout.newRolloutTarget(rollout.Target())
-	c.Rollout = rollout.buildRollout(a, now)
+	t := rollout.templatesFor(rollout.Target())
+	c.Rollout = rollout.buildRollout(t, now)
 	for _, m := range s.Members {
 		c.InMemory = c.InMemory || m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-		c.Members = append(c.Members, s.buildMember(rollout, a, m, now))
+		c.Members = append(c.Members, s.buildMember(rollout, t, m, now))
 	}
 	for i, m := range s.Members {
-		if c.Members[i].Healthy() && !m.Answer.Status.Learner {
-			c.ObservedID = m.Answer.Status.ClusterID
+		if c.Members[i].Healthy() && !m.Probe.Status.Learner {
+			c.ObservedID = m.Probe.Status.ClusterID
 		}
 	}
-	c.Spare = s.buildSpare(rollout, rollout.spareTarget(a, c), now)
-	s.setLogs(&c)
+	c.Spare = s.buildSpare(rollout, rollout.spareTarget(t, c), now)
+	s.setWALRetention(&c)
 	s.setVolumeGrowth(&c, now)
 	c.UnknownMembers = s.unknownMembers()
 	return c
@@ -130,7 +130,7 @@ func (s *State) rolloutChoice(facts plan.Facts, now time.Time) (plan.RolloutChoi
 	if s.isMinorChanging() { // plan needs the members' health, so build them with the spec as a provisional target
 		rollout := s.Rollout(plan.RolloutChoice{})
 		for _, m := range s.Members {
-			facts.Members = append(facts.Members, s.buildMember(rollout, rolloutTarget{target: s.Cluster}, m, now))
+			facts.Members = append(facts.Members, s.buildMember(rollout, templates{target: s.Cluster}, m, now))
 		}
 	}
 	provisional := plan.RolloutChoice{Version: facts.RolloutTarget()}
@@ -202,8 +202,8 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 		url := strings.Join(e.PeerURLs, ",")
 		name := s.memberWithPeerURL(url)
 		out = append(out, plan.UnknownMember{
-			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasRemains(name),
-			Outside: resource.IsJoinGivenUp(s.Cluster) && recordOf(s.Cluster, e).PeerURL != "",
+			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasPodOrPVC(name),
+			Outside: resource.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
 		})
 	}
 	return out
@@ -233,8 +233,8 @@ func (s *State) hasMembersIn(domain string) bool {
 		})
 }
 
-// hasRemains reports whether a Pod or a volume of a member without an EtcdMember is left.
-func (s *State) hasRemains(member string) bool {
+// hasPodOrPVC reports whether a Pod or a volume of a member without an EtcdMember is left.
+func (s *State) hasPodOrPVC(member string) bool {
 	return slices.Contains(s.Pods, member) ||
 		slices.ContainsFunc(s.Orphans, func(c *corev1.PersistentVolumeClaim) bool { return c.Labels[v1alpha2.LabelMember] == member })
 }

@@ -36,7 +36,7 @@ func healthyState() *State {
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}},
 		PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{UID: types.UID("v1")}},
-		Answer: ProbeResult{Healthy: true, Status: &etcd.Status{
+		Probe: ProbeResult{Healthy: true, Status: &etcd.Status{
 			ClusterID: 0xc1, MemberID: 0xa1, Leader: 0xa1, RaftIndex: 5000, RaftAppliedIndex: 5000, RaftTerm: 2,
 		}},
 	}
@@ -59,10 +59,10 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 	}{
 		"an answer of the recorded member counts": {func(*State) {}, true},
 		"an answer of another cluster does not count": {
-			func(s *State) { s.Members[0].Answer.Status.ClusterID = 0xbad }, false,
+			func(s *State) { s.Members[0].Probe.Status.ClusterID = 0xbad }, false,
 		},
 		"an answer of another member does not count": {
-			func(s *State) { s.Members[0].Answer.Status.MemberID = 0xbad }, false,
+			func(s *State) { s.Members[0].Probe.Status.MemberID = 0xbad }, false,
 		},
 		"an answer from another volume does not count": {
 			func(s *State) { s.Members[0].PVC.UID = "v2" }, false,
@@ -76,7 +76,7 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 		"a member that is not recorded does not count if its ID differs from the list": {
 			func(s *State) {
 				s.Members[0].Object.Status.Incarnation = nil
-				s.Members[0].Answer.Status.MemberID = 0xbad
+				s.Members[0].Probe.Status.MemberID = 0xbad
 			}, false,
 		},
 		"a member that is not recorded counts only on the volume that its grant was used for": {
@@ -85,7 +85,7 @@ func TestOnlyAnswersOfRecordedMemberCount(t *testing.T) {
 				s.Members[0].Object.Status.Grant.VolumeUID = "v2"
 			}, false,
 		},
-		"a member that does not answer is not healthy": {func(s *State) { s.Members[0].Answer = ProbeResult{Err: errNotRunning} }, false},
+		"a member that does not answer is not healthy": {func(s *State) { s.Members[0].Probe = ProbeResult{Err: errNotRunning} }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := healthyState()
@@ -255,8 +255,8 @@ func TestBuildClusterDoesNotChangeTheState(t *testing.T) {
 			s.Members[0].Object.Spec.Version = "3.5.21"
 			s.Cluster.Spec.Version = "3.6.14"
 		},
-		"during a downgrade": func(s *State) { s.Members[0].Answer.Status.Downgrade = "3.5" },
-		"during a recovery":  func(s *State) { s.Recovery().addSource("data-a", plan.OnVolume, nil).reader = &corev1.Pod{} },
+		"during a downgrade": func(s *State) { s.Members[0].Probe.Status.Downgrade = "3.5" },
+		"during a recovery":  func(s *State) { s.Recovery().addSource("data-a", plan.OnVolume, nil).inspectionPod = &corev1.Pod{} },
 	} {
 		s, want := healthyState(), healthyState()
 		change(s)
@@ -273,5 +273,5 @@ func specRollout(s *State) *RolloutObserver { return s.Rollout(plan.RolloutChoic
 
 func observeMember(s *State, m *Member) plan.Member {
 	rollout := specRollout(s)
-	return s.buildMember(rollout, rollout.newRolloutTarget(rollout.Target()), m, noon)
+	return s.buildMember(rollout, rollout.templatesFor(rollout.Target()), m, noon)
 }

@@ -31,21 +31,21 @@ type trackerKey struct {
 	clusterID string
 }
 
-// keptTracker is shared by the controllers that observe a cluster. The lock is not held during requests to members.
-type keptTracker struct {
+// sharedTracker is shared by the controllers that observe a cluster. The lock is not held during requests to members.
+type sharedTracker struct {
 	mu     sync.Mutex
 	latest compaction.Tracker
 	time   time.Time
 }
 
-func (k *keptTracker) load() compaction.Tracker {
+func (k *sharedTracker) load() compaction.Tracker {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.latest
 }
 
 // store saves the result of a measurement round, unless a later round has finished first.
-func (k *keptTracker) store(t compaction.Tracker, began time.Time) {
+func (k *sharedTracker) store(t compaction.Tracker, began time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !began.Before(k.time) {
@@ -54,14 +54,14 @@ func (k *keptTracker) store(t compaction.Tracker, began time.Time) {
 	}
 }
 
-func (h *Histories) trackerOf(c *v1alpha2.EtcdCluster) *keptTracker {
+func (h *Histories) trackerOf(c *v1alpha2.EtcdCluster) *sharedTracker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	key := trackerKey{c.UID, c.Status.ClusterID}
 	stored, _ := h.byCluster.Get(key)
-	kept, found := stored.(*keptTracker)
+	kept, found := stored.(*sharedTracker)
 	if !found {
-		kept = &keptTracker{}
+		kept = &sharedTracker{}
 	}
 	h.byCluster.Set(key, kept, historyLifetime)
 	return kept
@@ -69,7 +69,7 @@ func (h *Histories) trackerOf(c *v1alpha2.EtcdCluster) *keptTracker {
 
 // trackCompactions sets s.compactions from the members' metrics. It sends no request for a small database that is far from its quota.
 func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *State) {
-	if !o.measures() || !s.hasCompactionsToTrack() {
+	if !o.canMeasure() || !s.hasCompactionsToTrack() {
 		return
 	}
 	kept := o.Histories.trackerOf(s.Cluster)
@@ -77,7 +77,7 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 	listed := slices.DeleteFunc(slices.Concat(s.Members, s.Spares), func(m *Member) bool { return m.Entry == nil })
 	round := s.compactionRound(listed, o.Now())
 	if tracker.NeedsMetrics(round) {
-		o.addMVCC(ctx, listed, round.Members)
+		o.readMVCCMetrics(ctx, listed, round.Members)
 	}
 	tracker = tracker.Next(round)
 	kept.store(tracker, round.Time)
@@ -90,7 +90,7 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 func (s *State) hasCompactionsToTrack() bool {
 	isOurs := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isLegacyAdoptionOpen
 	return isOurs && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
-		return m.Answer.Status != nil && plan.IsWorthTracking(m.Answer.Status.DBSizeInUse, quotaOf(m))
+		return m.Probe.Status != nil && plan.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
 	})
 }
 
@@ -104,7 +104,7 @@ func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Roun
 	for _, m := range listed {
 		var p plan.Member
 		s.setTimes(m, &p, now)
-		st := m.Answer.Status
+		st := m.Probe.Status
 		round.Members = append(round.Members, compaction.Member{Name: m.Object.Name, Leads: m == s.Leader(), Responds: st != nil, UpFor: p.UpFor})
 		if st != nil {
 			round.InUse = max(round.InUse, st.DBSizeInUse)
@@ -113,7 +113,7 @@ func (s *State) compactionRound(listed []*Member, now time.Time) compaction.Roun
 	return round
 }
 
-func (o *Observer) addMVCC(ctx context.Context, listed []*Member, members []compaction.Member) {
+func (o *Observer) readMVCCMetrics(ctx context.Context, listed []*Member, members []compaction.Member) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	var wg conc.WaitGroup

@@ -41,7 +41,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 			continue
 		}
 		v := voter{id: entry.ID, problem: "it has no EtcdMember", dbSize: databaseSize(s.Cluster, s.Members)}
-		if c := s.join.contactOf(entry.ID); c != nil && s.join.has(entry) {
+		if c := s.join.healthyProbeOf(entry.ID); c != nil && s.join.has(entry) {
 			v.client = c.Client
 		}
 		for j, m := range s.Members {
@@ -50,9 +50,9 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 			}
 			switch {
 			case observed.Members[j].Answered():
-				v.client = m.Answer.Client
-			case m.Answer.Err != nil:
-				v.problem = m.Answer.Err.Error()
+				v.client = m.Probe.Client
+			case m.Probe.Err != nil:
+				v.problem = m.Probe.Err.Error()
 			default:
 				v.problem = "the etcd at its address has another member ID, cluster ID or volume than the recorded one"
 			}

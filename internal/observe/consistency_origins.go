@@ -26,13 +26,13 @@ type raftSnapshots struct {
 
 // ReadRaftSnapshots finds the voters that have received another member's database since the last comparison.
 func (o *Observer) ReadRaftSnapshots(ctx context.Context, s *State) {
-	ctx, cancel := context.WithTimeout(ctx, patientTimeout)
+	ctx, cancel := context.WithTimeout(ctx, slowClusterTimeout)
 	defer cancel()
 	last := ptr.Deref(s.Cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
 	all := make([]raftSnapshots, len(s.Members))
 	var wg conc.WaitGroup
 	for i, m := range s.Members {
-		if o.Peers == nil || m.Entry == nil || m.Entry.Learner || m.Answer.Status == nil {
+		if o.Peers == nil || m.Entry == nil || m.Entry.Learner || m.Probe.Status == nil {
 			continue
 		}
 		wg.Go(func() {

@@ -23,7 +23,7 @@ func BytesInUse(c *v1alpha2.EtcdCluster) (most int64) {
 
 // NeedsPages reports whether the data must be compared page by page, because a member has too much of it for one HashKV call.
 func (s *State) NeedsPages() bool {
-	for answer := range s.answers {
+	for answer := range s.probes {
 		if answer.Status != nil && !plan.MayHashAtOnce(answer.Status.DBSizeInUse).Allowed() {
 			return true
 		}

@@ -55,15 +55,15 @@ func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdClu
 		return nil, fmt.Errorf("get the password of root: %w", err)
 	}
 	entry := resource.PasswordKey(c.Spec.Auth.RootPasswordKey)
-	if hasOtherPurpose(secret.Type) || entry == corev1.TLSPrivateKeyKey {
+	if holdsTokensOrKeys(secret.Type) || entry == corev1.TLSPrivateKeyKey {
 		return nil, fmt.Errorf("the key %s of Secret %s (type %s) is not a password: use a dedicated Secret for root",
 			entry, secret.Name, secret.Type)
 	}
 	return []string{string(secret.Data[entry])}, nil
 }
 
-// hasOtherPurpose reports whether Secrets of a type must not be used as a password. A join would send it to any endpoint.
-func hasOtherPurpose(t corev1.SecretType) bool {
+// holdsTokensOrKeys reports whether Secrets of a type must not be used as a password. A join would send it to any endpoint.
+func holdsTokensOrKeys(t corev1.SecretType) bool {
 	return slices.Contains([]corev1.SecretType{
 		corev1.SecretTypeServiceAccountToken, corev1.SecretTypeBootstrapToken, corev1.SecretTypeDockercfg, corev1.SecretTypeDockerConfigJson,
 		corev1.SecretTypeSSHAuth, "helm.sh/release.v1",
@@ -138,7 +138,7 @@ func (o *Observer) VoterTargets(s *State) (all []etcd.Target) {
 	for _, healthy := range []bool{true, false} {
 		for _, m := range s.Members {
 			votes := m.Object.Status.IsVoter || m.Object.Spec.Bootstrap
-			if !votes || m.Answer.Healthy != healthy || (!healthy && !m.Answer.AccessDenied()) {
+			if !votes || m.Probe.Healthy != healthy || (!healthy && !m.Probe.AccessDenied()) {
 				continue
 			}
 			if t, err := o.memberTarget(s, m); err == nil {

@@ -32,7 +32,7 @@ func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 		t.Run(refusal.Error(), func(t *testing.T) {
 			s := healthyState()
 			m := withEtcdRunning(s)
-			m.Answer = ProbeResult{Err: fmt.Errorf("%w: x", refusal)}
+			m.Probe = ProbeResult{Err: fmt.Errorf("%w: x", refusal)}
 			since := metav1.NewTime(noon.Add(-1000))
 			m.Object.Status.Failure = &v1alpha2.MemberFailure{
 				Reason: v1alpha2.FailureCorruptLog, Times: 9, Proven: true, Since: &since,
@@ -44,7 +44,7 @@ func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 			if p.Lost || p.DataUnusable() || p.AwaitsFirst != "" || p.LossReason != "" {
 				t.Errorf("it counts as failed: %+v", p)
 			}
-			if isSilentVoter(m) {
+			if isUnresponsiveVoter(m) {
 				t.Error("it counts as silent")
 			}
 		})
@@ -54,8 +54,8 @@ func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 func TestUnreachableMemberIsSilent(t *testing.T) {
 	s := healthyState()
 	m := withEtcdRunning(s)
-	m.Answer = ProbeResult{Err: etcd.ErrUnreachable}
-	if p := BuildCluster(s, noon).Members[0]; p.AccessDenied() || p.SilentFor == 0 || !isSilentVoter(m) {
+	m.Probe = ProbeResult{Err: etcd.ErrUnreachable}
+	if p := BuildCluster(s, noon).Members[0]; p.AccessDenied() || p.SilentFor == 0 || !isUnresponsiveVoter(m) {
 		t.Errorf("got %+v", p)
 	}
 }
@@ -161,7 +161,7 @@ func TestLoginThatDoesNotFinishIsNotBlamedOnTheCredentials(t *testing.T) {
 		s := healthyState()
 		m := withEtcdRunning(s)
 		s.Cluster.Spec.Replicas, s.MemberList, m.Entry = new(int32(1)), nil, nil
-		m.Answer, m.Pod.Status.Conditions[0].Status = ProbeResult{Err: etcd.ErrLoginUnanswered}, ready
+		m.Probe, m.Pod.Status.Conditions[0].Status = ProbeResult{Err: etcd.ErrLoginUnanswered}, ready
 		c := BuildCluster(s, noon)
 		c.Objects = nil // no Service is missing
 		if got := plan.Available(c); got.Reason != want || strings.Contains(got.Message, "credentials") {

@@ -44,7 +44,7 @@ func TestAForbiddenImageInAllMembersIsNotRecorded(t *testing.T) {
 		s := stateWithNewVersion()
 		s.Members[0].Object.Spec.ImageRepository = "own"
 		s.limitCustomization(allowed)
-		if got := specRollout(s).buildRollout(specRollout(s).newRolloutTarget(specRollout(s).Target()), noon).Unrecorded; got != allowed {
+		if got := specRollout(s).buildRollout(specRollout(s).templatesFor(specRollout(s).Target()), noon).Unrecorded; got != allowed {
 			t.Errorf("allowed: %t, would be recorded: %t", allowed, got)
 		}
 	}
@@ -57,7 +57,7 @@ func TestOnlySelectedNodesAreFree(t *testing.T) {
 		nodes[i].Name, nodes[i].Labels = disk, map[string]string{"disk": disk}
 		nodes[i].Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	}
-	if got := s.findFreePlaces(nodes); len(got) != 1 || got[0].Node != "fast" {
+	if got := s.findEligibleNodes(nodes); len(got) != 1 || got[0].Node != "fast" {
 		t.Errorf("free are %v", got)
 	}
 }

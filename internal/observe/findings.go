@@ -17,35 +17,35 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// setProblem sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
-func (s *State) setProblem(m *Member, p *plan.Member, now time.Time) {
+// setFindings sets the findings about m, which plan.Assess judges, and whether a user has requested its replacement.
+func (s *State) setFindings(m *Member, p *plan.Member, now time.Time) {
 	p.Findings = new(s.findingsOf(m, p, now))
-	describeAnswer(m, p)
+	describeProbe(m, p)
 	setPending(m, p)
-	p.Silence = s.silenceOf(m, now)
+	p.Silence = s.downtimeOf(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
-	p.ReplacementRequested = !p.RemovalConfirmed() && !meansNo(asked)
+	p.ReplacementRequested = !p.RemovalConfirmed() && !isNegative(asked)
 }
 
-// meansNo reports whether the value of an annotation is empty or withdraws the request, such as "false" or "cancel".
-func meansNo(value string) bool {
+// isNegative reports whether the value of an annotation is empty or withdraws the request, such as "false" or "cancel".
+func isNegative(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "off", "0", "cancel"}, strings.ToLower(strings.TrimSpace(value)))
 }
 
-// describeAnswer explains a failed probe. plan uses the explanation only if no failure is known.
-func describeAnswer(m *Member, p *plan.Member) {
+// describeProbe explains a failed probe. plan uses the explanation only if no failure is known.
+func describeProbe(m *Member, p *plan.Member) {
 	switch {
 	case p.AccessDenied():
 		p.Findings.ProbeProblem = accessProblem(p)
 	case p.Healthy() || p.ShouldPause || p.RemovalConfirmed():
-	case m.Answer.Status != nil && !p.Answered():
+	case m.Probe.Status != nil && !p.Answered():
 		p.Findings.ProbeProblem = fmt.Sprintf(
 			"responds as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
-			m.Answer.Status.MemberID, m.Answer.Status.ClusterID)
+			m.Probe.Status.MemberID, m.Probe.Status.ClusterID)
 	case !kube.IsReady(m.Pod):
 		p.Findings.PodUnready = true
 	default:
-		p.Findings.ProbeProblem = silenceMessage(m)
+		p.Findings.ProbeProblem = probeFailure(m)
 		if p.Slow != "" {
 			p.Findings.ProbeProblem += ", and has " + p.Slow.Explain()
 		}
@@ -62,18 +62,18 @@ func accessProblem(p *plan.Member) string {
 	return "it rejects the operator's credentials"
 }
 
-func silenceMessage(m *Member) string {
-	if errors.Is(m.Answer.Err, errForeignEtcd) {
-		return m.Answer.Err.Error()
+func probeFailure(m *Member) string {
+	if errors.Is(m.Probe.Err, errForeignEtcd) {
+		return m.Probe.Err.Error()
 	}
-	if m.Answer.Status != nil {
+	if m.Probe.Status != nil {
 		return "read request timed out"
 	}
-	return "does not respond"
+	return "does not answer"
 }
 
-// isSilent reports whether a member neither responded nor rejected the operator's credentials.
-func isSilent(p *plan.Member) bool { return !p.Answered() && !p.AccessDenied() }
+// isUnresponsive reports whether a member neither responded nor rejected the operator's credentials.
+func isUnresponsive(p *plan.Member) bool { return !p.Answered() && !p.AccessDenied() }
 
 // findingsOf collects the evidence against m.
 func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.Findings) {
@@ -113,9 +113,9 @@ func isQuotaFull(f *v1alpha2.MemberFailure) bool {
 	return f != nil && f.Reason == v1alpha2.FailurePodRefused && kube.QuotaExceeded.IsIn(f.Message)
 }
 
-// lacksRoom reports whether a member could start if another one left. A PVC quota does not count, because the PVC of a removed member is
-// retained for a while.
-func lacksRoom(f *v1alpha2.MemberFailure) bool {
+// lacksCapacity reports whether a member could start if another one left. A PVC quota does not count, because the PVC of a removed member
+// is retained for a while.
+func lacksCapacity(f *v1alpha2.MemberFailure) bool {
 	return f.Reason == v1alpha2.FailureUnschedulable || (isQuotaFull(f) && !kube.PVCsCounted.IsIn(f.Message))
 }
 
@@ -132,7 +132,7 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 	failure := m.Object.Status.Failure
 	hasNoProcess := m.Pod == nil || m.Pod.Spec.NodeName == "" // so the leader cannot hear it
 	f := plan.Finding{
-		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Proven: failure.Proven, LacksRoom: lacksRoom(failure),
+		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Proven: failure.Proven, LacksRoom: lacksCapacity(failure),
 		Unheard: m.UnheardByLeader || hasNoProcess, ByNode: resource.NodeLossGracePeriod(s.Cluster),
 	}
 	isOfOlderSpec := failure.Reason == v1alpha2.FailurePodRefused && m.Object.Status.ObservedGeneration != m.Object.Generation
@@ -183,17 +183,17 @@ func (s *State) dataAgrees() bool {
 	return voters == len(check.Compared)
 }
 
-// setOtherRecords sets where m runs, whether its node is off, whether a quota prevents its volume, and whether its volume is annotated with
-// a member ID.
-func (s *State) setOtherRecords(m *Member, p *plan.Member) {
-	s.setPlace(m, p)
+// setNodeAndVolume sets where m runs, whether its node is off, whether a quota prevents its volume, and whether its volume is annotated
+// with a member ID.
+func (s *State) setNodeAndVolume(m *Member, p *plan.Member) {
+	s.setPlacement(m, p)
 	f := m.Object.Status.Failure
 	p.NodeOff = f != nil && f.NodeOff
 	p.LacksVolumeQuota = m.PVC == nil && m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory && isQuotaFull(f)
-	p.VolumeRecordsVote = isPVCMarked(m)
+	p.VolumeRecordsVote = hasMemberIDOnPVC(m)
 }
 
-func isPVCMarked(m *Member) bool {
+func hasMemberIDOnPVC(m *Member) bool {
 	return m.PVC != nil && m.PVC.Annotations[v1alpha2.AnnotationMemberID] != ""
 }
 
@@ -248,7 +248,7 @@ func (s *State) isMemberName(name string, pvc *corev1.PersistentVolumeClaim) boo
 // setAlarms sets the alarms that any responding member reports, and whether the members' data agrees.
 func (s *State) setAlarms(c *plan.Facts) {
 	c.DataAgrees = s.dataAgrees()
-	for answer := range s.answers {
+	for answer := range s.probes {
 		if answer.Status == nil {
 			continue
 		}
@@ -265,7 +265,7 @@ func (s *State) setAlarms(c *plan.Facts) {
 // hasCorruptAlarm reports whether a member reports a CORRUPT alarm.
 func (s *State) hasCorruptAlarm() bool {
 	return slices.ContainsFunc(s.Members, func(m *Member) bool {
-		return m.Answer.Status != nil &&
-			slices.ContainsFunc(m.Answer.Status.Alarms, func(a etcd.Alarm) bool { return a.Type == etcd.AlarmCorrupt })
+		return m.Probe.Status != nil &&
+			slices.ContainsFunc(m.Probe.Status.Alarms, func(a etcd.Alarm) bool { return a.Type == etcd.AlarmCorrupt })
 	})
 }

@@ -17,7 +17,7 @@ import (
 // withFailure returns a change after which the member does not answer, and its status has a failure of this age and count.
 func withFailure(reason string, since time.Duration, times int32) func(*State) {
 	return func(s *State) {
-		s.Members[0].Answer = ProbeResult{}
+		s.Members[0].Probe = ProbeResult{}
 		s.Members[0].Object.Status.Failure = &v1alpha2.MemberFailure{
 			Reason: reason, Message: "because.", Since: &metav1.Time{Time: noon.Add(-since)}, Times: times,
 		}
@@ -49,7 +49,7 @@ func allOf(changes ...func(*State)) func(*State) {
 // silentFor makes the member run without answering. The status says that neither the operator nor the leader has heard it for this long.
 func silentFor(ago time.Duration) func(*State) {
 	return func(s *State) {
-		s.Members[0].Answer = ProbeResult{}
+		s.Members[0].Probe = ProbeResult{}
 		s.Members[0].Pod.Status.ContainerStatuses = runningEtcd()
 		s.Cluster.Status.Members = []v1alpha2.MemberSummary{{
 			Name: "demo-a", UnhealthySince: &metav1.Time{Time: noon.Add(-time.Hour)}, MissedSince: &metav1.Time{Time: noon.Add(-ago)},
@@ -65,9 +65,9 @@ func provenFailure(change func(*State)) func(*State) {
 // whileServing makes the member answer although change reports a failure.
 func whileServing(change func(*State)) func(*State) {
 	return func(s *State) {
-		answer := s.Members[0].Answer
+		answer := s.Members[0].Probe
 		change(s)
-		s.Members[0].Answer = answer
+		s.Members[0].Probe = answer
 	}
 }
 
@@ -187,7 +187,7 @@ func TestLargeDatabaseIsNotComparedBeforeUpgrade(t *testing.T) {
 	for size, holds := range map[int64]bool{64 << 20: false, 1 << 30: true} {
 		s := healthyState()
 		s.Cluster.Spec.Version = "3.7.3"
-		s.Members[0].Answer.Status.DBSize = size
+		s.Members[0].Probe.Status.DBSize = size
 		if got := BuildCluster(s, noon).Versions.Compared; got.Holds != holds {
 			t.Errorf("%d bytes: %+v", size, got)
 		}

@@ -36,8 +36,8 @@ type Histories struct {
 	routine   *rate.Limiter
 }
 
-// keptHistory is the history of one cluster. Several controllers read it concurrently, and only one measures at a time.
-type keptHistory struct {
+// sharedHistory is the history of one cluster. Several controllers read it concurrently, and only one measures at a time.
+type sharedHistory struct {
 	measuring sync.Mutex
 	latest    atomic.Pointer[fitness.History]
 }
@@ -47,36 +47,36 @@ func NewHistories(c clock.Clock) *Histories {
 	return &Histories{byCluster: cache.NewExpiringWithClock(c), routine: rate.NewLimiter(routineRounds, routineRounds)}
 }
 
-// of returns the history of a cluster. After an operator restart, it is initialized from the status.
-func (h *Histories) of(c *v1alpha2.EtcdCluster) *keptHistory {
+// historyOf returns the history of a cluster. After an operator restart, it is initialized from the status.
+func (h *Histories) historyOf(c *v1alpha2.EtcdCluster) *sharedHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	stored, _ := h.byCluster.Get(c.UID)
-	kept, found := stored.(*keptHistory)
+	kept, found := stored.(*sharedHistory)
 	if !found {
-		kept = &keptHistory{}
+		kept = &sharedHistory{}
 		kept.latest.Store(new(recordedHistory(c)))
 	}
 	h.byCluster.Set(c.UID, kept, historyLifetime)
 	return kept
 }
 
-func (o *Observer) measures() bool { return o.Histories != nil && o.Peers != nil }
+func (o *Observer) canMeasure() bool { return o.Histories != nil && o.Peers != nil }
 
 // earlierHistory returns what is known before the members are queried. Without Histories, the verdicts are those of the status.
 func (o *Observer) earlierHistory(c *v1alpha2.EtcdCluster) fitness.History {
-	if !o.measures() {
+	if !o.canMeasure() {
 		return recordedHistory(c)
 	}
-	return *o.Histories.of(c).latest.Load()
+	return *o.Histories.historyOf(c).latest.Load()
 }
 
 // measure reads the metrics of the voters if a round is due, and updates s.fitness.
 func (o *Observer) measure(ctx context.Context, s *State) {
-	if !o.measures() {
+	if !o.canMeasure() {
 		return
 	}
-	kept := o.Histories.of(s.Cluster)
+	kept := o.Histories.historyOf(s.Cluster)
 	if kept.measuring.TryLock() {
 		defer kept.measuring.Unlock()
 		kept.latest.Store(new(o.nextHistory(ctx, s, *kept.latest.Load())))
@@ -85,7 +85,7 @@ func (o *Observer) measure(ctx context.Context, s *State) {
 }
 
 func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.History) fitness.History {
-	if s.MemberList == nil && wantedMembers(s.Cluster) == 0 { // after a pause, the members may run elsewhere
+	if s.MemberList == nil && desiredReplicas(s.Cluster) == 0 { // after a pause, the members may run elsewhere
 		return fitness.History{}
 	}
 	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isLegacyAdoptionOpen {
@@ -106,7 +106,7 @@ func (o *Observer) addSamples(ctx context.Context, history fitness.History, vote
 		if p := &probes[i]; p.Responds || p.Unready { // the others are down or out of reach, and would delay the reconcile
 			timeout := sampleTimeout
 			if history.MayRespondLate(p.Name) {
-				timeout = patientTimeout
+				timeout = slowClusterTimeout
 			}
 			wg.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -130,10 +130,10 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		s.setMembership(m, &p)
 		s.setHealth(m, &p)
 		s.setTimes(m, &p, now)
-		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Answer.ReadTook}
+		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Probe.ReadTook}
 		probe.Settings = m.FitnessSettings()
-		if isRunning(m.Pod) && !m.Answer.leadsElsewhere() {
-			probe.Responds = p.Answered() || m.Answer.IsLoginUnanswered()
+		if isRunning(m.Pod) && !m.Probe.isFromForeignEtcd() {
+			probe.Responds = p.Answered() || m.Probe.IsLoginUnanswered()
 			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
 			probe.WasReady = p.WasReady()
 		}
@@ -151,8 +151,8 @@ func (m *Member) FitnessSettings() fitness.Settings {
 	}
 }
 
-// leadsElsewhere reports whether another etcd responded at the member's address. The metrics would come from that etcd too.
-func (a ProbeResult) leadsElsewhere() bool { return errors.Is(a.Err, errForeignEtcd) }
+// isFromForeignEtcd reports whether another etcd responded at the member's address. The metrics would come from that etcd too.
+func (a ProbeResult) isFromForeignEtcd() bool { return errors.Is(a.Err, errForeignEtcd) }
 
 // recordedHistory returns the verdicts that the status has.
 func recordedHistory(c *v1alpha2.EtcdCluster) fitness.History {

@@ -54,11 +54,11 @@ func TestOnlyAClusterOfOurOwnWithAQuorumIsMeasured(t *testing.T) {
 }
 
 func TestReadsGetMoreTimeBesideASlowMember(t *testing.T) {
-	for slow, want := range map[fitness.Cause]time.Duration{"": readyTimeout, fitness.SlowDisk: patientTimeout} {
+	for slow, want := range map[fitness.Cause]time.Duration{"": readyTimeout, fitness.SlowDisk: slowClusterTimeout} {
 		s, o := healthyState(), Observer{}
 		s.Cluster.Status.Members = []v1alpha2.MemberSummary{{Name: "another", Slow: string(slow)}}
 		s.fitness = o.earlierHistory(s.Cluster)
-		if got := o.answerTimeout(s, s.Members[0], etcd.Target{}); got != want {
+		if got := o.probeTimeout(s, s.Members[0], etcd.Target{}); got != want {
 			t.Errorf("%q: got %s, want %s", slow, got, want)
 		}
 	}

@@ -70,7 +70,7 @@ func (j *impostorJoin) look(ctx context.Context, t *testing.T) (*State, plan.Clu
 		WithIndex(&corev1.Pod{}, "status.podIP", podIP).Build()
 	counting := kubetest.Intercept(api, func(_ kubetest.Request, send func() error) error { j.requests.Add(1); return send() })
 	machines, _ := egress.Parse([]string{"shop=198.51.100.0/24"})
-	j.Cached, j.APIReader, j.Locator = api, api, (&egress.Gate{Rules: machines, Resolver: j, APIReader: counting}).For
+	j.Cached, j.APIReader, j.Locator = api, api, (&egress.Allowlist{Rules: machines, Resolver: j, APIReader: counting}).For
 	s, seen, err := j.Observe(ctx, client.ObjectKeyFromObject(j.cluster))
 	kubetest.Must(t, err)
 	t.Cleanup(s.Close)
@@ -91,7 +91,7 @@ func oldMembers(n, peerURLs int) (members []*pb.Member) {
 func TestJoinRecordsAnOrdinaryMemberList(t *testing.T) {
 	machine := &pb.Member{ID: 2, Name: "machine", PeerURLs: []string{"http://198.51.100.7:2380"}}
 	s, _ := newImpostorJoin(t, impostor.Listing(oldMembers(1, 1)[0], machine)).look(t.Context(), t)
-	if got := s.Join().OutsideStatus(); len(got) != 2 || !got[0].Remote || got[1].Remote || !got[1].Healthy {
+	if got := s.Join().ExternalMembers(); len(got) != 2 || !got[0].Remote || got[1].Remote || !got[1].Healthy {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -129,7 +129,7 @@ func TestJoinRecordsOnlySoManyMembers(t *testing.T) {
 	barred := ""
 	for range maxRecorded / 2 {
 		s, seen := j.look(t.Context(), t)
-		j.cluster.Status.Join = &v1alpha2.JoinStatus{Members: s.Join().OutsideStatus()}
+		j.cluster.Status.Join = &v1alpha2.JoinStatus{Members: s.Join().ExternalMembers()}
 		barred += seen.Join.Barred
 	}
 	if n := len(j.cluster.Status.Join.Members); n > maxRecorded || !strings.Contains(barred, "more than 64 members") {
@@ -229,8 +229,8 @@ func FuzzAnyAnswerIsObservedAndDecidedOn(f *testing.F) {
 			j.cluster.Status.ClusterID = impostor.ClusterID
 		}
 		s, seen := j.look(t.Context(), t)
-		if d := plan.Next(seen); len(d.Message) > 4<<10 || len(s.Join().OutsideStatus()) > maxOutside {
-			t.Errorf("%d members, and the message %.200s", len(s.Join().OutsideStatus()), d.Message)
+		if d := plan.Next(seen); len(d.Message) > 4<<10 || len(s.Join().ExternalMembers()) > maxExternal {
+			t.Errorf("%d members, and the message %.200s", len(s.Join().ExternalMembers()), d.Message)
 		}
 	})
 }

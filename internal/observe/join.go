@@ -51,8 +51,8 @@ func joinRecord(cluster *v1alpha2.EtcdCluster) v1alpha2.JoinStatus {
 	return ptr.Deref(cluster.Status.Join, v1alpha2.JoinStatus{})
 }
 
-// recordOf returns what the status says about an external member. It is empty for a new one.
-func recordOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) v1alpha2.OutsideMember {
+// externalRecord returns what the status says about an external member. It is empty for a new one.
+func externalRecord(cluster *v1alpha2.EtcdCluster, e *etcd.Member) v1alpha2.OutsideMember {
 	for _, m := range joinRecord(cluster).Members {
 		if m.PeerURL == peerURLOf(e) {
 			return m
@@ -70,17 +70,17 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	spec := jo.cluster.Spec.Join
 	record := joinRecord(jo.cluster)
 	c.Join = &plan.Join{
-		Stage: plan.JoinStage(spec.Stage), Outside: jo.buildOutside(),
+		Stage: plan.JoinStage(spec.Stage), Outside: jo.buildExternalMembers(),
 		Version:     jo.cluster.Spec.Version,
 		Quota:       resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
 		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
-		Barred:      jo.barred, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
+		Barred:      jo.forbidden, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
 	}
 	c.Want = c.Join.Stage.Want(c.Want)
 	if record.Reached != "" {
 		c.SinceLastStep = 0 // a stage may last for days, and timeouts must not count them
 	}
-	for _, answer := range jo.contacts {
+	for _, answer := range jo.endpoints {
 		if answer.Healthy {
 			c.Join.Versions = append(c.Join.Versions, answer.Status.Version)
 		} else if c.Join.Contact.Message == "" || (!c.Join.Contact.Holds && jo.problemAt(answer).Holds) {
@@ -92,31 +92,31 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	}
 }
 
-// buildOutside returns the external members in etcd's member list, or the recorded ones while that cannot be read.
-func (jo *JoinObserver) buildOutside() (all []plan.Member) {
+// buildExternalMembers returns the external members in etcd's member list, or the recorded ones while that cannot be read.
+func (jo *JoinObserver) buildExternalMembers() (all []plan.Member) {
 	members := jo.external
 	if jo.memberList == nil {
 		for _, m := range resource.ListedExternalMembers(jo.cluster) {
-			members = append(members, outsideMember{entry: &etcd.Member{
+			members = append(members, externalMember{entry: &etcd.Member{
 				ID: ParseID(m.MemberID), Name: m.Name, PeerURLs: []string{m.PeerURL}, Learner: m.Role == v1alpha2.MemberRoleLearner,
 			}})
 		}
 	}
 	for _, m := range members {
-		all = append(all, jo.buildOutsideMember(m))
+		all = append(all, jo.buildExternalMember(m))
 	}
 	return all
 }
 
-func (jo *JoinObserver) buildOutsideMember(m outsideMember) plan.Member {
+func (jo *JoinObserver) buildExternalMember(m externalMember) plan.Member {
 	e := m.entry
-	record := recordOf(jo.cluster, m.entry)
+	record := externalRecord(jo.cluster, m.entry)
 	p := plan.Member{Name: cmp.Or(e.Name, record.Name, FormatID(e.ID)), ID: e.ID, Role: plan.Voter}
 	p.ListedPeerURL = peerURLOf(e)
 	if e.Learner {
 		p.Role = plan.Learner
 	}
-	switch answer := jo.contactOf(e.ID); {
+	switch answer := jo.healthyProbeOf(e.ID); {
 	case answer != nil && answer.Status.Learner && !e.Learner:
 		p.Health = plan.Answers
 	case answer != nil:
@@ -137,7 +137,7 @@ func (jo *JoinObserver) buildOutsideMember(m outsideMember) plan.Member {
 // problemOf returns why an external member is not healthy.
 func (jo *JoinObserver) problemOf(e *etcd.Member) string {
 	for _, endpoint := range clientURLsOf(jo.cluster, e) {
-		switch c := jo.contactAt(endpoint); {
+		switch c := jo.probeAt(endpoint); {
 		case c == nil || c.Healthy:
 		case errors.Is(c.Err, egress.ErrNotAllowed) && jo.cluster.Spec.Join.Stage == v1alpha2.JoinOwn:
 			return endpoint + " no longer resolves to an allowed address, which is normal for a stopped member"
@@ -145,14 +145,14 @@ func (jo *JoinObserver) problemOf(e *etcd.Member) string {
 			return jo.problemAt(c).Message
 		}
 	}
-	return "does not respond"
+	return "does not answer"
 }
 
 // handshakeError finds the cause of a failed handshake. The rest of such an error has ports and times that change with each attempt.
 var handshakeError = regexp.MustCompile(`(x509|remote error: tls): [^":\\]+`)
 
 // problemAt returns why the probe of a client URL failed. Holds is true if the user has to act.
-func (jo *JoinObserver) problemAt(c *contact) plan.Condition {
+func (jo *JoinObserver) problemAt(c *endpointProbe) plan.Condition {
 	rejected := func(message string) plan.Condition {
 		return plan.Condition{Holds: true, Reason: reasons.JoinRejected, Message: c.url + ": " + message}
 	}
@@ -160,7 +160,7 @@ func (jo *JoinObserver) problemAt(c *contact) plan.Condition {
 	switch {
 	case errors.Is(c.Err, egress.ErrNotAllowed):
 		return plan.Condition{Holds: true, Reason: reasons.JoinNotAllowed, Message: c.Err.Error()}
-	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errTwin), errors.Is(c.Err, etcd.ErrBadResponse):
+	case errors.Is(c.Err, errForeignEtcd), errors.Is(c.Err, errRebootstrapped), errors.Is(c.Err, etcd.ErrBadResponse):
 		return rejected(c.Err.Error())
 	case errors.Is(c.Err, errNoCertificates) && !hasTLS:
 		return rejected("set spec.tls.client, with the CA of the external members")
@@ -187,15 +187,15 @@ func causeOf(err error) string {
 	return ""
 }
 
-// OutsideStatus returns the external members for the status. Removed ones stay, because they may add themselves again.
-func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
+// ExternalMembers returns the external members for the status. Removed ones stay, because they may add themselves again.
+func (jo *JoinObserver) ExternalMembers() []v1alpha2.OutsideMember {
 	all := slices.Clone(joinRecord(jo.cluster).Members)
 	for _, m := range jo.external {
-		if m.located && recordOf(jo.cluster, m.entry).PeerURL == "" {
+		if m.allowed && externalRecord(jo.cluster, m.entry).PeerURL == "" {
 			all = append(all, v1alpha2.OutsideMember{PeerURL: peerURLOf(m.entry), Remote: m.remote})
 		}
 	}
-	listed := jo.buildOutside()
+	listed := jo.buildExternalMembers()
 	for i := range all {
 		m := &all[i]
 		m.Role = v1alpha2.MemberRoleUnlisted
@@ -213,7 +213,7 @@ func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
 		if p.Role == plan.Learner {
 			m.Role = v1alpha2.MemberRoleLearner
 		}
-		if c := jo.contactOf(p.ID); c != nil {
+		if c := jo.healthyProbeOf(p.ID); c != nil {
 			m.ClientURL = c.url
 		}
 	}
@@ -222,7 +222,7 @@ func (jo *JoinObserver) OutsideStatus() []v1alpha2.OutsideMember {
 
 // CommonRevision returns a revision that all healthy voters, own and external, have reached. It is 0 if none responds.
 func (s *State) CommonRevision() (lowest int64) {
-	for a := range s.answers {
+	for a := range s.probes {
 		if a.Healthy && !a.Status.Learner && (lowest == 0 || a.Status.Revision < lowest) {
 			lowest = a.Status.Revision
 		}

@@ -21,9 +21,9 @@ import (
 
 // peerURL is a peer URL of an external member, with its resolved address.
 type peerURL struct {
-	egress.Place
+	egress.Destination
 	url    string
-	member *outsideMember
+	member *externalMember
 	err    error
 }
 
@@ -36,20 +36,20 @@ func (o *Observer) checkPeers(ctx context.Context, jo *JoinObserver) {
 			peers = append(peers, &peerURL{url: u, member: &jo.external[i]})
 		}
 	}
-	jo.barred = jo.excessOutside(len(peers))
-	if jo.barred != "" {
+	jo.forbidden = jo.exceededLimit(len(peers))
+	if jo.forbidden != "" {
 		return
 	}
 	jo.locatePeers(ctx, peers)
 	for i := range jo.external {
-		jo.external[i].located = true
+		jo.external[i].allowed = true
 		jo.external[i].remote = true
 	}
 	for _, p := range peers {
-		isStopped := errors.Is(p.err, egress.ErrNoAddress) && recordOf(jo.cluster, p.member.entry).PeerURL != ""
+		isStopped := errors.Is(p.err, egress.ErrNoAddress) && externalRecord(jo.cluster, p.member.entry).PeerURL != ""
 		if p.err != nil && !isStopped {
-			p.member.located = false
-			jo.barred = cmp.Or(jo.barred, "the peer URL "+p.err.Error())
+			p.member.allowed = false
+			jo.forbidden = cmp.Or(jo.forbidden, "the peer URL "+p.err.Error())
 		}
 		if p.Local {
 			p.member.remote = false
@@ -60,17 +60,17 @@ func (o *Observer) checkPeers(ctx context.Context, jo *JoinObserver) {
 	}
 }
 
-// excessOutside describes a member list that is beyond the limits of a join, or returns an empty string.
-func (jo *JoinObserver) excessOutside(peerURLs int) string {
+// exceededLimit describes a member list that is beyond the limits of a join, or returns an empty string.
+func (jo *JoinObserver) exceededLimit(peerURLs int) string {
 	recorded := len(joinRecord(jo.cluster).Members)
 	for _, m := range jo.external {
-		if recordOf(jo.cluster, m.entry).PeerURL == "" {
+		if externalRecord(jo.cluster, m.entry).PeerURL == "" {
 			recorded++
 		}
 	}
 	switch {
-	case max(len(jo.external), peerURLs) > maxOutside:
-		return fmt.Sprintf("the running cluster has more than %d members or peer URLs", maxOutside)
+	case max(len(jo.external), peerURLs) > maxExternal:
+		return fmt.Sprintf("the running cluster has more than %d members or peer URLs", maxExternal)
 	case recorded > maxRecorded:
 		return fmt.Sprintf("the running cluster has had more than %d members during this join", maxRecorded)
 	}
@@ -82,7 +82,7 @@ func (jo *JoinObserver) locatePeers(ctx context.Context, peers []*peerURL) {
 	defer cancel()
 	var wg conc.WaitGroup
 	for _, p := range peers {
-		wg.Go(func() { p.Place, p.err = jo.locate(ctx, p.url) })
+		wg.Go(func() { p.Destination, p.err = jo.locate(ctx, p.url) })
 	}
 	wg.Wait()
 }

@@ -32,7 +32,7 @@ func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 	if !s.isLegacyAdoptionOpen {
 		return plan.LegacyAdoption{}
 	}
-	t := plan.LegacyAdoption{Open: true, Unstarted: s.isUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.takeOverConflict()}
+	t := plan.LegacyAdoption{Open: true, Unstarted: s.isLegacyUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.adoptionConflict()}
 	if record := s.Cluster.Status.TakeOver; record != nil {
 		t.Phase = plan.LegacyAdoptionPhase(record.Phase)
 		t.PhaseFor = timeSince(record.Since.Time, now)
@@ -40,22 +40,23 @@ func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 	return t
 }
 
-// isUnstarted reports whether version 0.5 of the operator has created EtcdMembers, but never a Pod. It may have waited for certificates.
-func (s *State) isUnstarted() bool {
+// isLegacyUnstarted reports whether version 0.5 of the operator has created EtcdMembers, but never a Pod. It may have waited for
+// certificates.
+func (s *State) isLegacyUnstarted() bool {
 	return s.Cluster.Status.ClusterID == "" && !slices.ContainsFunc(s.Members, func(m *Member) bool {
 		return !resource.IsInherited(m.Object) || m.Pod != nil || m.Object.Status.PodUID+m.Object.Status.MemberID != ""
 	})
 }
 
-// takeOverConflict returns the problem that the user has to fix before the legacy adoption, or an empty string.
-func (s *State) takeOverConflict() string {
+// adoptionConflict returns the problem that the user has to fix before the legacy adoption, or an empty string.
+func (s *State) adoptionConflict() string {
 	for _, m := range s.Members {
 		if resource.IsInherited(m.Object) && !resource.HasDesiredTLS(s.Cluster, m.Object) {
 			return "spec.tls was changed, but " + m.Object.Name + " still runs with the previous settings: change spec.tls back, and " +
 				"repeat the change after the take-over"
 		}
-		if errors.Is(m.Answer.Err, errForeignEtcd) {
-			return fmt.Sprintf("%s does not respond with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Answer.Err)
+		if errors.Is(m.Probe.Err, errForeignEtcd) {
+			return fmt.Sprintf("%s does not respond with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Probe.Err)
 		}
 	}
 	for _, unknown := range s.unknownMembers() {

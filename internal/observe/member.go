@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) buildMember(rollout *RolloutObserver, a rolloutTarget, m *Member, now time.Time) plan.Member {
+func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, now time.Time) plan.Member {
 	o := m.Object
 	p := plan.Member{
 		Name:        o.Name,
@@ -30,7 +30,7 @@ func (s *State) buildMember(rollout *RolloutObserver, a rolloutTarget, m *Member
 			RecordedVoter: o.Status.IsVoter,
 			VolumeMarked:  carriesMemberID(m),
 		},
-		Process:  plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: endOverdueFor(m, now)},
+		Process:  plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: terminationOverdueFor(m, now)},
 		Settings: plan.Settings{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
 		Clients:  s.buildClients(m, now),
 		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
@@ -40,13 +40,13 @@ func (s *State) buildMember(rollout *RolloutObserver, a rolloutTarget, m *Member
 	rollout.setDifferences(a, m, &p, now)
 	s.setTimes(m, &p, now)
 	s.setHealth(m, &p)
-	p.Access = m.Answer.access()
-	if etcd := runningEtcdOf(m.Pod); etcd != nil && isSilent(&p) {
+	p.Access = m.Probe.access()
+	if etcd := runningEtcdOf(m.Pod); etcd != nil && isUnresponsive(&p) {
 		p.SilentFor = runningFor(m.Pod, etcd, now)
 	}
 	s.setFitness(m, &p, now)
-	s.setProblem(m, &p, now)
-	s.setOtherRecords(m, &p)
+	s.setFindings(m, &p, now)
+	s.setNodeAndVolume(m, &p)
 	s.setInheritance(m, &p)
 	return p
 }
@@ -87,9 +87,9 @@ func (a ProbeResult) access() plan.Access {
 	return plan.NotRejected
 }
 
-// endOverdueFor returns how long ago the Pod of m should have stopped. Without a Pod, it returns how long the deletion of its volume has
-// been waiting, for example for another Pod that mounts it.
-func endOverdueFor(m *Member, now time.Time) time.Duration {
+// terminationOverdueFor returns how long ago the Pod of m should have stopped. Without a Pod, it returns how long the deletion of its
+// volume has been waiting, for example for another Pod that mounts it.
+func terminationOverdueFor(m *Member, now time.Time) time.Duration {
 	switch {
 	case m.Pod != nil && m.Pod.DeletionTimestamp != nil:
 		return timeSince(m.Pod.DeletionTimestamp.Time, now)
@@ -133,13 +133,13 @@ func (s *State) setMembership(m *Member, p *plan.Member) {
 
 // setHealth evaluates the response of m. Only a response from the recorded cluster and member counts.
 func (s *State) setHealth(m *Member, p *plan.Member) {
-	st := m.Answer.Status
+	st := m.Probe.Status
 	if st == nil || !s.isExpectedMember(m, p) {
 		return
 	}
 	switch {
 	// A new voter that still takes itself for a learner has responded from its own data only, and cannot lead yet.
-	case !m.Answer.Healthy, p.Role == plan.Voter && st.Learner:
+	case !m.Probe.Healthy, p.Role == plan.Voter && st.Learner:
 		p.Health = plan.Answers
 	case s.leaderID() == st.MemberID:
 		p.Health = plan.Leads
@@ -149,7 +149,7 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 	p.DBSize = st.DBSize
 	p.DBInUse = st.DBSizeInUse
 	p.Quota = quotaOf(m)
-	if l := s.leaderAnswer().Status; l != nil && st.Learner {
+	if l := s.leaderProbe().Status; l != nil && st.Learner {
 		p.CaughtUp = plan.IsCaughtUp(st.RaftAppliedIndex, l.RaftIndex)
 	}
 }
@@ -157,7 +157,7 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 // isExpectedMember reports whether the response of m comes from the recorded cluster, member ID and volume. Until ID and volume are
 // recorded (status.incarnation), a new member must run on the volume for which its first start was permitted (status.grant).
 func (s *State) isExpectedMember(m *Member, p *plan.Member) bool {
-	st := m.Answer.Status
+	st := m.Probe.Status
 	if id := ParseID(s.Cluster.Status.ClusterID); id != 0 && st.ClusterID != id {
 		return false
 	}

@@ -12,9 +12,9 @@ func isLeaving(m *Member) bool {
 	return m.Object.Spec.Removal != nil && !isRemoved(m.Object) && isRunning(m.Pod)
 }
 
-// listedLeavers returns the leaving members, except those that etcd has certainly removed. A removed member has no leader, so a read from
-// it would block until the timeout. The other members must have been probed first.
-func (s *State) listedLeavers(ctx context.Context) []*Member {
+// listedLeavingMembers returns the leaving members, except those that etcd has certainly removed. A removed member has no leader, so a read
+// from it would block until the timeout. The other members must have been probed first.
+func (s *State) listedLeavingMembers(ctx context.Context) []*Member {
 	leavers := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool { return !isLeaving(m) })
 	voter := s.VoterClient()
 	if len(leavers) == 0 || voter == nil {
@@ -31,7 +31,7 @@ func (s *State) listedLeavers(ctx context.Context) []*Member {
 		if id == 0 || slices.ContainsFunc(list.Members, func(entry etcd.Member) bool { return entry.ID == id }) {
 			return false
 		}
-		m.Answer.Err = errNotRunning
+		m.Probe.Err = errNotRunning
 		return true
 	})
 }
@@ -48,5 +48,5 @@ func (s *State) isQuorumPaused() bool {
 			}
 		}
 	}
-	return wantedMembers(s.Cluster) == 0 && stopped > voters/2
+	return desiredReplicas(s.Cluster) == 0 && stopped > voters/2
 }

@@ -36,9 +36,9 @@ func threeRunningVoters() *State {
 func TestLeavingMemberIsQueriedUnlessEtcdHasCertainlyRemovedIt(t *testing.T) {
 	for err, want := range map[error]int{nil: 1, etcd.ErrNoLeader: 2} {
 		s := threeRunningVoters()
-		s.Members[0].Answer = ProbeResult{Client: listingVoter{err: err}, Status: &etcd.Status{}, Healthy: true}
+		s.Members[0].Probe = ProbeResult{Client: listingVoter{err: err}, Status: &etcd.Status{}, Healthy: true}
 		s.Members[1].Object.Spec.Removal, s.Members[2].Object.Spec.Removal = &v1alpha2.MemberRemoval{}, &v1alpha2.MemberRemoval{}
-		if got := s.listedLeavers(t.Context()); len(got) != want || got[0] != s.Members[1] {
+		if got := s.listedLeavingMembers(t.Context()); len(got) != want || got[0] != s.Members[1] {
 			t.Errorf("with the error %v, %d members are queried", err, len(got))
 		}
 	}
@@ -54,7 +54,7 @@ func TestPauseWaitsForAnswersOnlyWhileAQuorumRuns(t *testing.T) {
 		for _, m := range s.Members[:c.stopped] {
 			m.Object.Spec.Dormant, m.Pod = true, nil
 		}
-		if limit := new(Observer).answerTimeout(s, s.Members[2], etcd.Target{}); (limit > leaderlessTimeout) != c.waits {
+		if limit := new(Observer).probeTimeout(s, s.Members[2], etcd.Target{}); (limit > leaderlessTimeout) != c.waits {
 			t.Errorf("%+v: the time limit is %s", c, limit)
 		}
 	}

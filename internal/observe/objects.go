@@ -20,9 +20,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readCluster reads the objects of a cluster. If from does not have an object, it also looks in live, because a cache
+// readCluster reads the objects of a cluster. If from does not have an object, it also looks in apiReader, because a cache
 // that is restricted by labels does not contain objects that the operator did not create.
-func readCluster(ctx context.Context, from, live client.Reader, key types.NamespacedName) (*State, error) {
+func readCluster(ctx context.Context, from, apiReader client.Reader, key types.NamespacedName) (*State, error) {
 	s := &State{
 		Cluster: &v1alpha2.EtcdCluster{}, Objects: map[plan.ObjectKind]client.Object{}, NameConflicts: map[plan.ObjectKind]string{},
 	}
@@ -35,8 +35,8 @@ func readCluster(ctx context.Context, from, live client.Reader, key types.Namesp
 		func() error { return s.readPods(ctx, from) },
 		func() error { return s.readArchivePods(ctx, from) },
 		func() error { return s.readPVCs(ctx, from) },
-		func() error { return s.readObjects(ctx, from, live) },
-		func() error { return s.readDefragRequests(ctx, live) },
+		func() error { return s.readObjects(ctx, from, apiReader) },
+		func() error { return s.readDefragRequests(ctx, apiReader) },
 		func() error { return s.readSnapshotsIfNeeded(ctx, from) },
 		func() error { return s.readEarlierBackups(ctx, from) },
 	} {
@@ -230,7 +230,7 @@ func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	return false
 }
 
-func (s *State) readObjects(ctx context.Context, from, live client.Reader) error {
+func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) error {
 	for _, o := range []struct {
 		kind  plan.ObjectKind
 		name  string
@@ -245,7 +245,7 @@ func (s *State) readObjects(ctx context.Context, from, live client.Reader) error
 		err := from.Get(ctx, key, o.empty)
 		// The name of the client Service was free when the cluster began to form, and matters again once it has formed.
 		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFormingFirst(s.Cluster)) {
-			err = live.Get(ctx, key, o.empty)
+			err = apiReader.Get(ctx, key, o.empty)
 		}
 		switch {
 		case apierrors.IsNotFound(err):

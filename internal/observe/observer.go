@@ -48,7 +48,7 @@ type Observer struct {
 // Observe reads the cluster through the cache. If the cluster does not exist, apierrors.IsNotFound recognizes the
 // error.
 func (o *Observer) Observe(ctx context.Context, key types.NamespacedName) (*State, plan.Cluster, error) {
-	return o.observe(ctx, o.Cached, o.unwatched(false), key)
+	return o.observe(ctx, o.Cached, o.unwatchedReader(false), key)
 }
 
 // ObserveLive reads the cluster without the cache, which is necessary before a write.
@@ -58,7 +58,7 @@ func (o *Observer) ObserveLive(ctx context.Context, key types.NamespacedName) (*
 
 // ObserveFrom is ObserveLive for a caller that chooses which kinds may come from the cache.
 func (o *Observer) ObserveFrom(ctx context.Context, from client.Reader, key types.NamespacedName) (*State, plan.Cluster, error) {
-	return o.observe(ctx, from, o.unwatched(true), key)
+	return o.observe(ctx, from, o.unwatchedReader(true), key)
 }
 
 // ObserveCluster reads the cluster without the cache, for callers that need no connections to its members.
@@ -82,7 +82,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 		return nil, plan.Cluster{}, err
 	}
 	s.readClasses(ctx, unwatched)
-	o.readPlaces(ctx, s)
+	o.readTopology(ctx, s)
 	o.readAutoscaler(ctx, unwatched, s)
 	o.readTLS(ctx, from, s)
 	o.findMissingCertificates(ctx, s)
@@ -91,8 +91,8 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	o.queryMembers(ctx, s)
 	o.measure(ctx, s)
 	o.trackCompactions(ctx, from, s)
-	o.readSparePlaces(ctx, unwatched, s)
-	o.matchOutside(ctx, s)
+	o.readSpareTopology(ctx, unwatched, s)
+	o.matchExternal(ctx, s)
 	o.readStandby(ctx, s)
 	if err := o.readRecovery(ctx, from, s); err != nil {
 		s.Close()
@@ -102,5 +102,5 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 }
 
 func clientURL(m *v1alpha2.EtcdMember) string {
-	return resource.ClientURLOf(m, speaksTLS(m))
+	return resource.ClientURLOf(m, servesTLS(m))
 }

@@ -23,9 +23,9 @@ import (
 const (
 	readyTimeout    = 2 * time.Second
 	startingTimeout = 400 * time.Millisecond
-	// patientTimeout applies beside a slow member. Under load, a read waits for several fsyncs of the leader: at 300 ms each, about two
+	// slowClusterTimeout applies beside a slow member. Under load, a read waits for several fsyncs of the leader: at 300 ms each, about two
 	// seconds.
-	patientTimeout = 6 * time.Second
+	slowClusterTimeout = 6 * time.Second
 	// leaderlessTimeout applies if no leader is expected. A read blocks until there is one, which would delay each step of a recovery.
 	leaderlessTimeout = 50 * time.Millisecond
 )
@@ -37,8 +37,8 @@ var errNotRunning = errors.New("etcd is not running")
 func (o *Observer) queryMembers(ctx context.Context, s *State) {
 	s.QueriedAt = o.Now()
 	o.queryEach(ctx, s, slices.DeleteFunc(slices.Clone(s.Members), isLeaving))
-	o.queryOutside(ctx, s.Join())
-	o.queryEach(ctx, s, s.listedLeavers(ctx))
+	o.queryExternal(ctx, s.Join())
+	o.queryEach(ctx, s, s.listedLeavingMembers(ctx))
 	ctx, cancel := context.WithTimeout(ctx, s.readTimeout())
 	defer cancel()
 	voter := s.VoterClient()
@@ -46,7 +46,7 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 		if list, err := voter.Members(ctx); err == nil && s.isThisCluster(list.ClusterID) {
 			s.MemberList = &list
 			s.matchListEntries()
-			o.queryLockedLearners(ctx, s)
+			o.queryLearnersByMetrics(ctx, s)
 		}
 	}
 	s.separateSpares()
@@ -63,11 +63,11 @@ func (o *Observer) queryMembers(ctx context.Context, s *State) {
 func (o *Observer) querySurvivors(ctx context.Context, s *State) {
 	var wg conc.WaitGroup
 	for _, m := range s.membersAndSpares() {
-		if m.Answer.Status != nil || m.Answer.Client == nil || !cannotPause(m) || !s.Cluster.Status.AuthEnabled {
+		if m.Probe.Status != nil || m.Probe.Client == nil || !cannotPause(m) || !s.Cluster.Status.AuthEnabled {
 			continue
 		}
 		if target, err := o.memberTarget(s, m); err == nil {
-			wg.Go(func() { m.survivorStatus = s.dropForeignAnswer(m, o.queryStatus(ctx, target)).Status })
+			wg.Go(func() { m.survivorStatus = s.dropForeignResponse(m, o.queryStatus(ctx, target)).Status })
 		}
 	}
 	wg.Wait()
@@ -90,13 +90,13 @@ func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
 	var wg conc.WaitGroup
 	for _, m := range members {
 		if !isRunning(m.Pod) || isRemoved(m.Object) {
-			m.Answer.Err = errNotRunning
+			m.Probe.Err = errNotRunning
 			continue
 		}
 		wg.Go(func() {
-			m.Answer = s.dropForeignAnswer(m, o.queryMember(ctx, s, m))
-			if m.Answer.Err != nil && m.Answer.Status == nil && o.rejectsOperatorCertificate(ctx, s, m) {
-				m.Answer.Err = fmt.Errorf("%w: %w", errOperatorDistrusted, m.Answer.Err)
+			m.Probe = s.dropForeignResponse(m, o.queryMember(ctx, s, m))
+			if m.Probe.Err != nil && m.Probe.Status == nil && o.rejectsOperatorCertificate(ctx, s, m) {
+				m.Probe.Err = fmt.Errorf("%w: %w", errOperatorDistrusted, m.Probe.Err)
 			}
 		})
 	}
@@ -106,9 +106,9 @@ func (o *Observer) queryEach(ctx context.Context, s *State, members []*Member) {
 // errForeignEtcd means that another etcd responds at the address of a member.
 var errForeignEtcd = errors.New("another etcd responds at its address")
 
-// dropForeignAnswer discards a response from another cluster. While no cluster ID is recorded, the member ID has to match
+// dropForeignResponse discards a response from another cluster. While no cluster ID is recorded, the member ID has to match
 // instead. A DNS name may still resolve to the previous address of a Pod, and an etcd without TLS serves every client.
-func (s *State) dropForeignAnswer(m *Member, a ProbeResult) ProbeResult {
+func (s *State) dropForeignResponse(m *Member, a ProbeResult) ProbeResult {
 	st := a.Status
 	if st == nil || (s.isThisCluster(st.ClusterID) && (s.Cluster.Status.ClusterID != "" || st.MemberID == expectedID(m))) {
 		return a
@@ -143,7 +143,7 @@ func expectedID(m *Member) uint64 {
 // or UnheardByLeader for each. If the leader cannot be queried, both stay false.
 func (o *Observer) queryLeader(ctx context.Context, s *State) {
 	leader := s.Leader()
-	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isSilentVoter) {
+	if o.Peers == nil || leader == nil || !slices.ContainsFunc(s.Members, isUnresponsiveVoter) {
 		return
 	}
 	heard, err := o.Peers.ConnectedPeers(ctx, MetricsPort(leader.Object))
@@ -151,13 +151,13 @@ func (o *Observer) queryLeader(ctx context.Context, s *State) {
 		return
 	}
 	for _, m := range s.Members {
-		m.HeardByLeader = isSilentVoter(m) && slices.Contains(heard, m.Entry.ID)
-		m.UnheardByLeader = isSilentVoter(m) && !m.HeardByLeader
+		m.HeardByLeader = isUnresponsiveVoter(m) && slices.Contains(heard, m.Entry.ID)
+		m.UnheardByLeader = isUnresponsiveVoter(m) && !m.HeardByLeader
 	}
 }
 
-func isSilentVoter(m *Member) bool {
-	return m.Entry != nil && !m.Entry.Learner && m.Answer.Status == nil && !m.Answer.AccessDenied()
+func isUnresponsiveVoter(m *Member) bool {
+	return m.Entry != nil && !m.Entry.Learner && m.Probe.Status == nil && !m.Probe.AccessDenied()
 }
 
 // distrustsOperator reports whether the operator has no access because its client certificate is missing or the member rejects it.
@@ -203,7 +203,7 @@ func (o *Observer) queryTarget(ctx context.Context, s *State, m *Member, target 
 	if err != nil {
 		return ProbeResult{Err: err}
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.answerTimeout(s, m, target))
+	ctx, cancel := context.WithTimeout(ctx, o.probeTimeout(s, m, target))
 	defer cancel()
 	a := ProbeResult{Client: client}
 	status, err := client.Status(ctx)
@@ -236,7 +236,7 @@ func (s *State) expectsNoLeader() bool {
 	return (loss != nil && loss.Permanent) || (recovery != nil && recovery.Phase == v1alpha2.RecoveryStopping)
 }
 
-func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.Duration {
+func (o *Observer) probeTimeout(s *State, m *Member, target etcd.Target) time.Duration {
 	switch last := summaryOf(s.Cluster, m); {
 	case o.Timeout > 0:
 		return o.Timeout
@@ -255,7 +255,7 @@ func (o *Observer) answerTimeout(s *State, m *Member, target etcd.Target) time.D
 // readTimeout is longer if a member may be slow. Otherwise a slow leader would look failed, and its leadership could not be transferred.
 func (s *State) readTimeout() time.Duration {
 	if s.fitness.SuspectsSlowness() {
-		return patientTimeout
+		return slowClusterTimeout
 	}
 	return readyTimeout
 }

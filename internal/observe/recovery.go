@@ -32,8 +32,8 @@ type recoveryState struct {
 	recoveryPods  []*corev1.Pod // inspection, cleanup and successor Pods
 	successorPVCs []*corev1.PersistentVolumeClaim
 	successor     successorState
-	// volumePlaces has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
-	volumePlaces map[string]plan.Place
+	// volumeTopology has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
+	volumeTopology map[string]plan.Place
 }
 
 // RecoveryObserver finds the data sources of a recovery, and follows its successor: the member that bootstraps the new cluster.
@@ -70,7 +70,7 @@ func (s *State) Recovery() *RecoveryObserver {
 
 // readRecovery reads what only a recovery needs.
 func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *State) error {
-	o.readBequests(ctx, s)
+	o.readVolumeTopology(ctx, s)
 	if err := o.readSuccessor(ctx, from, s.Recovery()); err != nil {
 		return err
 	}
@@ -80,11 +80,11 @@ func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *Stat
 // buildRecovery returns the input for the decisions about a recovery.
 func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	r := plan.Recovery{Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), Unused: ro.unusedData(now)}
-	r.Requested, r.Inactive = ro.judgeRequest(now)
+	r.Requested, r.Inactive = ro.validateRequest(now)
 	for _, source := range ro.Sources {
 		data := source.DataSource
-		if source.reader != nil {
-			data.ReadingFor = timeSince(source.reader.CreationTimestamp.Time, now)
+		if source.inspectionPod != nil {
+			data.ReadingFor = timeSince(source.inspectionPod.CreationTimestamp.Time, now)
 		}
 		r.Sources = append(r.Sources, data)
 	}
@@ -100,17 +100,17 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	if active == nil {
 		return r
 	}
-	r.Consent = ro.buildConsent(active, now)
+	r.Consent = ro.buildConfirmation(active, now)
 	r.Served = active.LostSince == nil
 	r.Successor = ro.buildSuccessor(now)
-	r.Saving = ro.buildSaving()
+	r.Saving = ro.buildSafetySnapshot()
 	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
 	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), hasMember)
 	return r
 }
 
-// judgeRequest reports whether spec.recovery has a valid, unused token. Otherwise inactive may explain why the request has no effect.
-func (ro *RecoveryObserver) judgeRequest(now time.Time) (requested bool, inactive plan.Condition) {
+// validateRequest reports whether spec.recovery has a valid, unused token. Otherwise inactive may explain why the request has no effect.
+func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inactive plan.Condition) {
 	asked := ro.cluster.Spec.Recovery
 	last := ro.cluster.Status.Recovery
 	switch {
@@ -166,8 +166,8 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 	return plan.ExtraRestoreTime(quota - v1alpha2.DefaultQuotaBackendBytes)
 }
 
-// buildConsent returns what the user has confirmed for the active recovery, and whether that is still valid.
-func (ro *RecoveryObserver) buildConsent(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
+// buildConfirmation returns what the user has confirmed for the active recovery, and whether that is still valid.
+func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Consent{
 		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.NamesData(r.Request), Detached: !r.FollowsSpec,
@@ -240,8 +240,8 @@ func cannotPause(m *Member) bool {
 	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil)
 }
 
-func (ro *RecoveryObserver) buildSaving() plan.Saving {
-	wanted := ro.RestoreSnapshot()
+func (ro *RecoveryObserver) buildSafetySnapshot() plan.Saving {
+	wanted := ro.SafetySnapshot()
 	if wanted == nil {
 		return plan.Saving{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
 	}
@@ -257,9 +257,9 @@ func (ro *RecoveryObserver) buildSaving() plan.Saving {
 	return saving
 }
 
-// RestoreSnapshot returns the EtcdSnapshot that saves the current data before the active recovery. It is stored with the cluster's other
+// SafetySnapshot returns the EtcdSnapshot that saves the current data before the active recovery. It is stored with the cluster's other
 // snapshots, or else beside the one that is restored. The result is nil if no destination is known.
-func (ro *RecoveryObserver) RestoreSnapshot() *v1alpha2.EtcdSnapshot {
+func (ro *RecoveryObserver) SafetySnapshot() *v1alpha2.EtcdSnapshot {
 	if spec, ok := usualSnapshotSpec(ro.snapshots, ro.schedules); ok {
 		return resource.RestoreSnapshot(ro.cluster, spec)
 	}

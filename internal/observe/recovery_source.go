@@ -29,7 +29,7 @@ type RecoverySource struct {
 	LogBytes int64                   // size of its WAL
 	Address  task.Sender             // of the Pod that sends it
 
-	reader *corev1.Pod
+	inspectionPod *corev1.Pod
 }
 
 // FindRecoverySource returns the data source with this name. It panics if there is none.
@@ -47,7 +47,7 @@ func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (er
 		err = s.Recovery().addSources(ctx, from, cmp.Or(r, &v1alpha2.RecoveryStatus{}))
 	}
 	for _, source := range s.recovery.Sources {
-		s.Recovery().findReader(source)
+		s.Recovery().findInspectionPod(source)
 	}
 	if apierrors.IsForbidden(err) { // a user of the plugin may not read snapshots
 		return nil
@@ -113,7 +113,7 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 func (ro *RecoveryObserver) addPresentData() {
 	for _, m := range ro.membersAndSpares {
 		switch {
-		case !ro.hasPresentData(m):
+		case !ro.mayHaveData(m):
 		case cannotPause(m):
 			ro.addSurvivor(m)
 		case m.PVC != nil:
@@ -129,9 +129,9 @@ func (ro *RecoveryObserver) addPresentData() {
 	}
 }
 
-// hasPresentData reports whether m is a possible source. A bound volume counts without a sign of a start, because such signs are lost with
+// mayHaveData reports whether m is a possible source. A bound volume counts without a sign of a start, because such signs are lost with
 // the Pod.
-func (ro *RecoveryObserver) hasPresentData(m *Member) bool {
+func (ro *RecoveryObserver) mayHaveData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
 	isAdmitted := m.Object.Spec.InitialCluster != ""
@@ -143,13 +143,13 @@ func (ro *RecoveryObserver) hasPresentData(m *Member) bool {
 // hasStarted reports whether there is any sign that etcd has run for m. status.incarnation is not required: a learner receives writes as
 // soon as it starts, but is recorded only while there is a quorum.
 func (ro *RecoveryObserver) hasStarted(m *Member) bool {
-	answers := cmp.Or(m.Answer.Status, m.survivorStatus) != nil
-	isAgreed := m.PVC != nil && ro.agreedData().Name == m.PVC.Name // the recovery deletes the Pod
+	answers := cmp.Or(m.Probe.Status, m.survivorStatus) != nil
+	isAgreed := m.PVC != nil && ro.confirmedData().Name == m.PVC.Name // the recovery deletes the Pod
 	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
 }
 
-// agreedData returns the data source that the active recovery has recorded, or the zero value.
-func (ro *RecoveryObserver) agreedData() v1alpha2.RecoveryData {
+// confirmedData returns the data source that the active recovery has recorded, or the zero value.
+func (ro *RecoveryObserver) confirmedData() v1alpha2.RecoveryData {
 	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Data != nil {
 		return *r.Data
 	}
@@ -167,7 +167,7 @@ func hasRun(pod *corev1.Pod) bool {
 
 // isRecorded reports whether m has formed the cluster, or its status or its volume shows that it has served.
 func isRecorded(m *Member) bool {
-	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || isPVCMarked(m)
+	return m.Object.Spec.Bootstrap || m.Object.Status.Incarnation != nil || hasMemberIDOnPVC(m)
 }
 
 // addSurvivor adds a running member that would lose its data with its Pod. The data is fetched with etcd's Snapshot call, which learners
@@ -178,13 +178,13 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	}
 	source := ro.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
 	ro.describeMember(source, m)
-	if agreed := ro.agreedData(); agreed.Name == source.Name {
+	if agreed := ro.confirmedData(); agreed.Name == source.Name {
 		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed response does not make its data older
 	}
 	switch tls := m.Object.Spec.TLS; {
 	case ro.cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
 		source.reject("etcd cannot check passwords without a quorum, and the cluster does not accept client certificates")
-	case m.Answer.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
+	case m.Probe.Status == nil && m.survivorStatus == nil && m.Object.Status.Failure != nil:
 		source.reject(m.Object.Status.Failure.Message)
 	case source.Revision == 0 && !isRecorded(m):
 		source.reject("it is new and does not respond, so it may have no data yet")
@@ -196,7 +196,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	source.MayBeEmpty = !ro.hasStarted(m)
 	source.ClusterID = ro.cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // a leaving member may be removed already, and miss later writes
-	if st := cmp.Or(m.Answer.Status, m.survivorStatus); st != nil {
+	if st := cmp.Or(m.Probe.Status, m.survivorStatus); st != nil {
 		source.Revision = st.Revision
 		source.Bytes = st.DBSize
 	}
@@ -296,8 +296,8 @@ func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	}
 }
 
-// findReader adds the progress of the Pod that inspects a volume and sends its data to the successor.
-func (ro *RecoveryObserver) findReader(source *RecoverySource) {
+// findInspectionPod adds the progress of the Pod that inspects a volume and sends its data to the successor.
+func (ro *RecoveryObserver) findInspectionPod(source *RecoverySource) {
 	if source.Restore == nil || source.Restore.Source.PVC == nil {
 		return
 	}
@@ -306,7 +306,7 @@ func (ro *RecoveryObserver) findReader(source *RecoverySource) {
 	if pod == nil {
 		return
 	}
-	source.reader = pod
+	source.inspectionPod = pod
 	source.Sender = plan.SenderStarting
 	if why := podDelay(pod, resource.LastInspectionContainer(pod)); why != "" {
 		source.Why = ": " + why

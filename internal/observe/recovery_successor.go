@@ -69,7 +69,7 @@ func (o *Observer) readSuccessor(ctx context.Context, from client.Reader, ro *Re
 	}
 	if pod := ro.SuccessorPod(); pod != nil {
 		ro.successor.isNodeDown = o.isNodeDown(ctx, pod.Spec.NodeName)
-		ro.successor.progress = FetchProgress(o.askFetch(ctx, pod).SnapshotProgress)
+		ro.successor.progress = FetchProgress(o.queryFetch(ctx, pod).SnapshotProgress)
 		return nil
 	}
 	for _, mount := range resource.Mounts(ro.SuccessorMember()) {
@@ -100,14 +100,14 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	n.HasAlternative = ro.hasUnprovenSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
-		n.Hosts = ro.hosts(record)
+		n.Hosts = ro.shareableVolumes(record)
 	}
 	switch lost := ro.lostPart(record); {
 	case lost != "":
 		n.State = plan.SuccessorLost
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
-		n.Source, n.Outdated = ro.judgePlan(pod, m)
+		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
 			setProgress(&n, pod)
@@ -157,8 +157,8 @@ func isLivePod(pod *corev1.Pod, uid string) bool {
 	return hasPlan && pod.DeletionTimestamp == nil && string(pod.UID) == uid
 }
 
-// judgePlan returns the source that the successor's Pod was created for, and whether the Pod differs from the desired member.
-func (ro *RecoveryObserver) judgePlan(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
+// compareSuccessorPod returns the source that the successor's Pod was created for, and whether the Pod differs from the desired member.
+func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha2.EtcdMember) (source string, outdated bool) {
 	p, ok := resource.SuccessorPlanOf(pod)
 	if !ok {
 		return "", true
@@ -196,12 +196,12 @@ func setProgress(n *plan.Successor, pod *corev1.Pod) {
 	}
 	for _, c := range pod.Status.InitContainerStatuses {
 		if end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 {
-			*n = n.After(setbackOf(c, end))
+			*n = n.After(containerFailureOf(c, end))
 		}
 	}
 }
 
-func setbackOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.Setback {
+func containerFailureOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.Setback {
 	var report struct{ Reason, Message string } // of the launcher, or of an agent
 	if json.Unmarshal([]byte(end.Message), &report) != nil {
 		report.Reason = string(task.Interrupted)
@@ -223,9 +223,9 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 	return plan.LacksNode
 }
 
-// hosts returns the existing PVCs on which the successor could store its data, if it gets no new one. Those of running members come first,
-// because their disks work. PVCs that were tried already are left out.
-func (ro *RecoveryObserver) hosts(record *v1alpha2.RecoverySuccessor) (names []string) {
+// shareableVolumes returns the existing PVCs on which the successor could store its data, if it gets no new one. Those of running members
+// come first, because their disks work. PVCs that were tried already are left out.
+func (ro *RecoveryObserver) shareableVolumes(record *v1alpha2.RecoverySuccessor) (names []string) {
 	var working, others []*corev1.PersistentVolumeClaim
 	for _, m := range ro.membersAndSpares {
 		switch f := m.Object.Status.Failure; {
@@ -238,7 +238,7 @@ func (ro *RecoveryObserver) hosts(record *v1alpha2.RecoverySuccessor) (names []s
 		}
 	}
 	for _, pvc := range slices.Concat(working, others, ro.recoveredPVCs()) {
-		if isSound(pvc) && pvc.Name != record.Beside && !slices.Contains(record.Tried, pvc.Name) {
+		if isUsablePVC(pvc) && pvc.Name != record.Beside && !slices.Contains(record.Tried, pvc.Name) {
 			names = append(names, pvc.Name)
 		}
 	}

@@ -43,7 +43,7 @@ func TestATokenPermitsOneRecoveryOfOneCluster(t *testing.T) {
 			if c.last != "" {
 				s.Cluster.Status.Recovery = &v1alpha2.RecoveryStatus{Request: v1alpha2.RecoverySpec{Token: c.last}}
 			}
-			if got, _ := s.Recovery().judgeRequest(noon); got != c.want {
+			if got, _ := s.Recovery().validateRequest(noon); got != c.want {
 				t.Errorf("got %v", got)
 			}
 		})

@@ -71,7 +71,7 @@ func (ro *RecoveryObserver) leftovers(now time.Time) (all []plan.Leftover) {
 		}
 	}
 	for _, pvc := range ro.successorPVCs {
-		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster)) && !ro.isClaimed(pvc) {
+		if pvc.DeletionTimestamp == nil && pvc.Name != resource.PVCName(resource.SuccessorName(ro.cluster)) && !ro.isUsedByMember(pvc) {
 			all = append(all, plan.Leftover{Kind: kindPVC, Name: pvc.Name})
 		}
 	}
@@ -79,8 +79,8 @@ func (ro *RecoveryObserver) leftovers(now time.Time) (all []plan.Leftover) {
 	return all
 }
 
-// isClaimed reports whether an EtcdMember names a volume, whatever its labels say.
-func (ro *RecoveryObserver) isClaimed(pvc *corev1.PersistentVolumeClaim) bool {
+// isUsedByMember reports whether an EtcdMember names a volume, whatever its labels say.
+func (ro *RecoveryObserver) isUsedByMember(pvc *corev1.PersistentVolumeClaim) bool {
 	return slices.ContainsFunc(ro.members, func(m *Member) bool { return resource.PVCNameOf(m.Object) == pvc.Name })
 }
 
@@ -93,20 +93,20 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.Rec
 	case resource.IsSuccessor(pod):
 		p.HasWork = pod.Name == resource.SuccessorName(ro.cluster) || findMember(ro.membersAndSpares, pod.Name) != nil
 	case resource.IsInspectionPod(pod):
-		p.HasWork = ro.needsReader(pod)
+		p.HasWork = ro.needsInspectionPod(pod)
 		p.Displaced = ro.isDisplaced(pod)
-		p.Broken = isBrokenReader(pod)
+		p.Broken = isBrokenInspectionPod(pod)
 	default:
-		p.HasWork = ro.needsSweeper(pod)
+		p.HasWork = ro.needsCleanupPod(pod)
 		p.Displaced = ro.isDisplaced(pod)
-		p.Sweeping = !hasSwept(pod)
+		p.Sweeping = !hasCleanedUp(pod)
 	}
 	return p
 }
 
-// needsSweeper reports whether the directory of a cleanup Pod is still recorded. It is false for a terminating PVC, whose deletion even a
-// completed Pod would block.
-func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
+// needsCleanupPod reports whether the directory of a cleanup Pod is still recorded. It is false for a terminating PVC, whose deletion even
+// a completed Pod would block.
+func (ro *RecoveryObserver) needsCleanupPod(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(ro.pvcs, func(pvc *corev1.PersistentVolumeClaim) bool {
 		return pvc.DeletionTimestamp == nil && slices.ContainsFunc(resource.UnusedDataOf(pvc), func(d resource.UnusedData) bool {
 			return pod.Name == resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)
@@ -114,21 +114,23 @@ func (ro *RecoveryObserver) needsSweeper(pod *corev1.Pod) bool {
 	})
 }
 
-func hasSwept(pod *corev1.Pod) bool { return kube.ResultOf(pod, resource.AgentContainer).Succeeded() }
+func hasCleanedUp(pod *corev1.Pod) bool {
+	return kube.ResultOf(pod, resource.AgentContainer).Succeeded()
+}
 
-// isBrokenReader reports whether an inspection Pod has exited without a report, or although it has data to send.
-func isBrokenReader(pod *corev1.Pod) bool {
+// isBrokenInspectionPod reports whether an inspection Pod has exited without a report, or although it has data to send.
+func isBrokenInspectionPod(pod *corev1.Pod) bool {
 	last := resource.LastInspectionContainer(pod)
 	report, hasResult := inspectionOf(pod)
 	return kube.ResultOf(pod, last).IsOver() && (!hasResult || (report.Succeeded && last == resource.SenderContainer))
 }
 
-// needsReader reports whether pod inspects a source, or keeps the volume attached until the next inspection Pod has it. A snapshot PVC is
-// released as soon as possible, because other snapshots need it.
-func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
+// needsInspectionPod reports whether pod inspects a source, or keeps the volume attached until the next inspection Pod has it. A snapshot
+// PVC is released as soon as possible, because other snapshots need it.
+func (ro *RecoveryObserver) needsInspectionPod(pod *corev1.Pod) bool {
 	to := ro.SuccessorPod()
 	return slices.ContainsFunc(ro.Sources, func(source *RecoverySource) bool {
-		if source.reader == pod {
+		if source.inspectionPod == pod {
 			return source.Kind == plan.OnVolume || to == nil || !isRunning(to)
 		}
 		isAwaited := source.State == plan.NotRead || source.State == plan.Reading
@@ -140,7 +142,7 @@ func (ro *RecoveryObserver) needsReader(pod *corev1.Pod) bool {
 func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 	for _, pvc := range ro.pvcs {
 		for _, d := range resource.UnusedDataOf(pvc) {
-			if !ro.maySweep(pvc, d) {
+			if !ro.canCleanUp(pvc, d) {
 				continue
 			}
 			u := plan.UnusedData{
@@ -149,7 +151,7 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 			}
 			switch pod := ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
-			case hasSwept(pod):
+			case hasCleanedUp(pod):
 				u.Sweep = plan.Swept
 			default:
 				u.Sweep = plan.Sweeping
@@ -160,9 +162,9 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 	return all
 }
 
-// maySweep reports whether a cleanup Pod can run for d. No successor may use the volume. If a member uses it, the member's Pod must be
+// canCleanUp reports whether a cleanup Pod can run for d. No successor may use the volume. If a member uses it, the member's Pod must be
 // scheduled, so that the cleanup Pod can run on the same node.
-func (ro *RecoveryObserver) maySweep(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
+func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := resource.ActiveRecovery(ro.cluster)
 	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {
 		return false
@@ -184,11 +186,11 @@ func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d r
 	}
 	leader := findNamed(ro.pvcs, r.LeaderVolume)
 	isSame := func(o resource.UnusedData) bool { return o.ClusterToken == d.ClusterToken }
-	return leader != nil && isSound(leader) && d.ClusterToken != "" &&
+	return leader != nil && isUsablePVC(leader) && d.ClusterToken != "" &&
 		(leader.Annotations[v1alpha2.AnnotationClusterToken] == d.ClusterToken || slices.ContainsFunc(resource.UnusedDataOf(leader), isSame))
 }
 
-func isSound(pvc *corev1.PersistentVolumeClaim) bool {
+func isUsablePVC(pvc *corev1.PersistentVolumeClaim) bool {
 	return pvc.DeletionTimestamp == nil && pvc.Status.Phase != corev1.ClaimPending && pvc.Status.Phase != corev1.ClaimLost &&
 		!resource.IsCopy(pvc)
 }
@@ -196,29 +198,29 @@ func isSound(pvc *corev1.PersistentVolumeClaim) bool {
 // recoveredPVCs returns the PVCs that recoveries have set aside, and that a new member can reuse.
 func (ro *RecoveryObserver) recoveredPVCs() []*corev1.PersistentVolumeClaim {
 	return slices.DeleteFunc(slices.Clone(ro.setAside), func(pvc *corev1.PersistentVolumeClaim) bool {
-		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isSound(pvc) || ro.isClaimed(pvc)
+		return pvc.Labels[v1alpha2.LabelSetAside] != v1alpha2.SetAsideRecovered || !isUsablePVC(pvc) || ro.isUsedByMember(pvc)
 	})
 }
 
-// readBequests reads the node or zone that each volume is bound to, if the next member reuses one.
-func (o *Observer) readBequests(ctx context.Context, s *State) {
+// readVolumeTopology reads the node or zone that each volume is bound to, if the next member reuses one.
+func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
 	if r := s.Cluster.Status.Recovery; r == nil || !r.ReusesVolumes || len(s.Recovery().recoveredPVCs()) == 0 {
 		return
 	}
 	var nodes corev1.NodeList
-	needsMember := s.countVoters() < wantedMembers(s.Cluster) || s.isReplacingMember()
+	needsMember := s.countVoters() < desiredReplicas(s.Cluster) || s.isReplacingMember()
 	if !needsMember || o.Global == nil || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	s.recovery.volumePlaces = map[string]plan.Place{}
+	s.recovery.volumeTopology = map[string]plan.Place{}
 	for _, pvc := range s.pvcs() {
 		usable, _ := nodesAtVolume(ctx, o.APIReader, pvc, nodes.Items)
-		s.recovery.volumePlaces[pvc.Name] = commonPlace(usable)
+		s.recovery.volumeTopology[pvc.Name] = commonTopology(usable)
 	}
 }
 
-// commonPlace returns the node and the zone that all nodes have in common.
-func commonPlace(nodes []*corev1.Node) (place plan.Place) {
+// commonTopology returns the node and the zone that all nodes have in common.
+func commonTopology(nodes []*corev1.Node) (place plan.Place) {
 	if len(nodes) == 1 {
 		place.Node = nodes[0].Name
 	}
@@ -235,8 +237,8 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 		return r
 	}
 	r.Recorded = last.ReusesVolumes
-	r.Volumes = plan.RankBequests(ro.bequests())
-	r.Places = ro.volumePlaces
+	r.Volumes = plan.RankBequests(ro.reusableVolumes())
+	r.Places = ro.volumeTopology
 	for _, m := range ro.members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
@@ -248,18 +250,18 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 	return r
 }
 
-func (ro *RecoveryObserver) bequests() (all []plan.Bequest) {
+func (ro *RecoveryObserver) reusableVolumes() (all []plan.Bequest) {
 	nodes := map[string]bool{}
 	zones := map[string]bool{}
 	for _, m := range ro.members {
 		if m.PVC != nil && m.Object.Spec.Removal == nil {
-			place := ro.volumePlaces[m.PVC.Name]
+			place := ro.volumeTopology[m.PVC.Name]
 			nodes[place.Node] = place.Node != ""
 			zones[place.Zone] = place.Zone != ""
 		}
 	}
 	for _, pvc := range ro.recoveredPVCs() {
-		place := ro.volumePlaces[pvc.Name]
+		place := ro.volumeTopology[pvc.Name]
 		all = append(all, plan.Bequest{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), Unproven: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,

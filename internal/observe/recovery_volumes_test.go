@@ -37,13 +37,13 @@ func TestAKilledReaderIsReplacedAlthoughAProxyStillRuns(t *testing.T) {
 	for _, recovery := range []*v1alpha2.RecoveryStatus{nil, {Phase: v1alpha2.RecoveryChecking, Request: v1alpha2.RecoverySpec{Token: "t"}}} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{Recovery: recovery}}}
 		source := s.Recovery().addSource("data-a", plan.OnVolume, resource.RestoreMemberData("data-a", "data"))
-		source.reader = resource.InspectionPod(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
-		if s.Recovery().describePod(source.reader, noon).IsLeftover() {
+		source.inspectionPod = resource.InspectionPod(s.Cluster, "reader", source.Restore, resource.AgentIntent{})
+		if s.Recovery().describePod(source.inspectionPod, noon).IsLeftover() {
 			t.Error("a reader is replaced before it has started")
 		}
-		endBesideProxy(source.reader, 137)
-		if !s.Recovery().describePod(source.reader, noon).IsLeftover() {
-			t.Errorf("the Pod stays without its container %s", source.reader.Spec.Containers[0].Name)
+		endBesideProxy(source.inspectionPod, 137)
+		if !s.Recovery().describePod(source.inspectionPod, noon).IsLeftover() {
+			t.Errorf("the Pod stays without its container %s", source.inspectionPod.Spec.Containers[0].Name)
 		}
 	}
 }

@@ -71,18 +71,18 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 	}
 	switch condition := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionRecovering); {
 	case condition != nil:
-		s.setAnswer(c, condition)
+		s.setFromCondition(c, condition)
 	case active == nil && !unrecorded:
 		return nil
 	default: // earlier operators report in the condition Ready
 		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
-			s.setAnswer(c, ready)
+			s.setFromCondition(c, ready)
 		}
 	}
 	return s
 }
 
-func (s *RequestSummary) setAnswer(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
+func (s *RequestSummary) setFromCondition(c *v1alpha2.EtcdCluster, condition *metav1.Condition) {
 	switch seen := condition.ObservedGeneration; {
 	case s.CanCancel && seen != 0 && seen < c.Generation: // the condition is about an earlier spec
 	case condition.Reason == v1alpha2.ReasonRecoveryFailed:

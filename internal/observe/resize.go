@@ -17,14 +17,14 @@ import (
 const fieldResources = "resources"
 
 // setResize removes "resources" from the changes d if a running voter can be resized in place. It adds them if that resize has failed.
-func (ro *RolloutObserver) setResize(a rolloutTarget, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
+func (ro *RolloutObserver) setResize(t templates, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
 	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
 	begun := p.ResizeOpen && len(lacking) == 0
 	if (!begun && !slices.Equal(lacking, []string{fieldResources})) || !keepsPod(m, p) {
 		return
 	}
-	wanted := resource.ResourcesOf(a.target)
+	wanted := resource.ResourcesOf(t.target)
 	if (p.Down && !begun) || !resource.DiffersOnlyInSize(m.Object.Spec.Resources, wanted) {
 		return
 	}
@@ -32,8 +32,8 @@ func (ro *RolloutObserver) setResize(a rolloutTarget, m *Member, p *plan.Member,
 	d.Restart, d.Replace = rolloutFor(m.Object, p.Resize, begun)
 }
 
-// excuseUntriedSize keeps a failure of m from being blamed on resources that its Pod never got. They may be what fixes it.
-func excuseUntriedSize(m *Member, p *plan.Member) {
+// ignoreUnappliedResize keeps a failure of m from being blamed on resources that its Pod never got. They may be what fixes it.
+func ignoreUnappliedResize(m *Member, p *plan.Member) {
 	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
 		p.HasNewTemplate = false
 		p.HasPartOfNew = false
@@ -62,18 +62,18 @@ func rolloutFor(o *v1alpha2.EtcdMember, r plan.Resize, begun bool) (restart, rep
 func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirements, begun bool, now time.Time) plan.ResizeFacts {
 	f := plan.ResizeFacts{Method: plan.InPlaceOrRestart, Begun: begun, Refusal: resource.ResizeObstacle(m.Object, m.Pod, wanted)}
 	if onDelete := ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete; resource.IsAutoscaled(ro.cluster) {
-		f.Method = plan.AutomaticMethod(plan.ResizeMethod(ro.cluster.Status.Autoscaling.Method), wantedMembers(ro.cluster), onDelete)
+		f.Method = plan.AutomaticMethod(plan.ResizeMethod(ro.cluster.Status.Autoscaling.Method), desiredReplicas(ro.cluster), onDelete)
 	} else if onDelete {
 		f.Refusal = "updateStrategy is OnDelete"
 	}
-	if !kube.IsReady(m.Pod) && (!m.Answer.Healthy || f.Method == plan.InPlaceOrRestart) { // etcd may serve beside a failing sidecar
+	if !kube.IsReady(m.Pod) && (!m.Probe.Healthy || f.Method == plan.InPlaceOrRestart) { // etcd may serve beside a failing sidecar
 		f.UnreadyFor = timeSince(unreadySince(m.Pod, now), now)
 	}
 	if !begun {
 		return f
 	}
 	if r, _ := resource.ResizeOf(m.Object, m.Pod); !r.Asked.IsZero() && r.Asked.Sub(now) < progress.ClockSkew {
-		refusal, delay := answerOfNode(m.Pod)
+		refusal, delay := kubeletResizeStatus(m.Pod)
 		f.Asked = true
 		f.AskedAgo = timeSince(r.Asked, now)
 		f.Refusal = cmp.Or(f.Refusal, r.Refusal, refusal)
@@ -87,9 +87,9 @@ func (ro *RolloutObserver) resizeFacts(m *Member, wanted corev1.ResourceRequirem
 	return f
 }
 
-// answerOfNode returns why the kubelet refuses or defers the resize of a Pod. A condition without a generation may be about an earlier
-// request, so it counts only as a delay.
-func answerOfNode(pod *corev1.Pod) (refusal, delay string) {
+// kubeletResizeStatus returns why the kubelet refuses or defers the resize of a Pod. A condition without a generation may be about an
+// earlier request, so it counts only as a delay.
+func kubeletResizeStatus(pod *corev1.Pod) (refusal, delay string) {
 	for _, c := range pod.Status.Conditions {
 		switch text := OneLine(c.Reason + ": " + c.Message); {
 		case c.Type != corev1.PodResizePending && c.Type != corev1.PodResizeInProgress, c.Reason == "":

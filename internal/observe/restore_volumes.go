@@ -21,7 +21,7 @@ func (s *State) FindPreviousMember(name string) *v1alpha2.EtcdMember {
 }
 
 // readRetainedVolumes adds the volumes that a new cluster starts from. It sets s.Restore once all are read, and none can change any more.
-func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, names []string, found *v1alpha2.MemberRestore) error {
+func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader, names []string, found *v1alpha2.MemberRestore) error {
 	s.restoreSource.FromVolumes = true
 	s.restoreSource.PreviousMembers = s.orphanedMembers()
 	for _, pod := range s.PreviousPods {
@@ -33,7 +33,7 @@ func (s *State) readRetainedVolumes(ctx context.Context, live client.Reader, nam
 	var final plan.Recovery
 	for _, name := range names {
 		pvc := &corev1.PersistentVolumeClaim{}
-		err := live.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc)
+		err := apiReader.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc)
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get PersistentVolumeClaim %s: %w", name, err)
 		}
@@ -70,7 +70,7 @@ func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.Persi
 	member := s.FindPreviousMember(pvc.Labels[v1alpha2.LabelMember])
 	mounts := func(pod *corev1.Pod) bool { return slices.Contains(resource.PVCsOf(pod), pvc.Name) }
 	source.InUse = member != nil || slices.ContainsFunc(s.PreviousPods, mounts)
-	s.Recovery().findReader(source)
+	s.Recovery().findInspectionPod(source)
 	quota := resource.Quota(resource.OptionsOf(s.Cluster), resource.NewVolumeSize(s.Cluster))
 	switch {
 	case member != nil && resource.HasOwner(pvc, member.UID):
@@ -79,7 +79,7 @@ func (s *State) describeRetainedVolume(source *RecoverySource, pvc *corev1.Persi
 		source.reject("its member runs a newer etcd: set spec.version to " + member.Spec.Version)
 	case source.State != plan.Read:
 	case source.Revision == 0 && !source.InUse:
-		source.reject("a running etcd has locked it: stop that, and delete the Pod " + source.reader.Name)
+		source.reject("a running etcd has locked it: stop that, and delete the Pod " + source.inspectionPod.Name)
 	case !plan.FitsQuota(source.Bytes, quota):
 		source.reject(fmt.Sprintf("its database has %d MiB, and the quota is %d MiB: raise storage.size and options.quotaBackendBytes",
 			source.Bytes>>20, quota>>20))

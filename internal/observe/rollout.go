@@ -48,46 +48,46 @@ func hasTemplateFailed(cluster *v1alpha2.EtcdCluster) bool {
 	return f != nil && f.Template == resource.TemplateHash(resource.Template(cluster))
 }
 
-// rolloutTarget holds the template that members should have now, and the recorded one that a rollback returns to.
-type rolloutTarget struct {
+// templates holds the template that members should have now, and the recorded one that a rollback returns to.
+type templates struct {
 	target   *v1alpha2.EtcdCluster    // the cluster with the template that members should have now
-	wanted   v1alpha2.MemberTemplate  // the template of target
-	heldBack bool                     // wanted is not the template of the spec
+	desired  v1alpha2.MemberTemplate  // the template of target
+	deferred bool                     // desired is not the template of the spec
 	recorded *v1alpha2.MemberTemplate // the last template that all members ran well with, nil if there is none
 
-	onlyKeepsMemory bool // wanted is the recorded template with the memory that one member keeps
+	onlyKeepsMemory bool // desired is the recorded template with the memory that one member keeps
 }
 
-func (ro *RolloutObserver) newRolloutTarget(target *v1alpha2.EtcdCluster) rolloutTarget {
-	a := rolloutTarget{target: target, wanted: resource.Template(target), recorded: ro.cluster.Status.Template}
-	a.heldBack = target != ro.cluster && resource.TemplateHash(a.wanted) != resource.TemplateHash(resource.Template(ro.cluster))
-	return a
+func (ro *RolloutObserver) templatesFor(target *v1alpha2.EtcdCluster) templates {
+	t := templates{target: target, desired: resource.Template(target), recorded: ro.cluster.Status.Template}
+	t.deferred = target != ro.cluster && resource.TemplateHash(t.desired) != resource.TemplateHash(resource.Template(ro.cluster))
+	return t
 }
 
 // forMember returns the templates for o, which may keep the extra memory that it got after an OOM kill.
-func (a rolloutTarget) forMember(o *v1alpha2.EtcdMember) rolloutTarget {
-	if target := resource.TargetFor(a.target, o); target != a.target {
-		a.onlyKeepsMemory = !a.isNew()
-		a.target = target
-		a.wanted = resource.Template(target)
+func (t templates) forMember(o *v1alpha2.EtcdMember) templates {
+	if target := resource.TargetFor(t.target, o); target != t.target {
+		t.onlyKeepsMemory = !t.isNew()
+		t.target = target
+		t.desired = resource.Template(target)
 	}
-	return a
+	return t
 }
 
 // isNew reports whether the desired template differs from the recorded one.
-func (a rolloutTarget) isNew() bool {
-	return a.recorded != nil && resource.StartHash(a.wanted) != resource.StartHash(*a.recorded)
+func (t templates) isNew() bool {
+	return t.recorded != nil && resource.StartHash(t.desired) != resource.StartHash(*t.recorded)
 }
 
-func (ro *RolloutObserver) buildRollout(a rolloutTarget, now time.Time) plan.Rollout {
+func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout {
 	r := plan.Rollout{
-		HasRecord: a.recorded != nil,
-		IsNew:     a.isNew(),
+		HasRecord: t.recorded != nil,
+		IsNew:     t.isNew(),
 		OnDelete:  ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
-	if a.recorded != nil {
-		r.ChangesPlacement = resource.ChangesPlacement(a.wanted, *a.recorded)
-		r.MayExhaustMemory = resource.MayExhaustMemory(*a.recorded, a.wanted)
+	if t.recorded != nil {
+		r.ChangesPlacement = resource.ChangesPlacement(t.desired, *t.recorded)
+		r.MayExhaustMemory = resource.MayExhaustMemory(*t.recorded, t.desired)
 	}
 	if f := resource.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
 		r.Failed = describeFailure(f)
@@ -95,11 +95,11 @@ func (ro *RolloutObserver) buildRollout(a rolloutTarget, now time.Time) plan.Rol
 		if r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
 			r.RetryDue = wait <= 0 || wait > plan.RefusedRetry
-			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(ro.members, ro.lacksRequestedForGood)
+			r.RetryAddsMember = r.RetryDue && slices.ContainsFunc(ro.members, ro.needsReplacementForSpec)
 		}
 	}
 	shared, isShared := SharedTemplate(ro.members)
-	isRecorded := a.recorded != nil && resource.TemplateHash(shared) == resource.TemplateHash(*a.recorded)
+	isRecorded := t.recorded != nil && resource.TemplateHash(shared) == resource.TemplateHash(*t.recorded)
 	r.Unrecorded = isShared && !isRecorded && !ro.hasForbiddenCustomization()
 	return r
 }
@@ -122,21 +122,21 @@ func SharedTemplate(members []*Member) (shared v1alpha2.MemberTemplate, ok bool)
 	return shared, len(members) > 0 && !slices.ContainsFunc(members, differs)
 }
 
-// lacksRequestedForGood reports whether the spec has settings that m can get only by being replaced.
-func (ro *RolloutObserver) lacksRequestedForGood(m *Member) bool {
+// needsReplacementForSpec reports whether the spec has settings that m can get only by being replaced.
+func (ro *RolloutObserver) needsReplacementForSpec(m *Member) bool {
 	return len(resource.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Urgent
 // ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
-func (ro *RolloutObserver) setDifferences(a rolloutTarget, m *Member, p *plan.Member, now time.Time) {
+func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
-	a = a.forMember(o)
+	t = t.forMember(o)
 	p.Memory = ro.extraMemory(m)
 	p.NextPeerURL = o.Spec.PeerURL
 	p.WantedPeerURL = resource.DesiredPeerURLOf(ro.cluster, o)
 	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
-	d := resource.Differences(a.target, o, ro.classes.canExpand(a.target, m))
+	d := resource.Differences(t.target, o, ro.classes.canExpand(t.target, m))
 	p.OnDelete = resource.IsOnDelete(o)
 	urgent := ro.urgentChanges(m, p)
 	p.Urgent = len(urgent) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
@@ -145,13 +145,13 @@ func (ro *RolloutObserver) setDifferences(a rolloutTarget, m *Member, p *plan.Me
 	} else {
 		d.Restart = append(d.Restart, urgent...)
 	}
-	p.Disk = ro.classes.diskState(a.target, m, now)
+	p.Disk = ro.classes.diskState(t.target, m, now)
 	if !p.PodOutdated { // else it restarts anyway
 		d.Restart = append(d.Restart, restartOnlyChanges(m, p.Disk)...)
 	}
-	ro.setResize(a, m, p, &d, now)
-	a.setChanges(o, d, p)
-	excuseUntriedSize(m, p)
+	ro.setResize(t, m, p, &d, now)
+	t.setChanges(o, d, p)
+	ignoreUnappliedResize(m, p)
 }
 
 // urgentChanges returns why m needs a new Pod, apart from its settings.
@@ -173,7 +173,7 @@ func (ro *RolloutObserver) urgentChanges(m *Member, p *plan.Member) (fields []st
 }
 
 // setChanges sets the differences d of o in p, and how the settings of o compare with the requested, the desired and the recorded template.
-func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
+func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *plan.Member) {
 	p.CannotRestart = resource.CannotRestart(o)
 	if p.CannotRestart && p.PodOutdated {
 		d.Replace = append(d.Replace, "Pod settings")
@@ -183,40 +183,40 @@ func (a rolloutTarget) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p 
 	}
 	p.NeedsReplacement = strings.Join(d.Replace, ", ")
 	p.NeedsRestart = strings.Join(d.Restart, ", ")
-	p.DowngradesTo = downgradesTo(a.target, o)
+	p.DowngradesTo = downgradesTo(t.target, o)
 	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
 	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&
-		!p.Resize.IsActive() && !a.heldBack
-	if a.recorded != nil {
-		p.HasRecordedTemplate, p.HasNewTemplate = a.templateOf(o)
-		p.HasPartOfNew = !p.HasRecordedTemplate && !p.HasNewTemplate && a.lacksOnlyStorage(o)
+		!p.Resize.IsActive() && !t.deferred
+	if t.recorded != nil {
+		p.HasRecordedTemplate, p.HasNewTemplate = t.templateOf(o)
+		p.HasPartOfNew = !p.HasRecordedTemplate && !p.HasNewTemplate && t.lacksOnlyStorage(o)
 	}
 }
 
 // templateOf reports whether o has the recorded or the desired template. Memory and volume size may go ahead of the other new settings.
-func (a rolloutTarget) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
+func (t templates) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
 		hash = resource.TemplateHash
 	}
 	given := hash(resource.TemplateOf(o))
-	ahead := *a.recorded
+	ahead := *t.recorded
 	switch {
 	case given == hash(ahead):
 		return true, false
-	case given == hash(a.wanted):
-		return a.onlyKeepsMemory, !a.onlyKeepsMemory
+	case given == hash(t.desired):
+		return t.onlyKeepsMemory, !t.onlyKeepsMemory
 	case resource.KeepsMemory(o):
 		ahead.Resources = resource.RaiseMemory(ahead.Resources, o.Spec.Resources)
 	}
-	ahead.Storage.Size = a.wanted.Storage.Size
+	ahead.Storage.Size = t.desired.Storage.Size
 	return given == hash(ahead), false
 }
 
 // lacksOnlyStorage reports whether o has the desired template on the recorded storage, as a voter has after a restart.
-func (a rolloutTarget) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
-	restarted := a.wanted
-	restarted.Storage = a.recorded.Storage
+func (t templates) lacksOnlyStorage(o *v1alpha2.EtcdMember) bool {
+	restarted := t.desired
+	restarted.Storage = t.recorded.Storage
 	return o.Status.IsVoter && resource.StartHash(resource.TemplateOf(o)) == resource.StartHash(restarted)
 }
 
@@ -225,7 +225,7 @@ func (s *State) setTimes(m *Member, p *plan.Member, now time.Time) {
 	if etcd := runningEtcdOf(m.Pod); etcd != nil {
 		p.UpFor = runningFor(m.Pod, etcd, now)
 	}
-	if l, st := s.leaderAnswer().Status, m.Answer.Status; l != nil && st != nil && st.RaftAppliedIndex < l.RaftIndex {
+	if l, st := s.leaderProbe().Status, m.Probe.Status; l != nil && st != nil && st.RaftAppliedIndex < l.RaftIndex {
 		p.Lag = l.RaftIndex - st.RaftAppliedIndex
 	}
 	if m.Pod != nil && !kube.IsReady(m.Pod) {

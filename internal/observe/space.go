@@ -54,7 +54,7 @@ func (s *State) buildHistory(now time.Time) plan.History {
 // Revision returns the newest revision that a member reports, or 0 if none responds.
 func (s *State) Revision() (newest int64) {
 	for _, m := range s.Members {
-		if st := m.Answer.Status; st != nil {
+		if st := m.Probe.Status; st != nil {
 			newest = max(newest, st.Revision)
 		}
 	}
@@ -64,7 +64,7 @@ func (s *State) Revision() (newest int64) {
 // quotaOf returns the quota that a member runs with. If the member does not report it (etcd 3.5 never does), it comes from
 // the flags in its Pod. It returns 0 if the quota is unknown.
 func quotaOf(m *Member) int64 {
-	switch st := m.Answer.Status; {
+	switch st := m.Probe.Status; {
 	case st != nil && st.DBSizeQuota > 0:
 		return st.DBSizeQuota
 	case m.Pod != nil:
@@ -79,7 +79,7 @@ func quotaOf(m *Member) int64 {
 // counts.
 func databaseSize(cluster *v1alpha2.EtcdCluster, members []*Member) (size int64) {
 	for _, m := range members {
-		if st := m.Answer.Status; st != nil {
+		if st := m.Probe.Status; st != nil {
 			size = max(size, st.DBSize)
 		}
 	}
@@ -120,14 +120,14 @@ func outgrewQuota(m *Member, d plan.Disk) bool {
 
 // needsQuotaOf reports whether the database of m is near its quota, and a volume of this size gives a larger one.
 func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
-	st := m.Answer.Status
+	st := m.Probe.Status
 	quota := quotaOf(m)
 	possible := resource.Quota(m.Object.Spec.Options, volume)
 	return st != nil && !plan.FitsQuota(st.DBSize, quota) && quota < possible
 }
 
-// setLogs sets which members keep few WAL files, now and after a restart.
-func (s *State) setLogs(c *plan.Facts) {
+// setWALRetention sets which members keep few WAL files, now and after a restart.
+func (s *State) setWALRetention(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
 		p.ShortLog = m.Pod != nil && resource.HasShortWAL(m.Pod)

@@ -57,7 +57,7 @@ func TestQuotaWarningNeedsExplicitQuota(t *testing.T) {
 func stateWithLargeDatabase() *State {
 	s := healthyState()
 	m := s.Members[0]
-	m.Answer.Status.DBSize, m.Answer.Status.DBSizeQuota = 5<<30, 8<<30
+	m.Probe.Status.DBSize, m.Probe.Status.DBSizeQuota = 5<<30, 8<<30
 	for _, spec := range []*v1alpha2.StorageSpec{&s.Cluster.Spec.Storage, &m.Object.Spec.Storage} {
 		spec.Size = apiresource.MustParse("10Gi")
 	}
@@ -82,15 +82,15 @@ func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 		"with enough room":                   {quota(6 << 30), false},
 		"not set, which means at most 2 GiB": {func(s *State) { s.Cluster.Spec.Options = nil }, true},
 		"larger than before, although the database is full": {func(s *State) {
-			s.Members[0].Answer.Status.DBSize = 8 << 30
+			s.Members[0].Probe.Status.DBSize = 8 << 30
 			quota(8<<30 + mib)(s)
 		}, false},
 		"unchanged, although the database is full": {func(s *State) {
-			s.Members[0].Answer.Status.DBSize = 8 << 30
+			s.Members[0].Probe.Status.DBSize = 8 << 30
 			s.Cluster.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: apiresource.MustParse("1Gi")}
 		}, false},
 		"smaller than the database size in status, while the member does not answer": {func(s *State) {
-			s.Members[0].Answer = ProbeResult{Err: errNotRunning}
+			s.Members[0].Probe = ProbeResult{Err: errNotRunning}
 			s.Members[0].Pod.Spec.Containers = []corev1.Container{{Name: "etcd", Args: []string{"--", "etcd", "--quota-backend-bytes=8589934592"}}}
 			s.Cluster.Status.DBSize = apiresource.NewQuantity(5<<30, apiresource.BinarySI)
 			quota(4 << 30)(s)
@@ -122,15 +122,15 @@ func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) 
 		want   bool
 	}{
 		"the database has nearly reached the quota": {func(*Member) {}, true},
-		"not while the database has room":           {func(m *Member) { m.Answer.Status.DBSize = 100 * mib }, false},
-		"not if the quota is already 2 GiB":         {func(m *Member) { m.Answer.Status.DBSizeQuota = 2 << 30 }, false},
+		"not while the database has room":           {func(m *Member) { m.Probe.Status.DBSize = 100 * mib }, false},
+		"not if the quota is already 2 GiB":         {func(m *Member) { m.Probe.Status.DBSizeQuota = 2 << 30 }, false},
 		"not if the member restarts anyway":         {func(m *Member) { m.Object.Spec.Start = 1 }, false}, // asks for a new Pod
 		"not before the volume has grown": {func(m *Member) {
 			m.PVC.Status.Phase = corev1.ClaimBound
 			m.PVC.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")}
 		}, false},
 		"etcd 3.5 does not report the quota, but its Pod shows it": {func(m *Member) {
-			m.Answer.Status.DBSizeQuota = 0
+			m.Probe.Status.DBSizeQuota = 0
 			m.Pod.Spec.Containers = []corev1.Container{{Name: "etcd", Args: []string{"--", "etcd", "--quota-backend-bytes=536870912"}}}
 		}, true},
 	} {
@@ -138,7 +138,7 @@ func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) 
 			s := stateWithLargeDatabase()
 			m := s.Members[0]
 			s.Cluster.Spec.Options, m.Object.Spec.Options = nil, nil
-			m.Answer.Status.DBSize, m.Answer.Status.DBSizeQuota = 500*mib, 512*mib
+			m.Probe.Status.DBSize, m.Probe.Status.DBSizeQuota = 500*mib, 512*mib
 			tc.change(m)
 			if pending := BuildCluster(s, noon).Members[0].NeedsRestart; strings.Contains(pending, "quota") != tc.want {
 				t.Errorf("it needs a restart for %q", pending)

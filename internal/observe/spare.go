@@ -32,15 +32,15 @@ func (s *State) membersAndSpares() []*Member {
 	return append(slices.Clip(s.Members), s.Spares...)
 }
 
-func (s *State) buildSpare(rollout *RolloutObserver, a rolloutTarget, now time.Time) plan.Spare {
+func (s *State) buildSpare(rollout *RolloutObserver, t templates, now time.Time) plan.Spare {
 	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
 	if spare.Wanted {
 		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
-		spare.Quota = resource.Quota(resource.OptionsOf(a.target), resource.NewVolumeSize(a.target))
+		spare.Quota = resource.Quota(resource.OptionsOf(t.target), resource.NewVolumeSize(t.target))
 	}
 	for _, m := range s.Spares {
-		p := s.buildMember(rollout, a, m, now)
-		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(a.target, m.Object)
+		p := s.buildMember(rollout, t, m, now)
+		p.Disk.TooSmall = p.Disk.TooSmall || resource.LacksGrowth(t.target, m.Object)
 		spare.Members = append(spare.Members, p)
 	}
 	if current, ok := spare.Current(); ok {
@@ -68,8 +68,8 @@ func summaryOf(cluster *v1alpha2.EtcdCluster, m *Member) v1alpha2.MemberSummary 
 	return v1alpha2.MemberSummary{}
 }
 
-// silenceOf returns for how long a voter has been unhealthy or unreachable, according to the status.
-func (s *State) silenceOf(m *Member, now time.Time) (silence plan.Silence) {
+// downtimeOf returns for how long a voter has been unhealthy or unreachable, according to the status.
+func (s *State) downtimeOf(m *Member, now time.Time) (silence plan.Silence) {
 	summary := summaryOf(s.Cluster, m)
 	if since := summary.UnhealthySince; since != nil {
 		silence.UnhealthyFor = timeSince(since.Time, now)

@@ -34,7 +34,7 @@ func TestSilenceTellsAProcessThatHasServedFromOneThatStarts(t *testing.T) {
 		}}}
 		s := &State{Cluster: &v1alpha2.EtcdCluster{}}
 		s.Cluster.Status.Members = []v1alpha2.MemberSummary{{CurrentAt: ago(100), UnhealthySince: ago(95), MissedSince: ago(c.missed)}}
-		got := s.silenceOf(m, noon)
+		got := s.downtimeOf(m, noon)
 		if (got.HasServed && got.UnheardFor >= time.Minute) != c.wants || got.UnhealthyFor != 95*time.Second {
 			t.Errorf("%s: got %+v", name, got)
 		}
@@ -79,7 +79,7 @@ func TestSpareCountsAsAnswering(t *testing.T) {
 func TestQuotaOfAFormerSpareBlocksNoChange(t *testing.T) {
 	s := stateWithLargeDatabase()
 	former := stateWithLargeDatabase().Members[0]
-	former.Answer.Status.DBSize, former.Answer.Status.DBSizeQuota = 7800*mib, 8704*mib
+	former.Probe.Status.DBSize, former.Probe.Status.DBSizeQuota = 7800*mib, 8704*mib
 	s.Members, s.Cluster.Spec.PriorityClassName = append(s.Members, former), "high"
 	if got := specRollout(s).quotaTooSmall(); got.Holds {
 		t.Errorf("beside a voter with the usual quota: %s", got.Message)

@@ -32,9 +32,9 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 	}
 	var answer task.FetchState
 	if len(s.Members) > 0 {
-		answer = o.askFetch(ctx, s.Members[0].Pod)
+		answer = o.queryFetch(ctx, s.Members[0].Pod)
 	}
-	s.standbyAnswer = answer
+	s.standbyState = answer
 	if s.IsUnstarted() && resource.CannotRestart(s.Members[0].Object) {
 		s.standbyDistrusts = o.rejectsOperatorCertificate(ctx, s, s.Members[0]) || o.rejectsAllPeers(ctx, s, s.Members[0])
 	}
@@ -143,7 +143,7 @@ func (s *State) buildStandby() plan.Standby {
 		standby.OldPod = s.hasOldStandbyPod()
 		standby.Distrusts = s.standbyDistrusts
 	}
-	answer := s.standbyAnswer
+	answer := s.standbyState
 	standby.Loading = !standby.HasData && answer != task.FetchState{}
 	standby.ReachesStore = answer.Standby != nil && (answer.Standby.Listed || answer.Standby.Problem == "")
 	standby.Asked = standby.Wanted && resource.AsksForPromotion(s.Cluster)

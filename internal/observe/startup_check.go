@@ -52,7 +52,7 @@ func (ro *RolloutObserver) startupCheckRecord() *v1alpha2.RehearsalStatus {
 
 func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
 	r := plan.StartupCheck{
-		Required: wantedMembers(ro.cluster) > 0 && ro.needsStartupCheck() && ro.isTemplateAllowed(),
+		Required: desiredReplicas(ro.cluster) > 0 && ro.needsStartupCheck() && ro.isTemplateAllowed(),
 		Version:  ro.Requested().Spec.Version,
 		Pod:      ro.startupCheckPod(now),
 		Obstacle: ro.templateObstacle(),
@@ -130,8 +130,8 @@ func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
 		p.EndOverdueFor = max(now.Sub(pod.DeletionTimestamp.Time), 0)
 	}
 	check := kube.ResultOf(pod, resource.StartupCheckContainer)
-	p.Result, p.Message = startupCheckEnd(check)
-	p.EndedByNode = p.Result != plan.StartupPassed && p.Result != plan.StartupRefused && isEndedByNode(pod)
+	p.Result, p.Message = startupResultOf(check)
+	p.EndedByNode = p.Result != plan.StartupPassed && p.Result != plan.StartupRefused && isDisrupted(pod)
 	if p.Result == plan.StartupUnknown {
 		p.Obstacle = waitingReason(check)
 		p.Unscheduled = OneLine(kube.Unscheduled(pod))
@@ -149,8 +149,8 @@ func repelsOtherPods(c *v1alpha2.EtcdCluster) bool {
 	return requires(c.Spec.Affinity) || (c.Status.Template != nil && requires(c.Status.Template.Affinity))
 }
 
-// isEndedByNode reports whether a Pod was evicted, preempted, or not admitted by its node.
-func isEndedByNode(pod *corev1.Pod) bool {
+// isDisrupted reports whether a Pod was evicted, preempted, or not admitted by its node.
+func isDisrupted(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed && (pod.Status.Reason != "" || slices.ContainsFunc(pod.Status.Conditions,
 		func(c corev1.PodCondition) bool {
 			return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
@@ -160,8 +160,8 @@ func isEndedByNode(pod *corev1.Pod) bool {
 // launcherExitCode is the exit code of the launcher if etcd fails the startup check (launcher.StartupCheckFailed).
 const launcherExitCode = 45
 
-// startupCheckEnd returns what the result of its container means for a startup check.
-func startupCheckEnd(r kube.Result) (plan.StartupResult, string) {
+// startupResultOf returns what the result of its container means for a startup check.
+func startupResultOf(r kube.Result) (plan.StartupResult, string) {
 	end := r.Exit
 	switch {
 	case r.Succeeded():

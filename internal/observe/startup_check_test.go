@@ -36,7 +36,7 @@ func (s *State) recordStartupCheck(r v1alpha2.RehearsalResult) {
 // Each case starts with a member of 3.6.14 and a spec that asks for 3.6.16. A template is a set of settings for members.
 func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 	for _, tc := range []struct {
-		pvc      string
+		claim    string
 		change   func(*State)
 		required bool   // the spec needs a check, whether or not that check has run
 		target   string // the version that members get now
@@ -70,7 +70,7 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{ElectionTimeoutMilliseconds: new(int32(6000))}
 		}, false, "3.6.14", "the spec asks for heartbeats every 100ms and elections after 6s, but " + firstMemberName + " has 100ms and 1s"},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			s := stateWithNewVersion()
 			tc.change(s)
 			got := specRollout(s).buildStartupCheck(noon)
@@ -105,7 +105,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 		}
 	}
 	for _, tc := range []struct {
-		pvc    string
+		claim  string
 		change func(*corev1.Pod)
 		want   plan.StartupCheckPod
 	}{
@@ -115,7 +115,8 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 		{"etcd refuses its settings", ended(45, "Error", `{"reason":"RehearsalFailed","message":"unknown flag","volume":""}`),
 			plan.StartupCheckPod{Result: plan.StartupRefused, Message: "unknown flag"}},
 		{"etcd does not serve in time",
-			ended(46, "Error", `{"reason":"RehearsalLate","message":"etcd did not become ready within 1m0s","volume":""}`),
+			ended(46, "Error",
+				`{"reason":"RehearsalLate","message":"etcd did not become ready within 1m0s","volume":""}`),
 			plan.StartupCheckPod{Result: plan.StartupPrevented, Message: "etcd did not become ready within 1m0s"}},
 		{"killed at its memory limit", ended(137, "OOMKilled", ""),
 			plan.StartupCheckPod{
@@ -168,7 +169,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 			p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon.Add(-time.Minute)}, new(int64(0))
 		}, plan.StartupCheckPod{Deleting: true}},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			s := stateWithNewVersion()
 			s.StartupCheck = resource.StartupCheck(s.Cluster, resource.StartupCheckIntent{})
 			s.StartupCheck.CreationTimestamp = metav1.NewTime(noon.Add(-time.Second))

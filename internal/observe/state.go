@@ -65,8 +65,8 @@ type State struct {
 	loginError  error
 	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
 
-	// freePlaces are the nodes that accept a new member. They are read only if a member may have to move.
-	freePlaces []plan.Place
+	// eligibleNodes are the nodes that accept a new member. They are read only if a member may have to move.
+	eligibleNodes []plan.Place
 
 	// Restore is the snapshot that the first member starts from. It is nil if there is none, or if it cannot be used yet.
 	Restore       *v1alpha2.MemberRestore
@@ -74,7 +74,7 @@ type State struct {
 	// Standby is how far a standby has followed its archive. It is nil for other clusters.
 	Standby          *v1alpha2.StandbyStatus
 	standbySize      int64 // of its database; 0 if it has not responded
-	standbyAnswer    task.FetchState
+	standbyState     task.FetchState
 	standbyDistrusts bool // see plan.Standby
 
 	// clusterVersion is the version that the members have agreed on, empty if unknown. downgrading says whether etcd has a
@@ -104,7 +104,7 @@ type Member struct {
 	Pod    *corev1.Pod // shared with the cache: copy it before a change
 	PVC    *corev1.PersistentVolumeClaim
 	Node   *corev1.Node // of the Pod; nil if it is unknown or does not exist
-	Answer ProbeResult
+	Probe  ProbeResult
 	Entry  *etcd.Member // nil if the member is not listed or the list is unknown
 	// HeardByLeader and UnheardByLeader say whether the leader receives Raft messages from a voter that did not respond to the operator. Both
 	// are false if the leader could not be queried.
@@ -146,8 +146,8 @@ func (m *Member) VolumeUID() string {
 func (s *State) Close() {
 	s.join.close()
 	for _, m := range s.membersAndSpares() {
-		if m.Answer.Client != nil {
-			_ = m.Answer.Client.Close()
+		if m.Probe.Client != nil {
+			_ = m.Probe.Client.Close()
 		}
 	}
 }
@@ -155,10 +155,10 @@ func (s *State) Close() {
 // Alarms returns the alarms of a member, as any responding member reports them.
 func (s *State) Alarms(memberID uint64) (types []string) {
 	for _, m := range s.Members {
-		if m.Answer.Status == nil {
+		if m.Probe.Status == nil {
 			continue
 		}
-		for _, a := range m.Answer.Status.Alarms {
+		for _, a := range m.Probe.Status.Alarms {
 			if a.MemberID == memberID && !slices.Contains(types, string(a.Type)) {
 				types = append(types, string(a.Type))
 			}
@@ -184,7 +184,7 @@ func findMember(members []*Member, name string) *Member {
 func (s *State) Leader() *Member {
 	id := s.leaderID()
 	for _, m := range s.Members {
-		if id != 0 && m.Answer.Status != nil && m.Answer.Status.MemberID == id {
+		if id != 0 && m.Probe.Status != nil && m.Probe.Status.MemberID == id {
 			return m
 		}
 	}
@@ -194,7 +194,7 @@ func (s *State) Leader() *Member {
 // leaderID returns the leader in the newest term that a healthy member reports.
 func (s *State) leaderID() (id uint64) {
 	var term uint64
-	for a := range s.answers {
+	for a := range s.probes {
 		if st := a.Status; st != nil && a.Healthy && st.RaftTerm >= term && st.Leader != 0 {
 			id = st.Leader
 			term = st.RaftTerm
@@ -205,10 +205,10 @@ func (s *State) leaderID() (id uint64) {
 
 // VoterClient returns a connection to the leader, otherwise to any healthy voter. It returns nil if there is none.
 func (s *State) VoterClient() etcd.Client {
-	if l := s.leaderAnswer(); l.Healthy {
+	if l := s.leaderProbe(); l.Healthy {
 		return l.Client
 	}
-	for a := range s.answers {
+	for a := range s.probes {
 		if a.Healthy && !a.Status.Learner {
 			return a.Client
 		}
@@ -222,11 +222,11 @@ func (s *State) NewestClient() etcd.Client {
 	best := s.VoterClient()
 	newest := etcdversion.Version{}
 	for _, m := range s.Members {
-		if !m.Answer.Healthy || m.Answer.Status.Learner {
+		if !m.Probe.Healthy || m.Probe.Status.Learner {
 			continue
 		}
-		if v, ok := etcdversion.Parse(m.Answer.Status.Version); ok && newest.LessMinor(v) {
-			best = m.Answer.Client
+		if v, ok := etcdversion.Parse(m.Probe.Status.Version); ok && newest.LessMinor(v) {
+			best = m.Probe.Client
 			newest = v
 		}
 	}
@@ -242,18 +242,18 @@ func (s *State) Desired(kind plan.ObjectKind, observed plan.Cluster) client.Obje
 		return s.clientService()
 	default:
 		if resource.IsJoining(s.Cluster) {
-			return resource.JoinBudget(s.Cluster, int32(max(wantedMembers(s.Cluster), len(s.Members))))
+			return resource.JoinBudget(s.Cluster, int32(max(desiredReplicas(s.Cluster), len(s.Members))))
 		}
 		voters := s.countVoters() + s.countPromotable()
 		idle := s.countReadyLearners()
 		if observed.ReservesDisruption {
 			idle++
 		}
-		return resource.DisruptionBudget(s.Cluster, int32(voters), int32(wantedMembers(s.Cluster)), int32(idle))
+		return resource.DisruptionBudget(s.Cluster, int32(voters), int32(desiredReplicas(s.Cluster)), int32(idle))
 	}
 }
 
-func wantedMembers(cluster *v1alpha2.EtcdCluster) int {
+func desiredReplicas(cluster *v1alpha2.EtcdCluster) int {
 	if cluster.Spec.Replicas == nil {
 		return 3
 	}
@@ -293,8 +293,8 @@ func (s *State) countReadyLearners() (n int) {
 func (s *State) countPromotable() (n int) {
 	leader := s.Leader()
 	for _, m := range s.Members {
-		if st := m.Answer.Status; leader != nil && st != nil && st.Learner &&
-			plan.IsCaughtUp(st.RaftAppliedIndex, leader.Answer.Status.RaftIndex) {
+		if st := m.Probe.Status; leader != nil && st != nil && st.Learner &&
+			plan.IsCaughtUp(st.RaftAppliedIndex, leader.Probe.Status.RaftIndex) {
 			n++
 		}
 	}
@@ -317,14 +317,14 @@ func (s *State) FindPVC(name string) *corev1.PersistentVolumeClaim {
 	return findNamed(s.pvcs(), name)
 }
 
-// answers yields the probe results of the members, and then those of the external endpoints.
-func (s *State) answers(yield func(ProbeResult) bool) {
+// probes yields the probe results of the members, and then those of the external endpoints.
+func (s *State) probes(yield func(ProbeResult) bool) {
 	for _, m := range s.Members {
-		if !yield(m.Answer) {
+		if !yield(m.Probe) {
 			return
 		}
 	}
-	for _, c := range s.join.contacts {
+	for _, c := range s.join.endpoints {
 		if !yield(c.ProbeResult) {
 			return
 		}
@@ -333,16 +333,16 @@ func (s *State) answers(yield func(ProbeResult) bool) {
 
 // LeaderIndex returns the leader's Raft index, and whether the leader has responded.
 func (s *State) LeaderIndex() (uint64, bool) {
-	if leader := s.leaderAnswer().Status; leader != nil {
+	if leader := s.leaderProbe().Status; leader != nil {
 		return leader.RaftIndex, true
 	}
 	return 0, false
 }
 
-// leaderAnswer returns the probe result of the leader, which may be an external member. Its Status is nil if the leader is unknown.
-func (s *State) leaderAnswer() ProbeResult {
+// leaderProbe returns the probe result of the leader, which may be an external member. Its Status is nil if the leader is unknown.
+func (s *State) leaderProbe() ProbeResult {
 	id := s.leaderID()
-	for a := range s.answers {
+	for a := range s.probes {
 		if id != 0 && a.Status != nil && a.Status.MemberID == id {
 			return a
 		}

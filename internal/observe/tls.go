@@ -107,7 +107,7 @@ func requiresClientCertificates(m *Member) bool {
 func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 	object := asRunning(m)
 	t := etcd.Target{Endpoint: o.ClientURL(object), Pod: PodOf(object), MinPingInterval: resource.MinPingInterval(object.Spec.Options)}
-	if !speaksTLS(object) {
+	if !servesTLS(object) {
 		return t, nil
 	}
 	t.TLS = s.ClientTLS
@@ -121,7 +121,7 @@ func (o *Observer) memberTarget(s *State, m *Member) (etcd.Target, error) {
 // itself may already describe the next start.
 func asRunning(m *Member) *v1alpha2.EtcdMember {
 	_, runs := resource.PodTrust(m.Pod, m.Object.Spec.ClusterName, resource.ClientPlane)
-	if m.Pod == nil || runs == speaksTLS(m.Object) {
+	if m.Pod == nil || runs == servesTLS(m.Object) {
 		return m.Object
 	}
 	object := m.Object.DeepCopy()
@@ -132,13 +132,13 @@ func asRunning(m *Member) *v1alpha2.EtcdMember {
 	return object
 }
 
-func speaksTLS(m *v1alpha2.EtcdMember) bool {
+func servesTLS(m *v1alpha2.EtcdMember) bool {
 	return m.Spec.TLS != nil && m.Spec.TLS.ClientServerSecretRef != nil
 }
 
 // HasPlainClients reports whether a member serves clients without TLS, now or after its next start.
 func (s *State) HasPlainClients() bool {
-	return slices.ContainsFunc(s.Members, func(m *Member) bool { return !speaksTLS(m.Object) || !speaksTLS(asRunning(m)) })
+	return slices.ContainsFunc(s.Members, func(m *Member) bool { return !servesTLS(m.Object) || !servesTLS(asRunning(m)) })
 }
 
 // tlsProblem returns the message of the condition TLSReady if it reports a problem that a user has to fix, or an empty string.
@@ -156,7 +156,7 @@ func (s *State) tlsProblem() string {
 
 // TLSError returns why members with TLS could not be queried. It returns nil if they could, or if there are none.
 func (s *State) TLSError() error {
-	if s.ClientTLS != nil || !slices.ContainsFunc(s.Members, func(m *Member) bool { return speaksTLS(asRunning(m)) }) {
+	if s.ClientTLS != nil || !slices.ContainsFunc(s.Members, func(m *Member) bool { return servesTLS(asRunning(m)) }) {
 		return nil
 	}
 	return cmp.Or(s.tlsError, errNoCertificates)

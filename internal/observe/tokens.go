@@ -9,18 +9,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// queryLockedLearners reads the progress of learners from their metrics, if they reject the voters' auth tokens: they have another JWT key
-// or token type. A learner does not serve Authenticate, so it would otherwise never be promoted.
-func (o *Observer) queryLockedLearners(ctx context.Context, s *State) {
+// queryLearnersByMetrics reads the progress of learners from their metrics, if they reject the voters' auth tokens: they have another JWT
+// key or token type. A learner does not serve Authenticate, so it would otherwise never be promoted.
+func (o *Observer) queryLearnersByMetrics(ctx context.Context, s *State) {
 	for _, m := range s.Members {
-		if o.Peers == nil || m.Entry == nil || !m.Entry.Learner || !errors.Is(m.Answer.Err, etcd.ErrAuthRequired) || !s.hasOtherTokens(m) {
+		if o.Peers == nil || m.Entry == nil || !m.Entry.Learner || !errors.Is(m.Probe.Err, etcd.ErrAuthRequired) || !s.hasOtherTokens(m) {
 			continue
 		}
 		p, err := o.Peers.Progress(ctx, MetricsPort(m.Object))
 		if err != nil || p.MemberID != m.Entry.ID || !p.HasLeader {
 			continue
 		}
-		m.Answer = ProbeResult{Client: m.Answer.Client, Healthy: true, Status: &etcd.Status{
+		m.Probe = ProbeResult{Client: m.Probe.Client, Healthy: true, Status: &etcd.Status{
 			ClusterID: s.MemberList.ClusterID, MemberID: p.MemberID, Version: m.Object.Spec.Version, Learner: true,
 			RaftIndex: p.RaftAppliedIndex, RaftAppliedIndex: p.RaftAppliedIndex,
 		}}

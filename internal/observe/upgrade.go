@@ -59,7 +59,7 @@ func (s *State) settledMinor() string {
 		return ""
 	}
 	for _, m := range s.Members {
-		st := m.Answer.Status
+		st := m.Probe.Status
 		oldest := settled == etcdversion.Minors[0].Of.MinorString()
 		if st == nil || minorOf(st.Version) != settled || minorOf(m.Object.Spec.Version) != settled || st.Downgrade != "" ||
 			(!oldest && minorOf(st.StorageVersion) != settled) {
@@ -89,7 +89,7 @@ func recordedDowngrade(cluster *v1alpha2.EtcdCluster) *v1alpha2.DowngradeStatus 
 func (s *State) reportedDowngrade() plan.Tristate {
 	enabled := plan.Unknown
 	for _, m := range s.Members {
-		st := m.Answer.Status
+		st := m.Probe.Status
 		if st == nil || minorOf(st.Version) == etcdversion.Minors[0].Of.MinorString() {
 			continue
 		}
@@ -120,7 +120,7 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 			continue
 		}
 		one := plan.MemberVersion{Name: m.Object.Name, Given: m.Object.Spec.Version}
-		if st := m.Answer.Status; st != nil {
+		if st := m.Probe.Status; st != nil {
 			one.Runs = st.Version
 			one.Storage = st.StorageVersion
 		}
@@ -179,7 +179,7 @@ func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
 	}
 	v.Compared = plan.CheckComparison(last, databaseSize(s.Cluster, s.Members))
 	for _, m := range s.Members {
-		if st := m.Answer.Status; st != nil {
+		if st := m.Probe.Status; st != nil {
 			v.FullestDB = max(v.FullestDB, int(100*st.DBSize/quotaOf(m)))
 		}
 	}

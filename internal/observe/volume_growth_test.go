@@ -16,7 +16,7 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 	s, size := healthyState(), apiresource.MustParse("1Gi")
 	m := s.Members[0]
 	s.Cluster.Spec.Storage.Size, s.Cluster.Spec.Storage.MaxSize, m.Object.Spec.Storage.Size = size, new(apiresource.MustParse("8Gi")), size
-	m.Answer, m.Object.Status.Failure = ProbeResult{}, &v1alpha2.MemberFailure{Reason: v1alpha2.FailureDiskFull}
+	m.Probe, m.Object.Status.Failure = ProbeResult{}, &v1alpha2.MemberFailure{Reason: v1alpha2.FailureDiskFull}
 	m.Pod, m.PVC = resource.Pod(m.Object, resource.PodIntent{}), resource.PVC(m.Object)
 	m.PVC.Status.Phase, m.PVC.Status.Capacity = corev1.ClaimBound, corev1.ResourceList{corev1.ResourceStorage: size}
 	if got := BuildCluster(s, noon).Members[0]; got.Quota != 512*mib || got.NeedsRestart != "" {
@@ -38,7 +38,7 @@ func TestStandbyGetsTheQuotaOfItsGrownVolume(t *testing.T) {
 	s := healthyState()
 	s.standbySize = 400 * mib
 	m := s.Members[0]
-	m.Answer = ProbeResult{}
+	m.Probe = ProbeResult{}
 	m.Object.Spec.Storage.Size = apiresource.MustParse("1Gi")
 	m.Pod = resource.Pod(m.Object, resource.PodIntent{})
 	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 2<<30)

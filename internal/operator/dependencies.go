@@ -76,7 +76,7 @@ func (p Process) Dependencies() Dependencies {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
-	gate := &egress.Gate{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	gate := &egress.Allowlist{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Ask: helperpod.QueryArchiver}
 	return Dependencies{
 		Client:        p.Manager.GetClient(),

@@ -64,7 +64,7 @@ func TestUnsafeJoinChangesNothing(t *testing.T) {
 		"QuotaFits":             {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size.Set(1 << 30) }},
 		"SameMinor":             {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Version = "3.7.3" }},
 		"turn TLS on after":     {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Join.PeerAutoTLS = true }},
-		"another etcd responds":  {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Join.ClusterID = "1" }},
+		"another etcd responds": {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Join.ClusterID = "1" }},
 		"has no authentication": {spec: func(s *v1alpha2.EtcdClusterSpec) { s.Auth = &v1alpha2.AuthSpec{Enabled: true} }},
 		"set tls.peer":          {outside{peerScheme: "https"}, unchanged},
 		"set spec.tls.client":   {outside{clientScheme: "https"}, unchanged},

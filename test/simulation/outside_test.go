@@ -35,12 +35,12 @@ func (o outside) args(i int) etcdfake.Args {
 	}
 }
 
-func (w *world) locate(_ context.Context, url string) (egress.Place, error) {
+func (w *world) locate(_ context.Context, url string) (egress.Destination, error) {
 	if w.outside.barred != "" && strings.HasSuffix(url, w.outside.barred) {
-		return egress.Place{}, fmt.Errorf("%s %w", url, egress.ErrNotAllowed)
+		return egress.Destination{}, fmt.Errorf("%s %w", url, egress.ErrNotAllowed)
 	}
 	_, address, _ := strings.Cut(url, "://")
-	return egress.Place{Address: address, Local: true}, nil
+	return egress.Destination{Address: address, Local: true}, nil
 }
 
 func (w *world) outsider(i int) *etcdfake.Process { return w.etcd.Process(w.outside.args(i).ClientURL) }

@@ -60,14 +60,14 @@ type stateClient struct {
 }
 
 func (c stateClient) Status(context.Context) (etcd.Status, error) {
-	if c.member.Answer.Status == nil {
-		return etcd.Status{}, c.member.Answer.Err
+	if c.member.Probe.Status == nil {
+		return etcd.Status{}, c.member.Probe.Err
 	}
-	return *c.member.Answer.Status, nil
+	return *c.member.Probe.Status, nil
 }
 
 func (c stateClient) Read(context.Context) error {
-	if !c.member.Answer.Healthy {
+	if !c.member.Probe.Healthy {
 		return etcd.ErrNoLeader
 	}
 	return nil

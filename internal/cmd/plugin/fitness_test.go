@@ -117,7 +117,7 @@ func TestAFailingMemberIsDescribedTrulyBeforeTheOperatorHasAVerdict(t *testing.T
 		"it is cut off":           {loseLeader, time.Hour, "not serving\n\ndemo-m4dzf: it has no leader"},
 		"it does not answer yet":  {hang, 10 * time.Second, "starting"},
 		"it has no leader yet":    {loseLeader, 10 * time.Second, "starting"},
-		"its login gets no reply": {func(m *observe.Member) { hang(m); m.Answer.Err = etcd.ErrLoginUnanswered }, time.Hour, "not serving"},
+		"its login gets no reply": {func(m *observe.Member) { hang(m); m.Probe.Err = etcd.ErrLoginUnanswered }, time.Hour, "not serving"},
 	} {
 		t.Run(pvc, func(t *testing.T) {
 			s := demoState(3)

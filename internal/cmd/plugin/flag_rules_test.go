@@ -56,7 +56,7 @@ func TestADryRunChangesNothing(t *testing.T) {
 	roomy := func() testEnv { return testEnv{state: roomyState(3)} }
 	full := func() testEnv {
 		env := roomy()
-		env.state.Members[0].Answer.Status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}}
+		env.state.Members[0].Probe.Status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}}
 		return env
 	}
 	secured := func() testEnv {

@@ -70,7 +70,7 @@ var observations = map[string]func() *remote.Observation{
 	"full": func() *remote.Observation {
 		s := demoState(3)
 		publishStatus(s, 12*time.Second)
-		st := s.Members[1].Answer.Status
+		st := s.Members[1].Probe.Status
 		st.Alarms, st.DBSize = []etcd.Alarm{{MemberID: st.MemberID, Type: etcd.AlarmNoSpace}}, st.DBSizeQuota
 		return observationOf(s)
 	},
@@ -89,7 +89,7 @@ var observations = map[string]func() *remote.Observation{
 		s.Cluster.Spec.Replicas = new(int32(0))
 		s.MemberList = nil
 		for _, m := range s.Members {
-			m.Object.Spec.Dormant, m.Pod, m.Answer, m.Entry = true, nil, observe.ProbeResult{}, nil
+			m.Object.Spec.Dormant, m.Pod, m.Probe, m.Entry = true, nil, observe.ProbeResult{}, nil
 		}
 		publishStatus(s, 2*time.Hour)
 		return observationOf(s)
@@ -126,8 +126,8 @@ var observations = map[string]func() *remote.Observation{
 		s.Cluster.Spec.Replicas = new(int32(5))
 		m := s.Members[3]
 		m.Object.Spec.Bootstrap, m.Object.Status.IsVoter = false, false
-		m.Entry.Learner, m.Answer.Status.Learner = true, true // Entry points into the member list
-		m.Answer.Status.RaftAppliedIndex -= 800000
+		m.Entry.Learner, m.Probe.Status.Learner = true, true // Entry points into the member list
+		m.Probe.Status.RaftAppliedIndex -= 800000
 		s.Objects[plan.DisruptionBudget] = s.Desired(plan.DisruptionBudget, plan.Cluster{})
 		publishStatus(s, time.Second)
 		return observationOf(s)

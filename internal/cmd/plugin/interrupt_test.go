@@ -107,7 +107,7 @@ func TestVerifySaysWhatItCosts(t *testing.T) {
 	for inUse, want := range map[int64]bool{10 * mib: false, 1300 * mib: true} {
 		s := roomyState(3)
 		for _, m := range s.Members {
-			m.Answer.Status.DBSizeInUse = inUse
+			m.Probe.Status.DBSizeInUse = inUse
 		}
 		if out, _ := (testEnv{state: s}).run(t, "verify", "demo"); strings.HasPrefix(out, "Reading up to 1.3 GiB") != want {
 			t.Errorf("with %d bytes:\n%s", inUse, out)

@@ -31,7 +31,7 @@ func (d loginDialer) Dial(t etcd.Target) (etcd.Client, error) {
 	if t.Username != "" {
 		refusal = etcd.ErrAuthFailed
 	}
-	return stateClient{state: d.State, member: &observe.Member{Answer: observe.ProbeResult{Err: refusal}}}, nil
+	return stateClient{state: d.State, member: &observe.Member{Probe: observe.ProbeResult{Err: refusal}}}, nil
 }
 
 func TestStatusLogsInAsRootIfTheUserMayReadThePassword(t *testing.T) {
@@ -107,5 +107,5 @@ type dialed func(etcd.Target)
 
 func (d dialed) Dial(to etcd.Target) (etcd.Client, error) {
 	d(to)
-	return stateClient{member: &observe.Member{Answer: observe.ProbeResult{Err: etcd.ErrUnreachable}}}, nil
+	return stateClient{member: &observe.Member{Probe: observe.ProbeResult{Err: etcd.ErrUnreachable}}}, nil
 }

@@ -75,7 +75,7 @@ func recordRun(t *testing.T, s *observe.State, snapshots []*v1alpha2.EtcdSnapsho
 func roomyState(n int32) *observe.State {
 	s := demoState(n)
 	for _, m := range s.Members {
-		m.Answer.Status.DBSize = 300 * mib
+		m.Probe.Status.DBSize = 300 * mib
 	}
 	return s
 }
@@ -100,7 +100,7 @@ func TestTheLeaderIsDefragmentedLast(t *testing.T) {
 func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 	s, calls := roomyState(3), []string{}
 	leader := s.Leader()
-	fail := func() { leader.Answer = observe.ProbeResult{Err: etcd.ErrUnreachable} }
+	fail := func() { leader.Probe = observe.ProbeResult{Err: etcd.ErrUnreachable} }
 	_, err := testEnv{state: s, forbidden: noEtcdDefrag, dialer: changeRecorder{stateDialer{State: s}, &calls, fail}}.run(t, "defrag", "demo")
 	if err == nil || !strings.Contains(err.Error(), "2 of 3 members are healthy voters") || len(calls) != 1 {
 		t.Errorf("got %v after %q", err, calls)
@@ -110,14 +110,14 @@ func TestDefragmentationStopsIfAMemberFailsMeanwhile(t *testing.T) {
 func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 	saving := snapshotObject("now", 0, v1alpha2.SnapshotStarted)
 	unhealthy := demoState(3)
-	unhealthy.Members[2].Answer = observe.ProbeResult{Err: etcd.ErrUnreachable}
+	unhealthy.Members[2].Probe = observe.ProbeResult{Err: etcd.ErrUnreachable}
 	restarting := roomyState(3)
 	restarting.Cluster.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
 	// A member fails its liveness probe while it is defragmented, so the kubelet would restart this one too early.
 	shortProbe := roomyState(3)
 	shortProbe.Members[1].Pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{FailureThreshold: 0}
 	corrupt := demoState(3)
-	corrupt.Members[0].Answer.Status.Alarms = []etcd.Alarm{{MemberID: 7, Type: etcd.AlarmCorrupt}}
+	corrupt.Members[0].Probe.Status.Alarms = []etcd.Alarm{{MemberID: 7, Type: etcd.AlarmCorrupt}}
 	for name, tc := range map[string]struct {
 		state     *observe.State
 		snapshots []*v1alpha2.EtcdSnapshot
@@ -154,7 +154,7 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 
 func TestMaintenanceCommands(t *testing.T) {
 	s := demoState(3)
-	s.Members[0].Answer.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[0].Answer.Status.MemberID, Type: etcd.AlarmNoSpace}}
+	s.Members[0].Probe.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[0].Probe.Status.MemberID, Type: etcd.AlarmNoSpace}}
 	for args, want := range map[string]string{
 		"members demo": "PEER URL", "alarm list demo": "NOSPACE on " + s.Members[0].Object.Name, "alarm disarm demo": "Alarms disarmed: 1",
 		"move-leader demo": "is now the leader, instead of", "forfeit-leadership demo": "is now the leader, instead of",
@@ -171,7 +171,7 @@ func TestMaintenanceCommands(t *testing.T) {
 func TestMoveLeaderFailsWithoutAnotherHealthyVoter(t *testing.T) {
 	s := demoState(3)
 	for _, m := range s.Members {
-		m.Answer.Healthy = remote.IsLeader(m)
+		m.Probe.Healthy = remote.IsLeader(m)
 	}
 	out, calls, err := recordRun(t, s, nil, "move-leader", "demo")
 	if err == nil || !strings.Contains(err.Error(), "no other voter is healthy") || len(calls) > 0 {
@@ -182,7 +182,7 @@ func TestMoveLeaderFailsWithoutAnotherHealthyVoter(t *testing.T) {
 func TestMoveLeaderReportsThatTheLeaderHasResignedMeanwhile(t *testing.T) {
 	s := demoState(3)
 	leader := s.Leader()
-	resign := func() { leader.Answer.Status.Leader = 0 }
+	resign := func() { leader.Probe.Status.Leader = 0 }
 	out, err := testEnv{state: s, dialer: changeRecorder{stateDialer{State: s}, &[]string{}, resign}}.run(t, "move-leader", "demo")
 	if err != nil {
 		t.Error(err)
@@ -254,7 +254,7 @@ func TestCommandsForAMemberRefuseTheSpare(t *testing.T) {
 	s := roomyState(4)
 	spare := s.Members[3]
 	s.Cluster.Spec.Replicas, spare.Object.Spec.Spare, spare.Object.Status.IsVoter, spare.Entry.Learner = new(int32(3)), true, false, true
-	spare.Answer.Status.Learner = true
+	spare.Probe.Status.Learner = true
 	if _, _, err := recordRun(t, s, nil, "defrag", "demo", "-p", spare.Object.Name); err == nil || !strings.Contains(err.Error(), "spare") {
 		t.Errorf("got %v", err)
 	}

@@ -28,7 +28,7 @@ func TestMoveLeaderGivesTheLeadToTheNamedMember(t *testing.T) {
 	for _, m := range s.Members[1:] {
 		var got uint64
 		out, err := withLeaderMoves(s, func(to uint64) error { got = to; return nil }).run(t, "move-leader", "demo", "--to", m.Object.Name)
-		if err != nil || got != m.Answer.Status.MemberID {
+		if err != nil || got != m.Probe.Status.MemberID {
 			t.Errorf("%s: moved to %x, %v", m.Object.Name, got, err)
 		}
 		contains(t, out, m.Object.Name+" is now the leader, instead of "+names[0])

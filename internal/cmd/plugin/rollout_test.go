@@ -19,7 +19,7 @@ func upgrading(n int) *observe.State {
 	s := demoState(3)
 	for i, m := range s.Members {
 		if updated := i > 0 && i <= n; !updated {
-			m.Object.Spec.Version, m.Answer.Status.Version, m.Answer.Status.StorageVersion = "3.6.16", "3.6.16", "3.6.0"
+			m.Object.Spec.Version, m.Probe.Status.Version, m.Probe.Status.StorageVersion = "3.6.16", "3.6.16", "3.6.0"
 		}
 	}
 	template := resource.TemplateOf(s.Members[0].Object)

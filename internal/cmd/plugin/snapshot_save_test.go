@@ -86,7 +86,7 @@ func TestASnapshotPrefersAHealthyFollowerToTheLeader(t *testing.T) {
 	if len(from) != 2 || from[0] != s.Members[1] || from[1] != s.Members[0] {
 		t.Errorf("got %v", membersOf(from))
 	}
-	s.Members[1].Answer.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[1].Answer.Status.MemberID, Type: etcd.AlarmCorrupt}}
+	s.Members[1].Probe.Status.Alarms = []etcd.Alarm{{MemberID: s.Members[1].Probe.Status.MemberID, Type: etcd.AlarmCorrupt}}
 	if from = observationOf(s).UsableVoters(); len(from) != 1 || from[0] != s.Members[0] {
 		t.Errorf("got %v", membersOf(from))
 	}

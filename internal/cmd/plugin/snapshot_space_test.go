@@ -80,7 +80,7 @@ func TestSavingStopsAtHalfOfTheRoomUnlessTheDatabaseWasFullBefore(t *testing.T) 
 		{2 << 30, 5 << 30, "checksum verified"}, {2 << 30, 5<<30 + 1, "stopped to protect"}, {9 << 30, 9 << 30, "checksum verified"},
 	} {
 		s, data := demoState(1), snapshotData(1024)
-		s.Members[0].Answer.Status.DBSize = c.before
+		s.Members[0].Probe.Status.DBSize = c.before
 		member := &resizedMember{Client: stateClient{state: s, member: s.Members[0]}}
 		env := testEnv{state: s, operator: func(client.Client) {}}
 		env.dialer = dialFunc(func(etcd.Target) (etcd.Client, error) { return member, nil })

@@ -99,10 +99,10 @@ func addMember(s *observe.State, i int) {
 	s.MemberList.Members = append(s.MemberList.Members, etcd.Member{ID: id, Name: o.Name, PeerURLs: []string{o.Spec.PeerURL}})
 	leader, index := id, uint64(12004118)
 	if i > 0 {
-		leader = s.Members[0].Answer.Status.MemberID
-		index = s.Members[i-1].Answer.Status.RaftIndex - 1
+		leader = s.Members[0].Probe.Status.MemberID
+		index = s.Members[i-1].Probe.Status.RaftIndex - 1
 	}
-	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, PVC: pvc, Answer: observe.ProbeResult{
+	s.Members = append(s.Members, &observe.Member{Object: o, Pod: pod, PVC: pvc, Probe: observe.ProbeResult{
 		Client: struct{ etcd.Client }{}, Healthy: true,
 		Status: &etcd.Status{
 			ClusterID: clusterID, MemberID: id, Leader: leader, Version: "3.7.3", StorageVersion: "3.7.0", Revision: 9112404,
@@ -114,7 +114,7 @@ func addMember(s *observe.State, i int) {
 
 // stopAnswering makes a member unreachable. With ready, its Pod still counts as ready.
 func stopAnswering(m *observe.Member, ready bool) {
-	m.Answer.Status, m.Answer.Healthy, m.Answer.Err = nil, false, etcd.ErrUnreachable
+	m.Probe.Status, m.Probe.Healthy, m.Probe.Err = nil, false, etcd.ErrUnreachable
 	if !ready {
 		m.Pod.Status.Conditions[0].Status = corev1.ConditionFalse
 	}
@@ -122,7 +122,7 @@ func stopAnswering(m *observe.Member, ready bool) {
 
 // loseLeader makes a member answer without a leader, so it cannot serve linearizable reads.
 func loseLeader(m *observe.Member) {
-	m.Answer.Healthy, m.Answer.Status.Leader = false, 0
+	m.Probe.Healthy, m.Probe.Status.Leader = false, 0
 	m.Pod.Status.Conditions[0].Status = corev1.ConditionFalse
 }
 
@@ -155,7 +155,7 @@ func publishStatus(s *observe.State, ago time.Duration) {
 			Name: p.Name, MemberID: m.Object.Status.MemberID, Healthy: p.Healthy(), Reason: p.ProblemReason(), Message: p.Problem,
 			Role: map[plan.Role]v1alpha2.MemberRole{plan.Voter: "voter", plan.Learner: "learner", plan.Unlisted: "unlisted"}[p.Role],
 		}
-		if a := m.Answer.Status; a != nil {
+		if a := m.Probe.Status; a != nil {
 			line.Version, line.RaftIndexLag = a.Version, new(int64(0))
 			line.DBSize = apiresource.NewQuantity(a.DBSize, apiresource.BinarySI)
 			line.DBSizeInUse = apiresource.NewQuantity(a.DBSizeInUse, apiresource.BinarySI)

@@ -59,8 +59,8 @@ func TestUpgradeShowsAPlan(t *testing.T) {
 func setVersion(s *observe.State, version string) {
 	s.Cluster.Spec.Version, s.Cluster.Status.Template.Version = version, version
 	for _, m := range s.Members {
-		m.Object.Spec.Version, m.Answer.Status.Version = version, version
-		m.Answer.Status.StorageVersion = version[:strings.LastIndex(version, ".")] + ".0"
+		m.Object.Spec.Version, m.Probe.Status.Version = version, version
+		m.Probe.Status.StorageVersion = version[:strings.LastIndex(version, ".")] + ".0"
 	}
 }
 
@@ -270,7 +270,7 @@ func TestToolsThatMayRevertTheVersionAreNamed(t *testing.T) {
 func TestEstimateCoversLargeDatabases(t *testing.T) {
 	s := demoState(1)
 	m := s.Members[0]
-	m.Object.Spec.Storage.Medium, m.Answer.Status.DBSize = v1alpha2.StorageMediumMemory, 20<<30
+	m.Object.Spec.Storage.Medium, m.Probe.Status.DBSize = v1alpha2.StorageMediumMemory, 20<<30
 	restart := func(c *v1alpha2.EtcdCluster) {
 		c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
 	}

@@ -121,7 +121,7 @@ func TestUsageShowsHistoryFreeSpaceAndRewrittenKeys(t *testing.T) {
 
 func TestUsageShowsNoNegativeSizeIfTheDataGrowsMeanwhile(t *testing.T) {
 	s := demoState(1)
-	s.Members[0].Answer.Status.DBSize, s.Members[0].Answer.Status.DBSizeInUse = 20, 10
+	s.Members[0].Probe.Status.DBSize, s.Members[0].Probe.Status.DBSizeInUse = 20, 10
 	member := busyClient{present: []etcd.KeyValue{{Key: []byte("a"), Value: make([]byte, 99)}}}
 	out, err := member.in(s).run(t, "usage", "demo")
 	if err != nil {

@@ -73,8 +73,8 @@ func (obs *Observer) memberDialer(ctx context.Context, c *v1alpha2.EtcdCluster) 
 // checkUser returns an error if etcd rejects the user in --credentials-secret. The cluster would seem to be down otherwise.
 func (obs *Observer) checkUser(o *Observation) error {
 	for _, m := range o.State.Members {
-		if obs.Credentials != "" && m.Answer.AccessDenied() && !m.Answer.IsLoginUnanswered() {
-			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w", m.Answer.Err)
+		if obs.Credentials != "" && m.Probe.AccessDenied() && !m.Probe.IsLoginUnanswered() {
+			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w", m.Probe.Err)
 		}
 	}
 	return nil

@@ -26,7 +26,7 @@ func TestAUserIsNotRejectedForLackOfAQuorum(t *testing.T) {
 	obs := &Observer{}
 	obs.Credentials = "jane"
 	for answer, rejected := range map[error]bool{etcd.ErrAuthFailed: true, etcd.ErrLoginUnanswered: false} {
-		s := &observe.State{Members: []*observe.Member{{Answer: observe.ProbeResult{Err: answer}}}}
+		s := &observe.State{Members: []*observe.Member{{Probe: observe.ProbeResult{Err: answer}}}}
 		if err := obs.checkUser(&Observation{State: s}); (err != nil) != rejected {
 			t.Errorf("%v: got %v", answer, err)
 		}

@@ -65,7 +65,7 @@ func (o *Observation) UsableVoters() (all []*observe.Member) {
 		return nil
 	}
 	for i, m := range o.State.Members {
-		status := m.Answer.Status
+		status := m.Probe.Status
 		if o.Planned.Members[i].Healthy() && status != nil && !status.Learner && status.Leader != 0 &&
 			!slices.Contains(status.Alarms, etcd.Alarm{MemberID: status.MemberID, Type: etcd.AlarmCorrupt}) {
 			all = append(all, m)
@@ -78,13 +78,13 @@ func (o *Observation) UsableVoters() (all []*observe.Member) {
 		case IsLeader(b):
 			return -1
 		}
-		return cmp.Compare(b.Answer.Status.RaftAppliedIndex, a.Answer.Status.RaftAppliedIndex)
+		return cmp.Compare(b.Probe.Status.RaftAppliedIndex, a.Probe.Status.RaftAppliedIndex)
 	})
 	return all
 }
 
 // IsLeader reports whether a member considers itself the leader. The member must have responded to the probe.
-func IsLeader(m *observe.Member) bool { return m.Answer.Status.Leader == m.Answer.Status.MemberID }
+func IsLeader(m *observe.Member) bool { return m.Probe.Status.Leader == m.Probe.Status.MemberID }
 
 // ForEachMember calls read concurrently on the metrics port of each reachable member, and returns the results by member name.
 // If some calls fail, it returns the other results together with one of the errors.

@@ -107,7 +107,7 @@ func (obs *Observer) unreachableReason(o *Observation) error {
 	}
 	reached := false
 	for i, m := range o.State.Members {
-		if m.Answer.Client == nil { // not running
+		if m.Probe.Client == nil { // not running
 			continue
 		}
 		err := obs.Failure(m.Object.Name)

@@ -16,28 +16,28 @@ import (
 func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) client.Reader {
 	live := r.Observer.APIReader
 	cached := r.Observer.Cached
-	if followsFromSpec(c, step) {
+	if dependsOnlyOnSpec(c, step) {
 		return kube.Mix(cached, live, &v1alpha2.EtcdCluster{})
 	}
 	// These kinds are safe to cache: a write to a stale Service or PDB conflicts, and a CA bundle is named by the hash of its content.
-	light := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
+	mostlyLive := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
 	case plan.CreateInitialMember:
 		if resource.IsFormingFirst(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
-			return kube.Mix(light, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
+			return kube.Mix(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
 		}
-		return light
+		return mostlyLive
 	case plan.NameInitialMembers, plan.GrantEmptyStart:
-		return light
+		return mostlyLive
 	case plan.Apply, plan.RecordCluster, plan.RecordMember, plan.RecordTemplate: // they need Secrets only to authenticate
-		return kube.Mix(light, cached, &corev1.Secret{})
+		return kube.Mix(mostlyLive, cached, &corev1.Secret{})
 	default:
 		return live
 	}
 }
 
-// followsFromSpec reports whether a step applies the headless Service, or the PDB of a cluster that has never had a member.
-func followsFromSpec(c *v1alpha2.EtcdCluster, step plan.Step) bool {
+// dependsOnlyOnSpec reports whether a step applies the headless Service, or the PDB of a cluster that has never had a member.
+func dependsOnlyOnSpec(c *v1alpha2.EtcdCluster, step plan.Step) bool {
 	apply, ok := step.(plan.Apply)
 	return ok && (apply.Object == plan.HeadlessService || (c.Status.ClusterID == "" && c.Status.LastOrdinal == 0))
 }

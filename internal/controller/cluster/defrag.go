@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// errOldDefinition means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
-var errOldDefinition = errors.New("the EtcdMember CRD is older than the operator: upgrade it")
+// errOutdatedCRD means that the API server drops status.defragmentation of an EtcdMember, because its schema lacks that field.
+var errOutdatedCRD = errors.New("the EtcdMember CRD is older than the operator: upgrade it")
 
 // defragmentOnRequest defragments a member for an EtcdDefrag, in two reconciles. The first reconcile records the request in the EtcdMember;
 // without that record, the member would be defragmented again and again. The second reconcile sends the request to etcd and records the
@@ -28,10 +28,10 @@ func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, 
 	m := s.Find(ref.Name)
 	record := m.Object.Status.Defragmentation.DeepCopy()
 	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || record.Request != request {
-		return r.recordDefrag(ctx, m, &v1alpha2.MemberDefragmentation{Request: request, DBSizeBefore: m.Answer.Status.DBSize})
+		return r.patchDefragStatus(ctx, m, &v1alpha2.MemberDefragmentation{Request: request, DBSizeBefore: m.Probe.Status.DBSize})
 	}
 	record.Message = "the defragmentation begins at " + r.Now().UTC().Format(time.RFC3339Nano)
-	if err := r.recordDefrag(ctx, m, record); err != nil {
+	if err := r.patchDefragStatus(ctx, m, record); err != nil {
 		return err
 	}
 	record.Message = ""
@@ -43,36 +43,36 @@ func (r *Reconciler) defragmentOnRequest(ctx context.Context, s *observe.State, 
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) { // etcd continues after a deadline
 		record.Message = err.Error()
 	}
-	return r.recordDefrag(ctx, m, record)
+	return r.patchDefragStatus(ctx, m, record)
 }
 
-// recordDefrag writes status.defragmentation. It needs no optimistic lock, because no other controller writes that field.
-func (r *Reconciler) recordDefrag(ctx context.Context, m *observe.Member, record *v1alpha2.MemberDefragmentation) error {
+// patchDefragStatus writes status.defragmentation. It needs no optimistic lock, because no other controller writes that field.
+func (r *Reconciler) patchDefragStatus(ctx context.Context, m *observe.Member, record *v1alpha2.MemberDefragmentation) error {
 	changed := m.Object.DeepCopy()
 	changed.Status.Defragmentation = record.DeepCopy()
 	if err := r.Client.Status().Patch(ctx, changed, client.MergeFrom(m.Object)); err != nil {
 		return fmt.Errorf("record the defragmentation of %s: %w", m.Object.Name, err)
 	}
 	if changed.Status.Defragmentation == nil {
-		return fmt.Errorf("record the defragmentation of %s: %w", m.Object.Name, errOldDefinition)
+		return fmt.Errorf("record the defragmentation of %s: %w", m.Object.Name, errOutdatedCRD)
 	}
 	m.Object = changed
 	return nil
 }
 
-// endReasons has a message for each reason why a defragmentation finishes without shrinking the database.
-var endReasons = map[string]string{
+// defragFailures has a message for each reason why a defragmentation finishes without shrinking the database.
+var defragFailures = map[string]string{
 	v1alpha2.ReasonInterrupted:   "the etcd container restarted before the defragmentation was done",
 	v1alpha2.ReasonNoRoomForCopy: "the volume lacks free space for a copy of the database; raise spec.storage.size",
 }
 
-// recordDefragmentation records in the EtcdMember that its defragmentation has ended. reason is a key of endReasons, or empty if the
+// recordDefragmentation records in the EtcdMember that its defragmentation has ended. reason is a key of defragFailures, or empty if the
 // operator saw no obstacle. If etcd returned an error, the size of the database says whether it was defragmented anyway.
 func (r *Reconciler) recordDefragmentation(ctx context.Context, m *observe.Member, reason string) error {
 	now := metav1.NewTime(r.Now())
 	record := m.Object.Status.Defragmentation.DeepCopy()
 	if request := m.Object.Annotations[v1alpha2.AnnotationDefrag]; record == nil || (record.FinishedAt != nil && record.Request != request) {
-		record = &v1alpha2.MemberDefragmentation{Request: request, StartedAt: &now, DBSizeBefore: m.Answer.Status.DBSize}
+		record = &v1alpha2.MemberDefragmentation{Request: request, StartedAt: &now, DBSizeBefore: m.Probe.Status.DBSize}
 	}
 	if record.StartedAt == nil {
 		record.StartedAt = &now
@@ -81,14 +81,14 @@ func (r *Reconciler) recordDefragmentation(ctx context.Context, m *observe.Membe
 	record.DBSizeAfter = record.DBSizeBefore
 	if reason != "" {
 		record.Reason = reason
-		record.Message = endReasons[reason]
-		return r.recordDefrag(ctx, m, record)
+		record.Message = defragFailures[reason]
+		return r.patchDefragStatus(ctx, m, record)
 	}
-	record.DBSizeAfter = m.Answer.Status.DBSize
+	record.DBSizeAfter = m.Probe.Status.DBSize
 	if record.Message != "" && record.DBSizeAfter >= record.DBSizeBefore {
 		record.Reason = v1alpha2.ReasonRefusedByEtcd
 	} else {
 		record.Message = ""
 	}
-	return r.recordDefrag(ctx, m, record)
+	return r.patchDefragStatus(ctx, m, record)
 }

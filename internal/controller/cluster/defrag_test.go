@@ -46,7 +46,7 @@ func TestMemberIsNotDefragmentedAgainAndAgainWhileNothingCanBeRecorded(t *testin
 		})
 		counter, last := &defragCounter{}, &v1alpha2.MemberDefragmentation{}
 		for n := 0; n < 10 && last.StartedAt == nil; n++ {
-			m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.ProbeResult{Client: counter, Status: &etcd.Status{DBSize: 1 << 30}}}
+			m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Probe: observe.ProbeResult{Client: counter, Status: &etcd.Status{DBSize: 1 << 30}}}
 			if err := b.live.Get(t.Context(), client.ObjectKeyFromObject(member), m.Object); err != nil {
 				t.Fatal(err)
 			}

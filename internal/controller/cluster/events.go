@@ -51,8 +51,8 @@ func (r *Reconciler) recordStepEvent(c *v1alpha2.EtcdCluster, d plan.Decision) {
 	r.Recorder.Eventf(c, nil, eventType, d.Reason, plan.StepName(d.Step), "%s", eventNote(d))
 }
 
-// recordUnansweredStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
-func (r *Reconciler) recordUnansweredStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
+// recordTimedOutStep records the Event of a step that has timed out. If it has taken effect, no later reconcile would report it.
+func (r *Reconciler) recordTimedOutStep(c *v1alpha2.EtcdCluster, d plan.Decision, stepErr error) {
 	if errors.Is(stepErr, etcd.ErrAmbiguous) && d.Advances() && !d.CausesOutage {
 		d.Message += "; the request to etcd timed out, but may have taken effect"
 		r.recordStepEvent(c, d)

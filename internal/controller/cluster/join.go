@@ -20,7 +20,7 @@ func (r *Reconciler) beginJoin(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(s.MemberList.ClusterID)
 		setToken(s, st)
-		st.Join = &v1alpha2.JoinStatus{Members: s.Join().OutsideStatus(), Revision: s.CommonRevision()}
+		st.Join = &v1alpha2.JoinStatus{Members: s.Join().ExternalMembers(), Revision: s.CommonRevision()}
 		if s.Cluster.Spec.Join.PeerAutoTLS {
 			st.TLS = new(ptr.Deref(st.TLS, v1alpha2.TLSStatus{}))
 			st.TLS.Peer = &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSelfSigned}
@@ -30,7 +30,7 @@ func (r *Reconciler) beginJoin(ctx context.Context, s *observe.State) error {
 
 func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		st.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn, Members: s.Join().OutsideStatus()}
+		st.Join = &v1alpha2.JoinStatus{Reached: v1alpha2.JoinOwn, Members: s.Join().ExternalMembers()}
 	})
 }
 
@@ -70,7 +70,7 @@ func joinProgress(
 	if plan.SidesAgree(observed) {
 		st.ComparedAt = new(ptr.Deref(before.ComparedAt, now))
 	}
-	st.Members = s.Join().OutsideStatus()
+	st.Members = s.Join().ExternalMembers()
 	for i, m := range st.Members {
 		st.Members[i].MayStop = !d.Advances() && mayStop(observed, m)
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// recordTakeOver records the phase of a legacy adoption, in which this operator converts a cluster that version 0.5 created. In the phase
-// Preparing, it also sets the cluster token, the initial members and the last ordinal, as for a new cluster.
-func (r *Reconciler) recordTakeOver(ctx context.Context, s *observe.State, phase v1alpha2.TakeOverPhase) error {
+// recordLegacyAdoption records the phase of a legacy adoption, in which this operator converts a cluster that version 0.5 created. In the
+// phase Preparing, it also sets the cluster token, the initial members and the last ordinal, as for a new cluster.
+func (r *Reconciler) recordLegacyAdoption(ctx context.Context, s *observe.State, phase v1alpha2.TakeOverPhase) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		record := v1alpha2.TakeOverStatus{Phase: phase, Since: metav1.NewTime(r.Now()), Options: resource.InheritedOptions()}
 		if st.TakeOver != nil {

@@ -88,7 +88,7 @@ func disarmAlarm(ctx context.Context, s *observe.State, a plan.Alarm) error {
 // defragment starts the defragmentation of a member, and waits at most etcdTimeout for its end. etcd continues after the request was
 // cancelled, and serves no reads until it is done.
 func defragment(ctx context.Context, s *observe.State, m plan.Ref) error {
-	return callEtcd(ctx, s.Find(m.Name).Answer.Client, "defragment "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
+	return callEtcd(ctx, s.Find(m.Name).Probe.Client, "defragment "+m.Name, nil, func(ctx context.Context, c etcd.Client) error {
 		return c.Defragment(ctx)
 	})
 }

@@ -56,7 +56,7 @@ type Reconciler struct {
 	Rollouts     *slot.Limiter // limits how many clusters roll out settings at once
 	Moves        *slot.Limiter // limits how many clusters move a member at once
 
-	sightings sightings
+	syncTimes syncTimes
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch;patch
@@ -77,7 +77,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	state, observed, err := r.Observer.Observe(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.Metrics.Forget(req.NamespacedName)
-		r.sightings.forget(req.NamespacedName)
+		r.syncTimes.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	if err != nil {
@@ -89,7 +89,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	next := r.decide(ctx, state.Cluster, observed)
 	if isNothing(next.Step) {
-		r.identify(ctx, state.Cluster, observed)
+		r.annotateWithUID(ctx, state.Cluster, observed)
 		return r.finishReconcile(ctx, state, observed, next, nil)
 	}
 	return r.confirmStep(ctx, r.confirmingReader(state.Cluster, next.Step), req.NamespacedName, next, nil)
@@ -130,8 +130,8 @@ func (r *Reconciler) takeStep(
 	if err == nil || kube.IsConflict(err) {
 		return r.finishReconcile(ctx, state, observed, next, err)
 	}
-	r.recordUnansweredStep(state.Cluster, next, err)
-	r.line(next.Slot).Release(client.ObjectKeyFromObject(state.Cluster))
+	r.recordTimedOutStep(state.Cluster, next, err)
+	r.limiter(next.Slot).Release(client.ObjectKeyFromObject(state.Cluster))
 	remaining, ok := plan.WithoutStep(observed, next, plan.StepFailure{Why: err.Error(), ByQuota: kube.QuotaExceeded.IsIn(err.Error())})
 	if !ok {
 		return r.finishReconcile(ctx, state, observed, next, err)

@@ -159,7 +159,7 @@ func TestACompactionIsScheduledForTheHighestRevision(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, revision := range []int64{7, 9, 8} {
-		s.Members = append(s.Members, &observe.Member{Answer: observe.ProbeResult{Status: &etcd.Status{Revision: revision}}})
+		s.Members = append(s.Members, &observe.Member{Probe: observe.ProbeResult{Status: &etcd.Status{Revision: revision}}})
 	}
 	if err := b.applyStep(t.Context(), s, plan.Cluster{}, plan.ScheduleCompaction{}); err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestAStepWithoutAnAnswerGetsItsEvent(t *testing.T) {
 	for failure, want := range map[error]bool{etcd.ErrAmbiguous: true, etcd.ErrUnreachable: false} {
 		b := newTestReconciler(t, nil, []client.Object{etcdCluster(unchanged)})
 		answer := observe.ProbeResult{Client: failingCompactor{err: failure}, Healthy: true, Status: &etcd.Status{}}
-		state := &observe.State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Answer: answer}}}
+		state := &observe.State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*observe.Member{{Object: &v1alpha2.EtcdMember{}, Probe: answer}}}
 		kubetest.Must(t, b.live.Get(t.Context(), demo, state.Cluster))
 		recorder := events.NewFakeRecorder(9)
 		b.Recorder = recorder

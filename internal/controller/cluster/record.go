@@ -28,10 +28,10 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 	return nil
 }
 
-// identify annotates a bootstrapped cluster with its UID, so that a copy from a backup tool can be recognized. An existing value stays: it
-// serves the same purpose, and may come from Git. This is not a step, because a policy that rejects the annotation must not block the
-// cluster. The next reconcile retries.
-func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
+// annotateWithUID annotates a bootstrapped cluster with its UID, so that a copy from a backup tool can be recognized. An existing value
+// stays: it serves the same purpose, and may come from Git. This is not a step, because a policy that rejects the annotation must not block
+// the cluster. The next reconcile retries.
+func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.Open || c.Annotations[v1alpha2.AnnotationUID] != "" {
 		return
 	}
@@ -46,7 +46,7 @@ func (r *Reconciler) identify(ctx context.Context, c *v1alpha2.EtcdCluster, obse
 
 // nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
-	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
+	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
 		return err
 	}
 	r.warnUnusedVolumes(s)

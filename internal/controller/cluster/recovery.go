@@ -88,15 +88,16 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 		recovery.ExpiresAt = nil
 		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.PromiseOf(source.DataSource).Complete)
 		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
-			pinPoint(recovery, point)
+			pinArchivePoint(recovery, point)
 		}
 		// Copy the confirmations, because spec.recovery may be removed from now on.
 		recovery.Request.NodesOff, recovery.Request.Force = resource.RecoveryConfirmation(s.Cluster)
 	})
 }
 
-// pinPoint records the archive point that the successor has restored. If the successor is lost, the next one restores the same point.
-func pinPoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
+// pinArchivePoint records the archive point that the successor has restored. If the successor is lost, the next one restores the same
+// point.
+func pinArchivePoint(r *v1alpha2.RecoveryStatus, point *v1alpha2.ArchivePoint) {
 	until := r.Restore.Until
 	until.Timeline = point.Timeline
 	if until.Time == nil { // a target time is already exact, and also selects the state of users and roles
@@ -132,7 +133,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		recovery.ReusesVolumes = recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		st.Auth = onlyHeld(st.Auth)
+		st.Auth = deferredAuth(st.Auth)
 		st.Consistency = nil
 		st.CopiedFrom = nil
 		st.CorruptSince = nil
@@ -145,8 +146,8 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// onlyHeld returns what a recovery keeps of status.auth: the declarations that are not applied because the data is newer, or nil.
-func onlyHeld(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
+// deferredAuth returns what a recovery keeps of status.auth: the declarations that are not applied because the data is newer, or nil.
+func deferredAuth(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
 	if auth == nil || len(auth.Held) == 0 {
 		return nil
 	}

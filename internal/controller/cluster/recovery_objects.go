@@ -138,10 +138,10 @@ func (r *Reconciler) agentIntent() resource.AgentIntent {
 	return resource.AgentIntent{OperatorImage: r.OperatorImage, PlatformUserIDs: r.PlatformUserIDs}
 }
 
-// readData creates the Pod that inspects the data on a volume.
-func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string) error {
+// createInspectionPod creates the Pod that inspects the data on a volume.
+func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, name string) error {
 	if resource.ActiveRecovery(s.Cluster) != nil {
-		if err := r.createTransferSecret(ctx, s.Cluster); err != nil {
+		if err := r.ensureTransferSecret(ctx, s.Cluster); err != nil {
 			return err
 		}
 	}
@@ -150,9 +150,9 @@ func (r *Reconciler) readData(ctx context.Context, s *observe.State, name string
 	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, reader, source.Restore, r.agentIntent()))
 }
 
-// createTransferSecret creates the certificate for the transfer from inspection Pods to the successor. Its CA key is used once, and
+// ensureTransferSecret creates the certificate for the transfer from inspection Pods to the successor. Its CA key is used once, and
 // discarded.
-func (r *Reconciler) createTransferSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+func (r *Reconciler) ensureTransferSecret(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	const life = 100 * 365 * 24 * time.Hour
 	secret := resource.TransferSecret(c)
 	if err := r.Observer.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), &corev1.Secret{}); !apierrors.IsNotFound(err) {

@@ -33,9 +33,9 @@ func setRecovery(s *observe.State, observed plan.Cluster, d plan.Decision, st *v
 	}
 }
 
-// forgottenRecovery returns the value for status.recovery, which is usually the current one. If the whole status was lost, the recovery in
-// the spec may have happened already and must not run again. It is then recorded as failed, until a new token requests it.
-func forgottenRecovery(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.RecoveryStatus {
+// recoveryAfterStatusLoss returns the value for status.recovery, which is usually the current one. If the whole status was lost, the
+// recovery in the spec may have happened already and must not run again. It is then recorded as failed, until a new token requests it.
+func recoveryAfterStatusLoss(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2.RecoveryStatus {
 	asked := c.Spec.Recovery
 	if c.Status.ObservedGeneration != 0 || c.Status.Recovery != nil || asked == nil {
 		return c.Status.Recovery.DeepCopy()

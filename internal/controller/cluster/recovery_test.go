@@ -55,7 +55,7 @@ func TestARecoveryThatStartsOverBeginsAtHigherRevisions(t *testing.T) {
 
 // A possible loss begins when a member was last seen with all writes. The status gets that time only when the member's health changes.
 func TestTheStatusRecordsWhenAMemberLastHadAllWrites(t *testing.T) {
-	g, start := &sightings{}, time.Unix(1_800_000_000, 0)
+	g, start := &syncTimes{}, time.Unix(1_800_000_000, 0)
 	s := &observe.State{Cluster: &v1alpha2.EtcdCluster{}}
 	members := []v1alpha2.MemberSummary{{Name: "a", Role: v1alpha2.MemberRoleVoter}, {Name: "learner", Healthy: true}}
 	for minute, pass := range []struct {
@@ -63,7 +63,7 @@ func TestTheStatusRecordsWhenAMemberLastHadAllWrites(t *testing.T) {
 		want               time.Duration
 	}{{true, false, 0}, {true, false, 0}, {false, false, time.Minute}, {false, false, time.Minute}, {false, true, time.Minute}} {
 		if pass.restarted {
-			g = &sightings{}
+			g = &syncTimes{}
 		}
 		s.QueriedAt, members[0].Healthy = start.Add(time.Duration(minute)*time.Minute+time.Second), pass.healthy
 		s.Cluster.Status.Members = members

@@ -25,9 +25,9 @@ var limitNames = map[plan.Slot]string{
 	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "moves",
 }
 
-// line returns the limiter for a kind of work. It is nil, which means unlimited, for work that needs no concurrency slot.
-func (r *Reconciler) line(t plan.Slot) *slot.Limiter {
-	switch t {
+// limiter returns the limiter for a kind of work. It is nil, which means unlimited, for work that needs no concurrency slot.
+func (r *Reconciler) limiter(kind plan.Slot) *slot.Limiter {
+	switch kind {
 	case plan.ReplacementSlot:
 		return r.Replacements
 	case plan.RolloutSlot:
@@ -45,27 +45,27 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 	next := plan.Next(observed)
 	askAgain := progress.IdleDelay
 	for next.Slot != 0 && observed.NoSlot[next.Slot] == "" {
-		delay := r.askForSlot(ctx, c, observed, next.Slot)
+		delay := r.acquireSlot(ctx, c, observed, next.Slot)
 		if delay == 0 {
 			break
 		}
 		observed.NoSlot[next.Slot] = fmt.Sprintf("concurrency limit reached (%s=%d)",
-			limitNames[next.Slot], r.line(next.Slot).MaxConcurrent)
+			limitNames[next.Slot], r.limiter(next.Slot).MaxConcurrent)
 		askAgain = min(askAgain, delay)
 		next = plan.Next(observed)
 		next.RequeueAfter = min(next.RequeueAfter, askAgain)
 	}
-	for t := range limitNames {
-		if observed.NoSlot[t] == "" {
-			r.line(t).Dequeue(client.ObjectKeyFromObject(c))
+	for kind := range limitNames {
+		if observed.NoSlot[kind] == "" {
+			r.limiter(kind).Dequeue(client.ObjectKeyFromObject(c))
 		}
 	}
 	return next
 }
 
-// askForSlot returns 0 if the cluster has the slot, and otherwise when to retry.
-func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, t plan.Slot) time.Duration {
-	if t == plan.RolloutSlot && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
+// acquireSlot returns 0 if the cluster has the slot, and otherwise when to retry.
+func (r *Reconciler) acquireSlot(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster, kind plan.Slot) time.Duration {
+	if kind == plan.RolloutSlot && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionRollingOut) {
 		return 0
 	}
 	var unreadySince time.Time
@@ -73,8 +73,8 @@ func (r *Reconciler) askForSlot(ctx context.Context, c *v1alpha2.EtcdCluster, ob
 	if ready != nil && ready.Status != metav1.ConditionTrue {
 		unreadySince = ready.LastTransitionTime.Time
 	}
-	priority := precedence.OfCluster(t.Rank(observed), unreadySince, r.Now())
-	return r.line(t).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: priority})
+	priority := precedence.OfCluster(kind.Rank(observed), unreadySince, r.Now())
+	return r.limiter(kind).TryAcquire(ctx, slot.Ticket{Key: client.ObjectKeyFromObject(c), Priority: priority})
 }
 
 // setRollingOut sets the condition RollingOut while a rollout holds its slot. Leaving the queue restarts the progress deadline.

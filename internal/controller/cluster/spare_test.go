@@ -11,7 +11,7 @@ import (
 // A learner answers from its own data, so its health does not show that it has every write.
 func TestSpareIsCurrentOnlyWithAllEntriesOfALeaderThatHasAQuorum(t *testing.T) {
 	member := func(name string, healthy bool, status etcd.Status) *observe.Member {
-		m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Answer: observe.ProbeResult{Status: &status, Healthy: healthy}}
+		m := &observe.Member{Object: &v1alpha2.EtcdMember{}, Probe: observe.ProbeResult{Status: &status, Healthy: healthy}}
 		m.Object.Name = name
 		return m
 	}
@@ -28,7 +28,7 @@ func TestSpareIsCurrentOnlyWithAllEntriesOfALeaderThatHasAQuorum(t *testing.T) {
 			Spares: []*observe.Member{member("spare", true, etcd.Status{RaftAppliedIndex: c.applied})},
 		}
 		s.Cluster.Status.Spare = &v1alpha2.MemberSummary{Name: "spare", Healthy: true}
-		new(sightings).record(s)
+		new(syncTimes).record(s)
 		if at := s.Cluster.Status.Spare.CurrentAt; (at != nil) != c.current {
 			t.Errorf("%+v: current at %v", c, at)
 		}

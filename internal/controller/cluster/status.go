@@ -36,7 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
-	r.sightings.record(s)
+	r.syncTimes.record(s)
 	r.setRisks(ctx, s, observed)
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {
 		return nil
@@ -45,7 +45,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 		return err
 	}
 	r.recordSpaceEvents(before, s.Cluster)
-	r.recordRemedyEvents(before, observed)
+	r.recordRemediationEvents(before, observed)
 	if !d.Advances() {
 		r.recordTransition(ctx, before, s.Cluster, d)
 	}
@@ -61,7 +61,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	conditions := condition.NewWriter(&st.Conditions, s.Cluster.Generation, now)
 	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	st.WantedVersion = s.Cluster.Spec.Version
-	st.Recovery = forgottenRecovery(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
+	st.Recovery = recoveryAfterStatusLoss(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
 	if observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured {
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
@@ -85,7 +85,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
-	st.Remedies = remedyRecords(observed.Remedies)
+	st.Remedies = remediationRecords(observed.Remedies)
 	if st.ContainerRestart != nil && s.Find(st.ContainerRestart.Member) == nil {
 		st.ContainerRestart = nil
 	}
@@ -133,7 +133,7 @@ func corruptSince(s *observe.State, observed plan.Cluster, before *metav1.Time, 
 	switch {
 	case raised && before == nil:
 		return &metav1.Time{Time: now.Truncate(time.Second)}
-	case !raised && slices.ContainsFunc(s.Members, func(m *observe.Member) bool { return m.Answer.Status != nil }):
+	case !raised && slices.ContainsFunc(s.Members, func(m *observe.Member) bool { return m.Probe.Status != nil }):
 		return nil
 	}
 	return before

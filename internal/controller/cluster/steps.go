@@ -87,7 +87,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RecordRecovery:
 		return r.recordRecovery(ctx, s, step)
 	case plan.ReadData:
-		return r.readData(ctx, s, step.Source)
+		return r.createInspectionPod(ctx, s, step.Source)
 	case plan.DeleteLeftover:
 		return r.deleteLeftover(ctx, s.Recovery().FindLeftover(plan.Leftover(step)))
 	case plan.NameSuccessor:
@@ -106,7 +106,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.ConnectSuccessor:
 		return r.connectSuccessor(ctx, s, step.Source)
 	case plan.SavePresentData:
-		return r.createOnce(ctx, s.Recovery().RestoreSnapshot())
+		return r.createOnce(ctx, s.Recovery().SafetySnapshot())
 	case plan.BeginStop:
 		return r.beginStop(ctx, s)
 	case plan.ChooseData:
@@ -126,7 +126,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 		return r.forgetData(ctx, s, step)
 
 	case plan.RecordTakeOver:
-		return r.recordTakeOver(ctx, s, v1alpha2.TakeOverPhase(step.Phase))
+		return r.recordLegacyAdoption(ctx, s, v1alpha2.TakeOverPhase(step.Phase))
 
 	// EtcdMembers.
 	case plan.ConvertMember:

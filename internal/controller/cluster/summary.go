@@ -47,7 +47,7 @@ func memberSummary(
 	if !p.Answered() {
 		return out
 	}
-	st := m.Answer.Status
+	st := m.Probe.Status
 	out.Version = st.Version
 	if st.DBSize > 0 { // unknown for a learner that was probed through its metrics
 		out.DBSize = resource.NewQuantity(st.DBSize, resource.BinarySI)

@@ -90,7 +90,7 @@ func saveFromMember(ctx context.Context, s *cli.Session, o *remote.Observation, 
 	switch {
 	case m == nil:
 		return o.NotAMember(name)
-	case m.Answer.Status == nil || m.Answer.Client == nil:
+	case m.Probe.Status == nil || m.Probe.Client == nil:
 		return fmt.Errorf("%s is unreachable: see kubectl etcd status %s", name, o.Cluster.Name)
 	case !slices.Contains(o.UsableVoters(), m):
 		fmt.Fprintf(s.ErrOut, "warning: %s is not a healthy voter, so its data may lack acknowledged writes\n", name)
@@ -123,7 +123,7 @@ func SaveToFile(ctx context.Context, s *cli.Session, o *remote.Observation, from
 	defer abort(nil)
 	var refusals []error
 	for _, m := range from {
-		data, size, err := s.Stream(ctx, m.Answer.Client)
+		data, size, err := s.Stream(ctx, m.Probe.Client)
 		if err != nil {
 			refusals = append(refusals, fmt.Errorf("request a snapshot from %s: %w", m.Object.Name, err))
 			continue

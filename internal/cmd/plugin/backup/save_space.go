@@ -23,14 +23,14 @@ const spaceCheckInterval = 2 * time.Second
 func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quota int64, abort context.CancelCauseFunc) {
 	ticks := s.Clock.NewTicker(spaceCheckInterval)
 	defer ticks.Stop()
-	initialFree := quota - m.Answer.Status.DBSize
+	initialFree := quota - m.Probe.Status.DBSize
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticks.C():
 		}
-		if now, err := m.Answer.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, initialFree) {
+		if now, err := m.Probe.Client.Status(ctx); err == nil && hasTooLittleSpace(now, quota, initialFree) {
 			abort(fmt.Errorf("stopped to protect the cluster: this connection is too slow, and the database of %s has grown to %s "+
 				"meanwhile. At %s, etcd would stop accepting writes. Use \"kubectl etcd snapshot create\" instead",
 				m.Object.Name, bytesize.Format(now.DBSize), bytesize.Format(quota)))

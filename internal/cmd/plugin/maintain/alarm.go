@@ -46,10 +46,10 @@ The CORRUPT alarm is not disarmed: the operator compares the data, and replaces 
 
 func alarmsOf(o *remote.Observation) (all []etcd.Alarm) {
 	for _, m := range o.State.Members {
-		if m.Answer.Status == nil {
+		if m.Probe.Status == nil {
 			continue
 		}
-		for _, a := range m.Answer.Status.Alarms {
+		for _, a := range m.Probe.Status.Alarms {
 			if !slices.Contains(all, a) {
 				all = append(all, a)
 			}
@@ -60,7 +60,7 @@ func alarmsOf(o *remote.Observation) (all []etcd.Alarm) {
 
 func memberWithID(o *remote.Observation, id uint64) string {
 	for _, m := range o.State.Members {
-		if m.Answer.Status != nil && m.Answer.Status.MemberID == id {
+		if m.Probe.Status != nil && m.Probe.Status.MemberID == id {
 			return m.Object.Name
 		}
 	}

@@ -129,7 +129,7 @@ func (m *defragRequest) defragObstacle(o *remote.Observation) error {
 
 func (m *defragRequest) checkProbes(o *remote.Observation) error {
 	for _, member := range m.SelectedVoters(o) {
-		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Answer.Status.DBSizeInUse) {
+		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Probe.Status.DBSizeInUse) {
 			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
 				"run \"kubectl etcd restart %s\" first", member.Object.Name, o.Cluster.Name)
 		}
@@ -143,12 +143,12 @@ func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation
 			return err
 		}
 	}
-	before, began := member.Answer.Status.DBSize, m.Clock.Now()
-	if err := member.Answer.Client.Defragment(ctx); err != nil {
+	before, began := member.Probe.Status.DBSize, m.Clock.Now()
+	if err := member.Probe.Client.Defragment(ctx); err != nil {
 		return err
 	}
 	took := m.Clock.Since(began)
-	after, err := awaitServing(ctx, member.Answer.Client)
+	after, err := awaitServing(ctx, member.Probe.Client)
 	if err != nil {
 		return err
 	}

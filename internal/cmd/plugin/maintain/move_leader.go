@@ -139,7 +139,7 @@ func nextLeader(o *remote.Observation, from *observe.Member) (plan.Member, bool)
 }
 
 func transfer(ctx context.Context, from, to *observe.Member) error {
-	if err := from.Answer.Client.MoveLeader(ctx, to.Answer.Status.MemberID); err != nil {
+	if err := from.Probe.Client.MoveLeader(ctx, to.Probe.Status.MemberID); err != nil {
 		return fmt.Errorf("transfer the leadership to %s: %w", to.Object.Name, err)
 	}
 	return nil

@@ -80,7 +80,7 @@ type writeCounter struct {
 var errWatchedEnough = errors.New("the watch has reached its limit")
 
 func (w *writeCounter) watch(ctx context.Context, s *cli.Session, from *observe.Member, f topFlags) error {
-	feed, able := etcd.FeedOf(from.Answer.Client, from.Answer.Status.ClusterID)
+	feed, able := etcd.FeedOf(from.Probe.Client, from.Probe.Status.ClusterID)
 	if !able {
 		return errors.New("this connection to etcd does not support watches")
 	}

@@ -39,7 +39,7 @@ free space, and "kubectl etcd defrag" gives that back to the volume.
 			if err != nil {
 				return err
 			}
-			u, err := readUsage(ctx, from.Answer.Client, by)
+			u, err := readUsage(ctx, from.Probe.Client, by)
 			if err != nil {
 				return fmt.Errorf("read the keys of %s: %w", from.Object.Name, err)
 			}
@@ -190,8 +190,8 @@ func usageText(groups []*keyGroup, limit int, p ui.Page) string {
 
 // databaseText breaks down a member's database size. etcd counts only the pages in use, so it cannot tell history from overhead.
 func databaseText(m *observe.Member, current int64, p ui.Page) string {
-	inUse := max(m.Answer.Status.DBSizeInUse, current) // the keys were read after the sizes
-	file := max(m.Answer.Status.DBSize, inUse)
+	inUse := max(m.Probe.Status.DBSizeInUse, current) // the keys were read after the sizes
+	file := max(m.Probe.Status.DBSize, inUse)
 	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "SHARE", Right: true}, {Head: "DATABASE OF " + m.Object.Name}}}
 	add := func(bytes int64, what string) {
 		t.Add(ui.Cell{Text: bytesize.Format(bytes)}, ui.Cell{Text: ui.Percent(bytes, file)}, ui.Cell{Text: what})

@@ -224,7 +224,7 @@ func (s *Cluster) aggregateMembers(o *remote.Observation) {
 func newestRevision(o *remote.Observation) (newest int64) {
 	for i, m := range o.State.Members {
 		if o.Planned.Members[i].Answered() {
-			newest = max(newest, m.Answer.Status.Revision)
+			newest = max(newest, m.Probe.Status.Revision)
 		}
 	}
 	return newest
@@ -237,7 +237,7 @@ func listAlarms(o *remote.Observation) []string {
 		if !o.Planned.Members[i].Answered() {
 			continue
 		}
-		for _, a := range m.Answer.Status.Alarms {
+		for _, a := range m.Probe.Status.Alarms {
 			text := string(a.Type)
 			if a.MemberID != 0 {
 				text += " on " + memberName(o, a.MemberID)

@@ -94,7 +94,7 @@ func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p pla
 	if !p.Answered() {
 		return
 	}
-	st := from.Answer.Status
+	st := from.Probe.Status
 	if m.State == notServing && st.Leader == 0 {
 		m.Problem = "it has no leader"
 	}
@@ -110,7 +110,7 @@ func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p pla
 	}
 	m.Lag = nil
 	if o.State.Leader() != nil {
-		m.Lag = new(lagBehind(o.State.Leader().Answer.Status.RaftIndex, st.RaftAppliedIndex))
+		m.Lag = new(lagBehind(o.State.Leader().Probe.Status.RaftIndex, st.RaftAppliedIndex))
 	}
 	m.Alarms = o.State.Alarms(st.MemberID)
 	if m.State == "ok" && len(m.Alarms) > 0 {
@@ -172,7 +172,7 @@ func failureReason(p plan.Member, from *observe.Member) string {
 // unreachableState describes a member that did not respond, or that responded with the wrong identity.
 func unreachableState(p plan.Member, from *observe.Member) string {
 	switch {
-	case from.Answer.Status != nil:
+	case from.Probe.Status != nil:
 		return "not itself"
 	case p.AccessDenied():
 		return "not let in"

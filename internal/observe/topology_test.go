@@ -59,6 +59,6 @@ func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
 func observeOn(t *testing.T, s *State, objects ...client.Object) plan.Cluster {
 	t.Helper()
 	o := &Observer{Now: func() time.Time { return noon }, Global: kubetest.NewClient(objects...)}
-	o.readPlaces(t.Context(), s)
+	o.readTopology(t.Context(), s)
 	return BuildCluster(s, noon)
 }

@@ -18,13 +18,13 @@ func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 	case plan.RequestedTemplate:
 		return ro.Requested()
 	case plan.SpecWithPreviousVersion:
-		return ro.withFormerVersion()
+		return ro.withPreviousVersion()
 	case plan.SpecWithoutCheckedSettings:
 		return ro.withoutCheckedSettings()
 	case plan.SpecWithoutFailedSettings:
 		return resource.WithoutFailedSettings(ro.cluster)
 	default:
-		return ro.withRequestedSize(ro.withFormerTemplate())
+		return ro.withRequestedSize(ro.withPreviousTemplate())
 	}
 }
 
@@ -34,17 +34,17 @@ func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
 	return plan.TemplateFacts{
 		FormingAgain:     resource.IsFormingAgain(ro.cluster),
 		LacksMutualTrust: lacksMutualTrust(ro.cluster),
-		TrialBlocked:     ro.isTrialHeldUp(),
+		TrialBlocked:     ro.isTrialBlocked(),
 		SpecBlocked:      isBlocked,
 
-		BegunWithPreviousVersion:    ro.choice.Version.Target == plan.TargetCurrent && isGivenToMember(ro.members, ro.withFormerVersion()),
+		BegunWithPreviousVersion:    ro.choice.Version.Target == plan.TargetCurrent && isGivenToMember(ro.members, ro.withPreviousVersion()),
 		BegunWithoutCheckedSettings: isBlocked && isGivenToMember(ro.members, ro.withoutCheckedSettings()),
 	}
 }
 
-// isTrialHeldUp reports whether the only members with the requested template cannot restart, because a certificate is missing. The other
+// isTrialBlocked reports whether the only members with the requested template cannot restart, because a certificate is missing. The other
 // members do not wait for them.
-func (ro *RolloutObserver) isTrialHeldUp() bool {
+func (ro *RolloutObserver) isTrialBlocked() bool {
 	others := slices.DeleteFunc(slices.Clone(ro.members), func(m *Member) bool {
 		return m.lacksCertificate && m.Pod != nil && resource.IsStale(m.Object, m.Pod)
 	})
@@ -63,11 +63,11 @@ func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluste
 	}
 	target := ro.Target()
 	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetProven(c)) {
-		target = ro.withRequestedSize(ro.withFormerTemplate())
+		target = ro.withRequestedSize(ro.withPreviousTemplate())
 	}
 	m := resource.Member(target, intent)
 	for _, other := range ro.members {
-		if resource.KeepsMemory(other.Object) && other.Answer.Healthy {
+		if resource.KeepsMemory(other.Object) && other.Probe.Healthy {
 			resource.GiveMemory(m, other.Object.Spec.Resources)
 		}
 	}
@@ -75,16 +75,16 @@ func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluste
 }
 
 // spareTarget returns the settings that a new spare would get.
-func (ro *RolloutObserver) spareTarget(a rolloutTarget, c plan.Facts) rolloutTarget {
+func (ro *RolloutObserver) spareTarget(t templates, c plan.Facts) templates {
 	if !ro.cluster.Spec.MemberReplacement.Spare || c.IsTargetProven() {
-		return a
+		return t
 	}
-	return ro.newRolloutTarget(ro.withRequestedSize(ro.withFormerTemplate()))
+	return ro.templatesFor(ro.withRequestedSize(ro.withPreviousTemplate()))
 }
 
 // withoutCheckedSettings returns the requested cluster, but with the former values of all settings that the startup check covers.
 func (ro *RolloutObserver) withoutCheckedSettings() *v1alpha2.EtcdCluster {
-	former := ro.withFormerTemplate()
+	former := ro.withPreviousTemplate()
 	c := resource.KeepCheckedSettings(ro.Requested(), former)
 	if ro.templateObstacle().Holds || !ro.choice.SkipsStartupCheck { // storage waits too: it affects the quota, and may need new members
 		c.Spec.Storage = ro.withRequestedSize(former).Spec.Storage
@@ -112,22 +112,22 @@ func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.
 // their own, so that the other changes do not wait.
 func (ro *RolloutObserver) Requested() *v1alpha2.EtcdCluster {
 	if ro.choice.Version.Target == plan.TargetSpecWithoutVersion {
-		return ro.withFormerVersion()
+		return ro.withPreviousVersion()
 	}
 	return ro.cluster
 }
 
-// withFormerVersion returns the cluster as its spec asks for it, with the version that its members had before, or with
+// withPreviousVersion returns the cluster as its spec asks for it, with the version that its members had before, or with
 // the patch that they need first.
-func (ro *RolloutObserver) withFormerVersion() *v1alpha2.EtcdCluster {
+func (ro *RolloutObserver) withPreviousVersion() *v1alpha2.EtcdCluster {
 	c := ro.cluster.DeepCopy()
-	c.Spec.Version = cmp.Or(ro.choice.Version.First, ro.withFormerTemplate().Spec.Version)
+	c.Spec.Version = cmp.Or(ro.choice.Version.First, ro.withPreviousTemplate().Spec.Version)
 	return c
 }
 
-// withFormerTemplate returns the cluster with the template that its members had before. If they cannot be rolled back,
+// withPreviousTemplate returns the cluster with the template that its members had before. If they cannot be rolled back,
 // that is the template of the member with the newest version.
-func (ro *RolloutObserver) withFormerTemplate() *v1alpha2.EtcdCluster {
+func (ro *RolloutObserver) withPreviousTemplate() *v1alpha2.EtcdCluster {
 	if !ro.choice.Version.NoWayBack {
 		return resource.Target(ro.cluster, false)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// checkFirstDataIsKept fails if an older CRD would prune status.firstData. The cluster would then start with other data, or none.
-func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+// checkCRDKeepsInitialData fails if an older CRD would prune status.firstData. The cluster would then start with other data, or none.
+func (r *Reconciler) checkCRDKeepsInitialData(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	chosen := resource.InitialDataOf(c)
 	if chosen == nil || (chosen.Restore == nil && resource.BootstrapOf(c) == nil) {
 		return nil
@@ -35,7 +35,7 @@ func (r *Reconciler) checkFirstDataIsKept(ctx context.Context, c *v1alpha2.EtcdC
 // stopPreviousMember deletes an orphaned member of a previous cluster. That cannot be undone, so it first checks that the first new member
 // could be created.
 func (r *Reconciler) stopPreviousMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
-	if err := r.checkFirstDataIsKept(ctx, s.Cluster); err != nil {
+	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
 		return err
 	}
 	if err := r.checkRootSecret(ctx, s.Cluster); err != nil {

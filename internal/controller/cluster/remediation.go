@@ -18,16 +18,16 @@ import (
 func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
 	if attempts, isRemedy := plan.WithAttempt(*observed, step, r.Now()); isRemedy {
 		before := s.Cluster.DeepCopy()
-		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remedyRecords(attempts) }); err != nil {
+		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remediationRecords(attempts) }); err != nil {
 			return err
 		}
 		observed.Remedies = attempts
-		r.recordRemedyEvents(before, *observed) // this write may be the first with the outcome of another remediation
+		r.recordRemediationEvents(before, *observed) // this write may be the first with the outcome of another remediation
 	}
 	return r.applyStep(ctx, s, *observed, step)
 }
 
-func remedyRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
+func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
 	for _, a := range attempts {
 		record := v1alpha2.RemedyRecord{
 			Step: string(a.Step), Member: a.Member, Time: metav1.NewTime(a.At.Truncate(time.Second)), Attempts: int32(a.Times),
@@ -41,8 +41,8 @@ func remedyRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecord) {
 	return records
 }
 
-// recordRemedyEvents records an Event for each remediation that has just failed.
-func (r *Reconciler) recordRemedyEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
+// recordRemediationEvents records an Event for each remediation that has just failed.
+func (r *Reconciler) recordRemediationEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
 	for _, a := range observed.Remedies {
 		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }
 		if a.HasFailed() && !slices.ContainsFunc(before.Status.Remedies, isSame) {

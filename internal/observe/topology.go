@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readPlaces reads the nodes and zones of the members. If a member may have to move, that is, be replaced by one on another node, it also
+// readTopology reads the nodes and zones of the members. If a member may have to move, that is, be replaced by one on another node, it also
 // reads the eligible nodes. Without permission to read Nodes, no member moves.
-func (o *Observer) readPlaces(ctx context.Context, s *State) {
+func (o *Observer) readTopology(ctx context.Context, s *State) {
 	if o.Global == nil || s.Cluster.Status.ClusterID == "" {
 		return
 	}
@@ -34,7 +34,7 @@ func (o *Observer) readPlaces(ctx context.Context, s *State) {
 	}
 	var nodes corev1.NodeList
 	if o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) == nil {
-		s.freePlaces = s.findFreePlaces(nodes.Items)
+		s.eligibleNodes = s.findEligibleNodes(nodes.Items)
 	}
 }
 
@@ -60,8 +60,8 @@ func (s *State) mayNeedMove() bool {
 
 func zoneOf(node *corev1.Node) string { return node.Labels[corev1.LabelTopologyZone] }
 
-// findFreePlaces returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
-func (s *State) findFreePlaces(nodes []corev1.Node) (places []plan.Place) {
+// findEligibleNodes returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
+func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Place) {
 	members := s.withoutSpares() // a spare gives way to a new member
 	pod := resource.Pod(members[0].Object, resource.PodIntent{})
 	wanted := nodeaffinity.GetRequiredNodeAffinity(pod)
@@ -71,15 +71,15 @@ func (s *State) findFreePlaces(nodes []corev1.Node) (places []plan.Place) {
 		isTaken := requiresOwnNode(pod) && slices.ContainsFunc(members, func(m *Member) bool {
 			return m.Node != nil && m.Node.Name == node.Name
 		})
-		if err == nil && matches && !isTaken && isOpen(node, pod) {
+		if err == nil && matches && !isTaken && isSchedulable(node, pod) {
 			places = append(places, plan.Place{Node: node.Name, Zone: zoneOf(node)})
 		}
 	}
 	return places
 }
 
-// isOpen reports whether node is ready and has no taint that keeps pod away.
-func isOpen(node *corev1.Node, pod *corev1.Pod) bool {
+// isSchedulable reports whether node is ready and has no taint that keeps pod away.
+func isSchedulable(node *corev1.Node, pod *corev1.Pod) bool {
 	isReady := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	})
@@ -99,8 +99,8 @@ func requiresOwnNode(pod *corev1.Pod) bool {
 		})
 }
 
-// setPlace sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
-func (s *State) setPlace(m *Member, p *plan.Member) {
+// setPlacement sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
+func (s *State) setPlacement(m *Member, p *plan.Member) {
 	if m.Pod != nil {
 		p.Place.Node = m.Pod.Spec.NodeName
 	}

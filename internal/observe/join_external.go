@@ -18,39 +18,39 @@ import (
 
 // The member list of an external etcd is untrusted input, so the work that it causes is limited.
 const (
-	maxOutside  = 32 // client URLs, members and peer URLs that one observation checks
+	maxExternal = 32 // client URLs, members and peer URLs that one observation checks
 	maxRecorded = 64 // members in the status, with those that were removed
 )
 
-var errTwin = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
+var errRebootstrapped = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
 
 // joinState is what one observation has read about the external members.
 type joinState struct {
-	queried  bool
-	locate   egress.Locator
-	contacts []*contact
-	external []outsideMember // in etcd's member list
-	barred   string          // why the egress rules or the limits forbid the join
-	mismatch string          // how TLS or authentication in the spec conflicts with the external etcd
-	isCutOff bool            // see isLearnerCutOff
+	queried   bool
+	locate    egress.Locator
+	endpoints []*endpointProbe
+	external  []externalMember // in etcd's member list
+	forbidden string           // why the egress rules or the limits forbid the join
+	mismatch  string           // how TLS or authentication in the spec conflicts with the external etcd
+	isCutOff  bool             // see isLearnerCutOff
 }
 
-// contact is the result of probing a client URL. The URL may be a Service, so only the response identifies the member.
-type contact struct {
+// endpointProbe is the result of probing a client URL. The URL may be a Service, so only the response identifies the member.
+type endpointProbe struct {
 	ProbeResult
 	url  string
 	list etcd.MemberList // of a healthy voter
 }
 
-type outsideMember struct {
+type externalMember struct {
 	entry   *etcd.Member
-	located bool // the cluster may use its peer URLs
+	allowed bool // the cluster may use its peer URLs
 	remote  bool // none of its peer URLs points into the cluster's namespace
 	unheard bool // the leader receives no Raft messages from it
 }
 
-// queryOutside queries the known client URLs of the running cluster that the members join.
-func (o *Observer) queryOutside(ctx context.Context, jo *JoinObserver) {
+// queryExternal queries the known client URLs of the running cluster that the members join.
+func (o *Observer) queryExternal(ctx context.Context, jo *JoinObserver) {
 	c := jo.cluster
 	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.CanSecure(c)) {
 		return
@@ -75,14 +75,14 @@ func (o *Observer) queryURLs(ctx context.Context, jo *JoinObserver, urls []strin
 	var wg conc.WaitGroup
 	for _, u := range urls {
 		hasScheme := func(endpoint string) bool { return resource.IsSecure(endpoint) == resource.IsSecure(u) }
-		if u == "" || jo.contactAt(u) != nil || len(jo.contacts) >= maxOutside ||
+		if u == "" || jo.probeAt(u) != nil || len(jo.endpoints) >= maxExternal ||
 			!slices.ContainsFunc(jo.cluster.Spec.Join.Endpoints, hasScheme) {
 			continue
 		}
-		c := &contact{url: u}
-		jo.contacts = append(jo.contacts, c)
+		c := &endpointProbe{url: u}
+		jo.endpoints = append(jo.endpoints, c)
 		wg.Go(func() {
-			c.Err = o.queryContact(ctx, jo, c)
+			c.Err = o.probeEndpoint(ctx, jo, c)
 			if c.Err != nil {
 				c.Status = nil
 			}
@@ -92,8 +92,8 @@ func (o *Observer) queryURLs(ctx context.Context, jo *JoinObserver, urls []strin
 	wg.Wait()
 }
 
-func (o *Observer) queryContact(ctx context.Context, jo *JoinObserver, c *contact) error {
-	target, err := jo.outsideTarget(ctx, c.url)
+func (o *Observer) probeEndpoint(ctx context.Context, jo *JoinObserver, c *endpointProbe) error {
+	target, err := jo.externalTarget(ctx, c.url)
 	if err != nil {
 		return err
 	}
@@ -118,13 +118,13 @@ func (o *Observer) queryContact(ctx context.Context, jo *JoinObserver, c *contac
 	if err := client.Read(ctx); err != nil && !errors.Is(err, etcd.ErrAuthChanged) {
 		return err
 	}
-	if c.list, err = client.Members(ctx); err == nil && jo.isTwin(c) {
-		return errTwin
+	if c.list, err = client.Members(ctx); err == nil && jo.isRebootstrapped(c) {
+		return errRebootstrapped
 	}
 	return err
 }
 
-func (jo *JoinObserver) outsideTarget(ctx context.Context, endpoint string) (t etcd.Target, err error) {
+func (jo *JoinObserver) externalTarget(ctx context.Context, endpoint string) (t etcd.Target, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	place, err := jo.locate(ctx, endpoint)
@@ -145,22 +145,22 @@ func (jo *JoinObserver) outsideTarget(ctx context.Context, endpoint string) (t e
 	return t, nil
 }
 
-// isTwin detects external members that have bootstrapped a new cluster from their original flags. That cluster has the same cluster ID and
-// member IDs. But it lists none of the operator's members, and its revisions start over.
-func (jo *JoinObserver) isTwin(c *contact) bool {
+// isRebootstrapped detects external members that have bootstrapped a new cluster from their original flags. That cluster has the same
+// cluster ID and member IDs. But it lists none of the operator's members, and its revisions start over.
+func (jo *JoinObserver) isRebootstrapped(c *endpointProbe) bool {
 	for _, m := range jo.members {
 		if slices.ContainsFunc(c.list.Members, func(e etcd.Member) bool { return peerURLOf(&e) == resource.PeerURLOf(m.Object) }) {
 			return false
 		}
 	}
-	serves := func(m *Member) bool { return m.Answer.Healthy && !m.Answer.Status.Learner }
+	serves := func(m *Member) bool { return m.Probe.Healthy && !m.Probe.Status.Learner }
 	return slices.ContainsFunc(jo.members, serves) || c.Status.Revision < max(joinRecord(jo.cluster).Revision, jo.revision)
 }
 
 func peerURLOf(e *etcd.Member) string { return strings.Join(e.PeerURLs, ",") }
 
-// matchOutside finds the external members in etcd's member list, probes the remaining ones, and checks their peer URLs.
-func (o *Observer) matchOutside(ctx context.Context, s *State) {
+// matchExternal finds the external members in etcd's member list, probes the remaining ones, and checks their peer URLs.
+func (o *Observer) matchExternal(ctx context.Context, s *State) {
 	if !resource.IsJoining(s.Cluster) {
 		return
 	}
@@ -170,9 +170,9 @@ func (o *Observer) matchOutside(ctx context.Context, s *State) {
 	}
 	var untried []string
 	for i := range s.MemberList.Members {
-		if e := &s.MemberList.Members[i]; s.isOutside(e) {
-			s.join.external = append(s.join.external, outsideMember{entry: e})
-			if s.join.contactOf(e.ID) == nil {
+		if e := &s.MemberList.Members[i]; s.isExternal(e) {
+			s.join.external = append(s.join.external, externalMember{entry: e})
+			if s.join.healthyProbeOf(e.ID) == nil {
 				untried = append(untried, clientURLsOf(s.Cluster, e)...)
 			}
 		}
@@ -180,7 +180,7 @@ func (o *Observer) matchOutside(ctx context.Context, s *State) {
 	if !s.join.queried {
 		return
 	}
-	slices.SortFunc(s.join.external, func(a, b outsideMember) int { return cmp.Compare(peerURLOf(a.entry), peerURLOf(b.entry)) })
+	slices.SortFunc(s.join.external, func(a, b externalMember) int { return cmp.Compare(peerURLOf(a.entry), peerURLOf(b.entry)) })
 	o.queryURLs(ctx, s.Join(), untried)
 	o.checkPeers(ctx, s.Join())
 	o.findStopped(ctx, s.Join(), s.Leader())
@@ -201,19 +201,19 @@ func (o *Observer) isLearnerCutOff(ctx context.Context, jo *JoinObserver) bool {
 	return err != nil || len(heard) == 0
 }
 
-// isOutside reports whether e is an external member. In the stages Vote and Own, only recorded ones count: the operator must not remove a
+// isExternal reports whether e is an external member. In the stages Vote and Own, only recorded ones count: the operator must not remove a
 // member that the user did not know of when they advanced the stage.
-func (s *State) isOutside(e *etcd.Member) bool {
+func (s *State) isExternal(e *etcd.Member) bool {
 	if s.memberWithPeerURL(peerURLOf(e)) != "" || slices.ContainsFunc(s.Members, func(m *Member) bool { return m.Entry == e }) {
 		return false
 	}
 	stage := s.Cluster.Spec.Join.Stage
 	acceptsNew := s.Cluster.Status.ClusterID == "" || stage == v1alpha2.JoinLearn || stage == v1alpha2.JoinLeave
-	return acceptsNew || recordOf(s.Cluster, e).PeerURL != ""
+	return acceptsNew || externalRecord(s.Cluster, e).PeerURL != ""
 }
 
 func clientURLsOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) []string {
-	return append([]string{recordOf(cluster, e).ClientURL}, e.ClientURLs...)
+	return append([]string{externalRecord(cluster, e).ClientURL}, e.ClientURLs...)
 }
 
 // findStopped reads which external members the leader is connected to. It also runs while all respond, because it needs a previous sample.
@@ -241,28 +241,28 @@ func (jo *JoinObserver) checkAuth(ctx context.Context, voter etcd.Client) {
 	}
 }
 
-func (j *joinState) findContact(is func(*contact) bool) *contact {
-	if i := slices.IndexFunc(j.contacts, is); i >= 0 {
-		return j.contacts[i]
+func (j *joinState) findProbe(is func(*endpointProbe) bool) *endpointProbe {
+	if i := slices.IndexFunc(j.endpoints, is); i >= 0 {
+		return j.endpoints[i]
 	}
 	return nil
 }
 
-func (j *joinState) contactAt(endpoint string) *contact {
-	return j.findContact(func(c *contact) bool { return c.url == endpoint })
+func (j *joinState) probeAt(endpoint string) *endpointProbe {
+	return j.findProbe(func(c *endpointProbe) bool { return c.url == endpoint })
 }
 
-// contactOf returns a successful probe of the member with this ID, or nil.
-func (j *joinState) contactOf(id uint64) *contact {
-	return j.findContact(func(c *contact) bool { return c.Healthy && c.Status.MemberID == id })
+// healthyProbeOf returns a successful probe of the member with this ID, or nil.
+func (j *joinState) healthyProbeOf(id uint64) *endpointProbe {
+	return j.findProbe(func(c *endpointProbe) bool { return c.Healthy && c.Status.MemberID == id })
 }
 
 func (j *joinState) has(e *etcd.Member) bool {
-	return slices.ContainsFunc(j.external, func(m outsideMember) bool { return m.entry == e })
+	return slices.ContainsFunc(j.external, func(m externalMember) bool { return m.entry == e })
 }
 
 func (j *joinState) close() {
-	for _, c := range j.contacts {
+	for _, c := range j.endpoints {
 		if c.Client != nil {
 			_ = c.Client.Close()
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-func (s *State) buildRemedies(now time.Time) (attempts []plan.Attempt) {
+func (s *State) buildRemediations(now time.Time) (attempts []plan.Attempt) {
 	for _, r := range s.Cluster.Status.Remedies {
 		attempts = append(attempts, plan.Attempt{
 			Step: plan.RemedyStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),

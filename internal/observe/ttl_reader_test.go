@@ -17,7 +17,7 @@ func TestAnAnswerIsUsedAgainUntilItIsOldOrALiveObservationReplacesIt(t *testing.
 	o := &Observer{APIReader: api, Recent: cache.NewExpiringWithClock(clock)}
 	expect := func(apiReader bool, want class) {
 		t.Helper()
-		if got := readClass(t.Context(), o.unwatched(apiReader), "fast"); got != want {
+		if got := readClass(t.Context(), o.unwatchedReader(apiReader), "fast"); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}

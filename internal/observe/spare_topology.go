@@ -14,16 +14,16 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// readSparePlaces reads on which nodes a new member or an unreachable one could run, and whether the spare blocks those nodes. It reads
+// readSpareTopology reads on which nodes a new member or an unreachable one could run, and whether the spare blocks those nodes. It reads
 // nothing for a healthy cluster.
-func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s *State) {
+func (o *Observer) readSpareTopology(ctx context.Context, volumes client.Reader, s *State) {
 	var nodes corev1.NodeList
 	if o.Global == nil || !s.mayNeedSpare() || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	s.freePlaces = s.findFreePlaces(nodes.Items)
+	s.eligibleNodes = s.findEligibleNodes(nodes.Items)
 	for _, m := range s.Members {
-		if m.Answer.Status != nil || m.Pod == nil {
+		if m.Probe.Status != nil || m.Pod == nil {
 			continue
 		}
 		usable, known := nodesAtVolume(ctx, volumes, m.PVC, nodes.Items)
@@ -32,7 +32,7 @@ func (o *Observer) readSparePlaces(ctx context.Context, volumes client.Reader, s
 		}
 		m.portable = slices.ContainsFunc(usable, func(node *corev1.Node) bool { return node.Name != m.Pod.Spec.NodeName })
 		m.hinderedBySpare = plan.No
-		if slices.ContainsFunc(usable, func(node *corev1.Node) bool { return s.isSpareInTheWay(m.Pod, node) }) {
+		if slices.ContainsFunc(usable, func(node *corev1.Node) bool { return s.isBlockedBySpare(m.Pod, node) }) {
 			m.hinderedBySpare = plan.Yes
 		}
 	}
@@ -43,8 +43,8 @@ func (s *State) mayNeedSpare() bool {
 	if len(s.Spares) == 0 || len(s.withoutSpares()) == 0 {
 		return false
 	}
-	return len(s.Members) < wantedMembers(s.Cluster) || s.isReplacingMember() ||
-		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Answer.Healthy })
+	return len(s.Members) < desiredReplicas(s.Cluster) || s.isReplacingMember() ||
+		slices.ContainsFunc(s.Members, func(m *Member) bool { return !m.Probe.Healthy })
 }
 
 func (s *State) isReplacingMember() bool {
@@ -77,22 +77,22 @@ func nodesAtVolume(
 	return usable, true
 }
 
-// isSpareInTheWay reports whether pod could run on node, but a spare runs there, or in a topology domain that pod must not share.
-func (s *State) isSpareInTheWay(pod *corev1.Pod, node *corev1.Node) bool {
-	keys := exclusiveKeys(pod)
+// isBlockedBySpare reports whether pod could run on node, but a spare runs there, or in a topology domain that pod must not share.
+func (s *State) isBlockedBySpare(pod *corev1.Pod, node *corev1.Node) bool {
+	keys := antiAffinityKeys(pod)
 	for _, spread := range pod.Spec.TopologySpreadConstraints {
 		if spread.WhenUnsatisfiable == corev1.DoNotSchedule {
 			keys = append(keys, spread.TopologyKey)
 		}
 	}
-	return isOpen(node, pod) && slices.ContainsFunc(s.Spares, func(spare *Member) bool {
+	return isSchedulable(node, pod) && slices.ContainsFunc(s.Spares, func(spare *Member) bool {
 		isShared := func(key string) bool { return node.Labels[key] != "" && node.Labels[key] == spare.Node.Labels[key] }
 		return spare.Node != nil && (spare.Node.Name == node.Name || slices.ContainsFunc(keys, isShared))
 	})
 }
 
-// exclusiveKeys returns the topology keys of the required anti-affinity terms of pod that match its own labels.
-func exclusiveKeys(pod *corev1.Pod) (keys []string) {
+// antiAffinityKeys returns the topology keys of the required anti-affinity terms of pod that match its own labels.
+func antiAffinityKeys(pod *corev1.Pod) (keys []string) {
 	if pod == nil || pod.Spec.Affinity == nil || pod.Spec.Affinity.PodAntiAffinity == nil {
 		return nil
 	}
@@ -105,7 +105,7 @@ func exclusiveKeys(pod *corev1.Pod) (keys []string) {
 }
 
 func needsOwnZone(m *Member) bool {
-	return slices.Contains(exclusiveKeys(m.Pod), corev1.LabelTopologyZone)
+	return slices.Contains(antiAffinityKeys(m.Pod), corev1.LabelTopologyZone)
 }
 
 // PlacesAvoidedBySpare returns where a new spare must not run.

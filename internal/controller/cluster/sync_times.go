@@ -12,15 +12,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// sightings remembers when each voter and the spare were last known to have every acknowledged write. A recovery from a member's data loses
+// syncTimes remembers when each voter and the spare were last known to have every acknowledged write. A recovery from a member's data loses
 // no write from before that time.
 //
 // The status gets this time (currentAt) only when the member's health changes, so that an idle cluster causes no writes. After an operator
 // restart, the older time in the status is still a valid lower bound.
-type sightings struct{ byCluster sync.Map }
+type syncTimes struct{ byCluster sync.Map }
 
 // record remembers the members that have every write now, and sets currentAt in the status for all members and the spare.
-func (g *sightings) record(s *observe.State) {
+func (g *syncTimes) record(s *observe.State) {
 	key := client.ObjectKeyFromObject(s.Cluster)
 	stored, _ := g.byCluster.Load(key)
 	before, _ := stored.(map[string]time.Time)
@@ -42,10 +42,10 @@ func (g *sightings) record(s *observe.State) {
 	}
 	if spare := s.Cluster.Status.Spare; spare != nil {
 		leader := s.Leader()
-		follows := spare.Healthy && leader != nil && leader.Answer.Healthy
-		note(spare, follows, follows && s.Find(spare.Name).Answer.Status.RaftAppliedIndex >= leader.Answer.Status.RaftIndex)
+		follows := spare.Healthy && leader != nil && leader.Probe.Healthy
+		note(spare, follows, follows && s.Find(spare.Name).Probe.Status.RaftAppliedIndex >= leader.Probe.Status.RaftIndex)
 	}
 	g.byCluster.Store(key, seen)
 }
 
-func (g *sightings) forget(key types.NamespacedName) { g.byCluster.Delete(key) }
+func (g *syncTimes) forget(key types.NamespacedName) { g.byCluster.Delete(key) }
