@@ -38,9 +38,9 @@ type Agent struct {
 	checkedKey string // the last valid public key in an archiver's orders
 }
 
-// admissionDelay is how long a network plugin may take to apply NetworkPolicies to a new Pod. The agent has to wait for that itself,
+// networkPolicyDelay is how long a network plugin may take to apply NetworkPolicies to a new Pod. The agent has to wait for that itself,
 // because the next attempt is a new Pod again.
-const admissionDelay = 30 * time.Second
+const networkPolicyDelay = 30 * time.Second
 
 // Roots are the directories that the agent uses: the mounts of its Pod, and the directory with etcd's programs.
 type Roots struct {
@@ -91,11 +91,11 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	case kind == task.Reach:
 		err = a.reach(ctx, t)
 	case kind == task.Cleanup:
-		err = a.sweep(t)
+		err = a.deleteDataDir(t)
 	case kind == task.Archive:
 		err = a.archiveChanges(ctx, t)
 	case kind == task.SplitBrainDetector:
-		err = a.lookOut(ctx, t)
+		err = a.detectSplitBrain(ctx, t)
 	case kind == task.Prune:
 		err = a.prune(ctx, t)
 	default:
@@ -124,31 +124,31 @@ func (a *Agent) fetchAny(ctx context.Context, t task.Task) (report task.Report, 
 }
 
 func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (report task.Report, err error) {
-	place, err := a.place(kind, t)
+	object, err := a.object(kind, t)
 	if err != nil {
 		return report, err
 	}
 	switch kind {
 	case task.Save:
-		if report.Artifact, err = a.save(ctx, t, place); err == nil {
+		if report.Artifact, err = a.save(ctx, t, object); err == nil {
 			report.PrefixKeys = a.prefixKeys(ctx, t)
 		}
 	case task.Delete:
-		err = a.deleteStored(ctx, t, place)
+		err = a.deleteStored(ctx, t, object)
 	case task.Fetch:
-		if report.Message, err = a.fetch(ctx, t, place); err == nil {
-			report.Point = originOf(ctx, t, place)
+		if report.Message, err = a.fetch(ctx, t, object); err == nil {
+			report.Point = originOf(ctx, t, object)
 		}
 	case task.Verify:
-		report.Proof, err = a.verifyRestore(ctx, t, place)
+		report.Proof, err = a.verifyRestore(ctx, t, object)
 	default:
 		err = withReason(task.BadTask, fmt.Errorf("%w: unknown kind %q", errTask, kind))
 	}
 	return report, err
 }
 
-// place returns a handle for the task's snapshot.
-func (a *Agent) place(kind task.Kind, t task.Task) (store.ObjectHandle, error) {
+// object returns a handle for the task's snapshot.
+func (a *Agent) object(kind task.Kind, t task.Task) (store.ObjectHandle, error) {
 	if err := requireComplete(kind, t); err != nil {
 		return nil, withReason(task.BadTask, err)
 	}
@@ -197,21 +197,21 @@ func readOptional(file string) ([]byte, error) {
 }
 
 // deleteStored deletes the stored data if it belongs to the snapshot. It succeeds if nothing is stored.
-func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.ObjectHandle) error {
-	stored, err := place.Stat(ctx)
+func (a *Agent) deleteStored(ctx context.Context, t task.Task, object store.ObjectHandle) error {
+	stored, err := object.Stat(ctx)
 	if err != nil {
 		return err
 	}
 	if stored != nil {
 		if stored.UID != t.UID {
-			return fmt.Errorf("delete %s: %w", place.URI(), store.ErrForeign)
+			return fmt.Errorf("delete %s: %w", object.URI(), store.ErrForeign)
 		}
-		if err := place.Delete(ctx, stored); err != nil {
+		if err := object.Delete(ctx, stored); err != nil {
 			return err
 		}
-		a.Log.Info("deleted the stored snapshot", "uri", place.URI(), "bytes", stored.Bytes)
+		a.Log.Info("deleted the stored snapshot", "uri", object.URI(), "bytes", stored.Bytes)
 	}
-	a.removePartial(ctx, t, place)
+	a.removePartial(ctx, t, object)
 	return nil
 }
 
@@ -219,10 +219,10 @@ func (a *Agent) deleteStored(ctx context.Context, t task.Task, place store.Objec
 const cleanTimeout = 15 * time.Second
 
 // removePartial removes incomplete uploads. If that fails, the next agent tries again.
-func (a *Agent) removePartial(ctx context.Context, t task.Task, place store.ObjectHandle) {
-	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), cleanTimeout)
-	defer end()
-	if err := place.Clean(ctx, t.UID); err != nil {
-		a.Log.Info("cannot remove incomplete uploads of the snapshot from the store", "uri", place.URI(), "error", err.Error())
+func (a *Agent) removePartial(ctx context.Context, t task.Task, object store.ObjectHandle) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanTimeout)
+	defer cancel()
+	if err := object.Clean(ctx, t.UID); err != nil {
+		a.Log.Info("cannot remove incomplete uploads of the snapshot from the store", "uri", object.URI(), "error", err.Error())
 	}
 }

@@ -46,7 +46,7 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 			"the archive with a period that is not negative", errTask))
 	}
 	t.ClusterID = strconv.FormatUint(id, 16)
-	folder := &lastingFolder{agent: a, at: t.Location}
+	folder := &reloadingFolder{agent: a, at: t.Location}
 	limits := archiver.DefaultLimits()
 	limits.Period = cmp.Or(t.Archive.Period, limits.Period)
 	return &archiver.Archiver{
@@ -60,8 +60,8 @@ func (a *Agent) newArchiver(ctx context.Context, t task.Task) (*archiver.Archive
 			return a.connectFeed(ctx, t, id, at)
 		},
 		Download: func(ctx context.Context, from archiver.Member, file string) error {
-			ctx, end := context.WithCancel(ctx) // an abandoned stream would keep the member from reusing its pages
-			defer end()
+			ctx, cancel := context.WithCancel(ctx) // an abandoned stream would keep the member from reusing its pages
+			defer cancel()
 			_, err := a.download(ctx, task.Task{}, survivor{memberSource{Endpoint: from.Endpoint, saver: from.Feed}}, file)
 			return err
 		},
@@ -102,9 +102,9 @@ func (a *Agent) connectFeed(ctx context.Context, t task.Task, clusterID uint64, 
 		}
 	}
 	for i, file := range []string{task.PasswordFile, task.NextPasswordFile} {
-		password, unread := readOptional(filepath.Join(a.Roots.EtcdLogin, file))
-		if unread != nil {
-			return m, fmt.Errorf("read the password for etcd: %w", unread)
+		password, readErr := readOptional(filepath.Join(a.Roots.EtcdLogin, file))
+		if readErr != nil {
+			return m, fmt.Errorf("read the password for etcd: %w", readErr)
 		}
 		shouldTryNext := len(password) > 0 && errors.Is(err, etcd.ErrAuthFailed)
 		if i == 0 || shouldTryNext {

@@ -246,7 +246,7 @@ func TestArchiverWritesNoEndRecordIfAWriteCannotBeRestored(t *testing.T) {
 		a := b.startArchiver()
 		a.sync()
 		b.pause()
-		wantRefusal(a, "no snapshot and segments lead to revision 2")
+		wantRefusal(a, "revision 2 is not restorable")
 	})
 }
 

@@ -27,8 +27,8 @@ func TestADownloadStopsAtTheKnownSizeOrAtALimit(t *testing.T) {
 		p.memory.Overwrite(name, data)
 		for says, want := range map[string]task.Task{
 			"is not the snapshot that was saved": {Expect: v1alpha2.SnapshotArtifact{SizeBytes: limit}},
-			"would take no writes":               {Quota: limit},
-			"more than the limit":                {MaxBytes: limit},
+			"would reject writes":                {Quota: limit},
+			"exceeds the limit":                  {MaxBytes: limit},
 		} {
 			_, err := p.downloadVerified(t.Context(), want, inFolder{p.memory, store.Object{Name: name}}, p.task.File)
 			NewWithT(t).Expect(len(read(t, p.task.File))).To(BeNumerically("<=", limit), name)
@@ -40,10 +40,10 @@ func TestADownloadStopsAtTheKnownSizeOrAtALimit(t *testing.T) {
 func TestTheLimitOfARestoreHoldsWhateverTheArchiveRecords(t *testing.T) {
 	g, p := NewWithT(t), newPointTest(t)
 	p.task.MaxBytes = 1000
-	g.Expect(p.run(t.Context())).Error().To(MatchError(ContainSubstring("more than the limit")))
+	g.Expect(p.run(t.Context())).Error().To(MatchError(ContainSubstring("exceeds the limit")))
 	p.task.MaxBytes = 1 << 20
 	p.write(string(make([]byte, 2<<20)))
-	g.Expect(p.run(t.Context())).Error().To(MatchError(ContainSubstring("more than the limit")))
+	g.Expect(p.run(t.Context())).Error().To(MatchError(ContainSubstring("exceeds the limit")))
 }
 
 // hugeFolder has objects beyond any limit of a segment.

@@ -90,7 +90,7 @@ func taskCommand(kind task.Kind, short string, getenv func(string) string) *cobr
 			agent := &Agent{
 				Roots: PodRoots(), Getenv: getenv, Dial: etcd.Adapter{}.DialSaver, Now: clock.RealClock{}.Now,
 				Progress: &Progress{}, Uploads: NewUploads(clock.RealClock{}.Now),
-				Log: newLogger(cmd.ErrOrStderr()), RetryTimeout: admissionDelay,
+				Log: newLogger(cmd.ErrOrStderr()), RetryTimeout: networkPolicyDelay,
 			}
 			report := agent.runText(cmd, kind, text)
 			return writeReport(report, cmd.OutOrStdout())

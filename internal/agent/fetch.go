@@ -27,7 +27,7 @@ type source interface {
 
 // fetch downloads the stored snapshot to the file that etcdutl will restore, unless etcd has data already. The file gets its final name
 // only after it was verified completely. notice warns of unencrypted data.
-func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice string, _ error) {
+func (a *Agent) fetch(ctx context.Context, t task.Task, object source) (notice string, _ error) {
 	if hasData(t.DataDir) {
 		a.Log.Info("the snapshot is not fetched, because etcd has data already", "dataDir", t.DataDir)
 		return "", nil
@@ -40,11 +40,11 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice st
 	// Before the next container starts, containerd unmounts the root file system of this container, and that flushes the
 	// node's disk. Flushing the file during the download keeps that wait short.
 	defer launcher.FlushEarly(temporary)()
-	facts, err := a.downloadSaved(ctx, t, place, temporary)
+	facts, err := a.downloadSaved(ctx, t, object, temporary)
 	if err != nil {
 		return "", err
 	}
-	if err := checkQuota(t, place.URI(), temporary); err != nil {
+	if err := checkQuota(t, object.URI(), temporary); err != nil {
 		return "", err
 	}
 	if err := a.setSnapshotAccess(t, temporary); err != nil {
@@ -54,7 +54,7 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, place source) (notice st
 	if err := os.Rename(temporary, t.File); err != nil {
 		return "", scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
 	}
-	a.Log.Info("fetched", "uri", place.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
+	a.Log.Info("fetched", "uri", object.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
 	return a.notePlain(t, facts.plain), nil
 }
 
@@ -68,7 +68,7 @@ func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
 }
 
 // originOf returns the cluster and the revision of a fetched snapshot, or nil. It is informational, so errors are ignored.
-func originOf(ctx context.Context, t task.Task, place store.ObjectHandle) *v1alpha2.ArchivePoint {
+func originOf(ctx context.Context, t task.Task, object store.ObjectHandle) *v1alpha2.ArchivePoint {
 	if t.Expect.ClusterID != "" {
 		return &v1alpha2.ArchivePoint{Timeline: t.Expect.ClusterID, Revision: t.Expect.Revision}
 	}
@@ -76,7 +76,7 @@ func originOf(ctx context.Context, t task.Task, place store.ObjectHandle) *v1alp
 	if err != nil {
 		return nil
 	}
-	stored, _ := place.Stat(ctx)
+	stored, _ := object.Stat(ctx)
 	if stored == nil {
 		return nil
 	}
@@ -110,12 +110,12 @@ func hasData(dataDir string) bool {
 }
 
 // downloadVerified downloads the stored snapshot to a file, and refuses it unless it is the expected one.
-func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source, file string) (verified, error) {
-	a.Log.Info("fetching", "uri", place.URI(), "bytes", t.Expect.StoredBytes)
+func (a *Agent) downloadVerified(ctx context.Context, t task.Task, object source, file string) (verified, error) {
+	a.Log.Info("fetching", "uri", object.URI(), "bytes", t.Expect.StoredBytes)
 	a.Progress.begin(stepStreaming, "", t.Expect.StoredBytes)
-	got, err := a.download(ctx, t, place, file)
+	got, err := a.download(ctx, t, object, file)
 	if errors.Is(err, checksum.ErrMismatch) && t.Expect.Checksum == "" && isDatabase(file) {
-		return verified{}, withReason(task.ChecksumMissing, fmt.Errorf("%s %w", place.URI(), errNoChecksum))
+		return verified{}, withReason(task.ChecksumMissing, fmt.Errorf("%s %w", object.URI(), errNoChecksum))
 	}
 	if err != nil {
 		return verified{}, err
@@ -128,19 +128,19 @@ func (a *Agent) downloadVerified(ctx context.Context, t task.Task, place source,
 	}
 	facts, err := inspect(file)
 	if errors.Is(err, database.ErrDamaged) {
-		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("open %s: %w", place.URI(), err))
+		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("open %s: %w", object.URI(), err))
 	}
 	if err != nil {
-		return verified{}, scratchError(fmt.Errorf("open the downloaded copy of %s: %w", place.URI(), err))
+		return verified{}, scratchError(fmt.Errorf("open the downloaded copy of %s: %w", object.URI(), err))
 	}
 	if err := checkAsSaved(t.Expect, got, facts); err != nil {
-		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w", place.URI(), err))
+		return verified{}, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w", object.URI(), err))
 	}
 	if err := checkVersion(facts, t.EtcdVersion); err != nil {
-		return verified{}, fmt.Errorf("%s: %w", place.URI(), err)
+		return verified{}, fmt.Errorf("%s: %w", object.URI(), err)
 	}
 	if got.key == "" {
-		return verified{facts, encryption.Plain(place.URI())}, nil
+		return verified{facts, encryption.Plain(object.URI())}, nil
 	}
 	return verified{Facts: facts}, nil
 }

@@ -37,7 +37,7 @@ func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (task.Report, error
 		return task.Report{Point: point}, nil
 	}
 	var err error
-	if f.bucket, err = a.openLasting(task.FolderOf(t.Location)); err != nil {
+	if f.bucket, err = a.openReloading(task.FolderOf(t.Location)); err != nil {
 		return task.Report{}, err
 	}
 	return f.run(ctx)
@@ -45,10 +45,10 @@ func (a *Agent) fetchPoint(ctx context.Context, t task.Task) (task.Report, error
 
 func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	defer func() { _ = os.Remove(f.temporary()) }()
-	switch isFirstDay, err := f.isFirstDay(ctx); {
+	switch mayStartEmpty, err := f.mayStartEmpty(ctx); {
 	case err != nil:
 		return task.Report{}, err
-	case isFirstDay:
+	case mayStartEmpty:
 		return task.Report{}, pointError(f.startEmpty())
 	}
 	fetch := f.fetchTarget
@@ -57,7 +57,7 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	}
 	point, timelines, err := fetch(ctx)
 	if err == nil {
-		err = f.handOver(point.Point, timelines)
+		err = f.publish(point.Point, timelines)
 	}
 	if err != nil {
 		return task.Report{}, pointError(err)
@@ -73,9 +73,9 @@ type restored struct {
 	plain encryption.PlainObjects
 }
 
-// isFirstDay reports whether the cluster may start without data. The store must confirm that the prefix is empty, and no earlier attempt
+// mayStartEmpty reports whether the cluster may start without data. The store must confirm that the prefix is empty, and no earlier attempt
 // may have found data.
-func (f pointFetch) isFirstDay(ctx context.Context) (bool, error) {
+func (f pointFetch) mayStartEmpty(ctx context.Context) (bool, error) {
 	if !f.task.Until.OrEmpty {
 		return false, nil
 	}
@@ -167,9 +167,9 @@ const quietPeriod = 5 * time.Second
 // awaitQuiet waits until the archive stops growing. A cluster may be recreated while its predecessor's archiver is still uploading,
 // especially after a store outage.
 func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) {
-	ctx, end := context.WithTimeout(ctx, limit)
-	defer end()
-	for before := int64(-1); ctx.Err() == nil; rest(ctx, quietPeriod) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for before := int64(-1); ctx.Err() == nil; sleep(ctx, quietPeriod) {
 		all, _ := from.Outlines(ctx) // the restore itself reports a failure
 		var sum int64
 		for _, o := range all {
@@ -183,11 +183,11 @@ func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) 
 }
 
 // loadAtLeast is like load. If the target is not restorable and minRevision is set, it falls back to a point at or after minRevision.
-func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
-	p, err := f.load(ctx, from, target, least)
-	if nearest, ok := newestNearby(err, target.Timeline); ok && least > 0 && nearest.Revision >= least {
+func (f pointFetch) loadAtLeast(ctx context.Context, from archive.Archive, target archive.Target, minRevision int64) (archive.Plan, error) {
+	p, err := f.load(ctx, from, target, minRevision)
+	if nearest, ok := newestNearby(err, target.Timeline); ok && minRevision > 0 && nearest.Revision >= minRevision {
 		f.Log.Info("using an earlier point than the end of the archive", "point", nearest.String(), "cause", err.Error())
-		return f.load(ctx, from, archive.Target{Timeline: nearest.Timeline, Revision: nearest.Revision}, least)
+		return f.load(ctx, from, archive.Target{Timeline: nearest.Timeline, Revision: nearest.Revision}, minRevision)
 	}
 	return p, err
 }
@@ -206,15 +206,15 @@ func newestNearby(err error, timeline string) (newest archive.Point, ok bool) {
 }
 
 // load downloads a snapshot, and merges it with the changes up to the target. If that snapshot is damaged, it uses an older one.
-func (f pointFetch) load(ctx context.Context, from archive.Archive, target archive.Target, least int64) (archive.Plan, error) {
+func (f pointFetch) load(ctx context.Context, from archive.Archive, target archive.Target, minRevision int64) (archive.Plan, error) {
 	var damage error
 	for {
 		p, err := from.Resolve(ctx, target)
 		if err != nil {
 			return p, errors.Join(err, damage)
 		}
-		if p.Revision < least {
-			return p, withReason(task.PointUnavailable, fmt.Errorf("the archive ends at %s, but revision %d is needed", p.Point, least))
+		if p.Revision < minRevision {
+			return p, withReason(task.PointUnavailable, fmt.Errorf("the archive ends at %s, but revision %d is needed", p.Point, minRevision))
 		}
 		expected := task.Task{Location: f.task.Location, Expect: p.Record.Artifact, EtcdVersion: f.task.EtcdVersion, MaxBytes: f.task.MaxBytes}
 		if _, err = f.downloadSaved(ctx, expected, inFolder{f.bucket, p.Base.Snapshot}, f.temporary()); err == nil {
@@ -240,8 +240,8 @@ func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.P
 	return err
 }
 
-// handOver records the restored point and the first revision for the launcher, and then renames the snapshot to its final name.
-func (f pointFetch) handOver(point archive.Point, timelines []archive.Outline) error {
+// publish records the restored point and the first revision for the launcher, and then renames the snapshot to its final name.
+func (f pointFetch) publish(point archive.Point, timelines []archive.Outline) error {
 	if err := checkQuota(f.task, point.String(), f.temporary()); err != nil {
 		return err
 	}

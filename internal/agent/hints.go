@@ -72,8 +72,8 @@ func errorMessage(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reas
 		hint = "; " + h
 	}
 	const cut = "..."
-	if most := maxMessage - len(hint); len(text) > most {
-		text = text[:most-len(cut)] + cut
+	if limit := maxMessage - len(hint); len(text) > limit {
+		text = text[:limit-len(cut)] + cut
 	}
 	return text + hint
 }

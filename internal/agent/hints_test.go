@@ -22,8 +22,8 @@ import (
 func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 	storeReasons := []task.Reason{task.StoreAccessDenied, task.StoreUnreachable, task.StoreMissing, task.StoreFailed}
 	given := &v1alpha2.S3Location{CredentialsSecretRef: &corev1.LocalObjectReference{Name: strings.Repeat("s3", 126)}}
-	for place, at := range map[string]v1alpha2.SnapshotLocation{
-		"with a Secret": {S3: given}, "without a Secret": {S3: &v1alpha2.S3Location{}}, "on a claim": {PVC: &v1alpha2.PVCLocation{}},
+	for object, at := range map[string]v1alpha2.SnapshotLocation{
+		"with a Secret": {S3: given}, "without a Secret": {S3: &v1alpha2.S3Location{}}, "on a PVC": {PVC: &v1alpha2.PVCLocation{}},
 	} {
 		for _, reason := range slices.AppendSeq(storeReasons, maps.Keys(hints)) {
 			report := task.Report{Reason: reason, Message: errorMessage(task.Save, at, reason, errors.New(strings.Repeat("long ", 1000)))}
@@ -32,7 +32,7 @@ func TestHintsFitIntoTheTerminationMessage(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := task.ParseReport(string(text)); !strings.HasSuffix(got.Message, "; "+hintFor(task.Save, at, reason)) {
-				t.Errorf("%s %s: the hint is missing in %q", reason, place, got.Message)
+				t.Errorf("%s %s: the hint is missing in %q", reason, object, got.Message)
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func TestTheHintForDeniedAccessFitsTheLocation(t *testing.T) {
 			"correct the Secret", "serviceAccountName",
 		},
 		"no Secret": {v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{}}, "serviceAccountName", "correct the Secret"},
-		"a claim":   {v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}}, "volume", "Secret"},
+		"a PVC":     {v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}}, "volume", "Secret"},
 	} {
 		if got := hintFor(task.Save, tc.at, task.StoreAccessDenied); !strings.Contains(got, tc.want) || strings.Contains(got, tc.unwanted) {
 			t.Errorf("%s: got %q", name, got)

@@ -54,13 +54,15 @@ func TestASnapshotOnAFileSystemWithoutLocksIsNotReportedAsDamaged(t *testing.T) 
 		}
 	}
 	writeWithChecksum(data)
-	if artifact, err := w.agent.verifyStored(t.Context(), locklessVolume{at}, store.OwnerMetadata{}, transfer{}); err != nil || artifact.Revision != 1 {
+	artifact, err := w.agent.verifyStored(t.Context(), locklessVolume{at}, store.OwnerMetadata{}, transfer{})
+	if err != nil || artifact.Revision != 1 {
 		t.Errorf("got %+v, %v", artifact, err)
 	}
 	writeWithChecksum(make([]byte, len(data)))
-	for _, place := range []store.ObjectHandle{at, locklessVolume{at}} {
-		if _, err := w.agent.verifyStored(t.Context(), place, store.OwnerMetadata{}, transfer{}); reasonOf(t.Context(), err) != task.SnapshotDamaged {
-			t.Errorf("damaged data in %T: got %v", place, err)
+	for _, object := range []store.ObjectHandle{at, locklessVolume{at}} {
+		_, err = w.agent.verifyStored(t.Context(), object, store.OwnerMetadata{}, transfer{})
+		if reasonOf(t.Context(), err) != task.SnapshotDamaged {
+			t.Errorf("damaged data in %T: got %v", object, err)
 		}
 	}
 	w.wantEmptyScratch(t)

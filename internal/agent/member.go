@@ -45,7 +45,7 @@ func (a *Agent) findSources(ctx context.Context, t task.Task) ([]memberSource, e
 		return nil, withReason(task.BadTask, err)
 	}
 	var found []memberSource
-	var refusals []error
+	var errs []error
 	for _, answer := range a.readStatuses(ctx, t, trust) {
 		if answer.err == nil {
 			answer.err = checkSource(answer.memberSource, t.ClusterID)
@@ -54,13 +54,13 @@ func (a *Agent) findSources(ctx context.Context, t task.Task) ([]memberSource, e
 			found = append(found, answer.memberSource)
 			continue
 		}
-		refusals = append(refusals, fmt.Errorf("%s: %w", answer.Member, answer.err))
+		errs = append(errs, fmt.Errorf("%s: %w", answer.Member, answer.err))
 		if answer.saver != nil {
 			_ = answer.saver.Close()
 		}
 	}
 	if len(found) == 0 {
-		return nil, noSourceError(refusals)
+		return nil, noSourceError(errs)
 	}
 	for _, s := range found {
 		if s.status.ClusterID != found[0].status.ClusterID {
@@ -75,10 +75,10 @@ func (a *Agent) findSources(ctx context.Context, t task.Task) ([]memberSource, e
 
 // noSourceError returns one error that lists why each member cannot provide a snapshot. Its reason is EtcdAccessDenied if all members
 // have rejected the credentials, and otherwise NoHealthyMember.
-func noSourceError(refusals []error) error {
-	denied := !slices.ContainsFunc(refusals, func(err error) bool { return reasonOfEtcd(err) != task.EtcdAccessDenied })
-	err := fmt.Errorf("%w: %s", errNoSource, joinErrors(refusals))
-	if denied && len(refusals) > 0 {
+func noSourceError(errs []error) error {
+	denied := !slices.ContainsFunc(errs, func(err error) bool { return reasonOfEtcd(err) != task.EtcdAccessDenied })
+	err := fmt.Errorf("%w: %s", errNoSource, joinErrors(errs))
+	if denied && len(errs) > 0 {
 		return withReason(task.EtcdAccessDenied, err)
 	}
 	return withReason(task.NoHealthyMember, err)
@@ -102,21 +102,21 @@ func reasonOfEtcd(err error) task.Reason {
 	return task.NoHealthyMember
 }
 
-// answer is a member's status, or the error that came instead.
-type answer struct {
+// statusResult is a member's status, or the error that came instead.
+type statusResult struct {
 	memberSource
 	err error
 }
 
 // readStatuses queries all members. While none is reachable, it retries for up to RetryTimeout.
-func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config) []answer {
-	patient, end := context.WithTimeout(ctx, a.RetryTimeout)
-	defer end()
+func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config) []statusResult {
+	retryCtx, cancel := context.WithTimeout(ctx, a.RetryTimeout)
+	defer cancel()
 	tick := time.NewTicker(statusInterval)
 	defer tick.Stop()
 	for ; ; <-tick.C {
 		all := a.readStatusesOnce(ctx, t, trust)
-		if patient.Err() != nil || slices.ContainsFunc(all, answer.isFromMember) {
+		if retryCtx.Err() != nil || slices.ContainsFunc(all, statusResult.isFromMember) {
 			return all
 		}
 		for _, one := range all {
@@ -127,26 +127,26 @@ func (a *Agent) readStatuses(ctx context.Context, t task.Task, trust *tls.Config
 	}
 }
 
-func (a answer) isFromMember() bool {
+func (a statusResult) isFromMember() bool {
 	return !errors.Is(a.err, etcd.ErrUnreachable) && !errors.Is(a.err, context.DeadlineExceeded)
 }
 
-func (a *Agent) readStatusesOnce(ctx context.Context, t task.Task, trust *tls.Config) []answer {
-	ctx, end := context.WithTimeout(ctx, statusTimeout)
-	defer end()
-	answers := make(chan answer)
+func (a *Agent) readStatusesOnce(ctx context.Context, t task.Task, trust *tls.Config) []statusResult {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	answers := make(chan statusResult)
 	for _, endpoint := range t.Endpoints {
 		go func() { answers <- a.readStatus(ctx, t, endpoint, trust) }()
 	}
-	all := make([]answer, 0, len(t.Endpoints))
+	all := make([]statusResult, 0, len(t.Endpoints))
 	for range t.Endpoints {
 		all = append(all, <-answers)
 	}
-	slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(a.Member, b.Member) })
+	slices.SortFunc(all, func(a, b statusResult) int { return cmp.Compare(a.Member, b.Member) })
 	return all
 }
 
-func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, trust *tls.Config) answer {
+func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, trust *tls.Config) statusResult {
 	target := etcd.Target{
 		Endpoint: at.URL, Username: a.Getenv(task.EnvEtcdUser), Password: etcd.NewSecret(a.Getenv(task.EnvEtcdPassword)),
 		MinPingInterval: at.MinPingInterval,
@@ -161,10 +161,10 @@ func (a *Agent) readStatus(ctx context.Context, t task.Task, at task.Endpoint, t
 	}
 	saver, err := a.Dial(target)
 	if err != nil {
-		return answer{memberSource: memberSource{Endpoint: at}, err: err}
+		return statusResult{memberSource: memberSource{Endpoint: at}, err: err}
 	}
 	status, err := saver.Status(ctx)
-	return answer{memberSource: memberSource{Endpoint: at, status: status, saver: saver}, err: err}
+	return statusResult{memberSource: memberSource{Endpoint: at, status: status, saver: saver}, err: err}
 }
 
 // checkSource returns why a member must not provide a snapshot, or nil if it can. A member without a leader may have old data without
@@ -186,15 +186,15 @@ func checkSource(s memberSource, cluster string) error {
 // sortSources sorts the members, best first: the one that the task prefers, healthy followers, the leader, members that
 // report errors, and lagging members. Among equal members, the one with the most recent data comes first.
 func sortSources(found []memberSource) {
-	most := uint64(0)
+	maxIndex := uint64(0)
 	for _, s := range found {
-		most = max(most, s.status.RaftAppliedIndex)
+		maxIndex = max(maxIndex, s.status.RaftAppliedIndex)
 	}
 	rank := func(s memberSource) int {
 		switch {
 		case s.Preferred:
 			return -1
-		case s.status.RaftAppliedIndex+maxLag < most:
+		case s.status.RaftAppliedIndex+maxLag < maxIndex:
 			return 3
 		case len(s.status.Errors) > 0:
 			return 2

@@ -99,8 +99,8 @@ func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
 // sharedDirectory matches the data directory of a member that has its own subdirectory on a volume.
 var sharedDirectory = regexp.MustCompile(`^member-[0-9]+/data$`)
 
-// sweep deletes an unused data directory. That may be the root of the volume, so it deletes only what etcd keeps there.
-func (a *Agent) sweep(t task.Task) error {
+// deleteDataDir deletes an unused data directory. That may be the root of the volume, so it deletes only what etcd keeps there.
+func (a *Agent) deleteDataDir(t task.Task) error {
 	dir, err := a.memberDir(t)
 	if err != nil {
 		return err

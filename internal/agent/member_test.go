@@ -32,7 +32,7 @@ func TestHealthyAndRecentFollowersArePreferred(t *testing.T) {
 	preferred.Preferred = true
 	ailing := newSource("ailing", 5, func(s *etcd.Status) { s.Errors = []string{"alarm:NOSPACE"} })
 	for _, tc := range []struct {
-		pvc   string
+		claim string
 		found []memberSource
 		want  string
 	}{
@@ -42,7 +42,7 @@ func TestHealthyAndRecentFollowersArePreferred(t *testing.T) {
 		{"the member that the operator prefers comes before all others", []memberSource{follower, preferred}, "preferred follower"},
 		{"a lagging member is used if there is no other", []memberSource{lagging}, "lagging"},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			sortSources(tc.found)
 			var got []string
 			for _, s := range tc.found {
@@ -60,9 +60,9 @@ func TestUnfitMembersAreNotUsed(t *testing.T) {
 		return func(s *etcd.Status) { s.Alarms = []etcd.Alarm{{MemberID: id, Type: etcd.AlarmCorrupt}} }
 	}
 	for _, tc := range []struct {
-		pvc string
-		s   memberSource
-		fit bool
+		claim string
+		s     memberSource
+		fit   bool
 	}{
 		{"a follower is fit", newSource("a", 2, nil), true},
 		{"the leader is fit", newSource("a", 1, nil), true},
@@ -72,7 +72,7 @@ func TestUnfitMembersAreNotUsed(t *testing.T) {
 		{"a member of another cluster is not", newSource("a", 2, func(s *etcd.Status) { s.ClusterID = 0xbad }), false},
 		{"a member without a leader is not", newSource("a", 2, func(s *etcd.Status) { s.Leader = 0 }), false},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			if err := checkSource(tc.s, "c1"); (err == nil) != tc.fit {
 				t.Errorf("got %v", err)
 			}
@@ -83,17 +83,17 @@ func TestUnfitMembersAreNotUsed(t *testing.T) {
 func TestAccessIsDeniedOnlyIfAllMembersRejectTheCredentials(t *testing.T) {
 	denied, gone := fmt.Errorf("a: %w", etcd.ErrAuthFailed), fmt.Errorf("b: %w", etcd.ErrUnreachable)
 	for _, tc := range []struct {
-		pvc      string
-		refusals []error
-		want     task.Reason
+		claim string
+		errs  []error
+		want  task.Reason
 	}{
 		{"no login finishes", []error{etcd.ErrLoginUnanswered}, task.NoHealthyMember},
 		{"all members reject the credentials", []error{denied, denied}, task.EtcdAccessDenied},
 		{"one member rejects them, the other does not answer", []error{denied, gone}, task.NoHealthyMember},
 		{"there are no members", nil, task.NoHealthyMember},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
-			err := noSourceError(tc.refusals)
+		t.Run(tc.claim, func(t *testing.T) {
+			err := noSourceError(tc.errs)
 			if got := reasonOf(t.Context(), err); got != tc.want || !errors.Is(err, errNoSource) {
 				t.Errorf("got %s: %v", got, err)
 			}

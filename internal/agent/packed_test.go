@@ -51,7 +51,7 @@ func TestPackedSnapshotsAreFetched(t *testing.T) {
 			{"renamed.db", gzipped(plain), "", ""},
 			{"unpacked.zst", plain, "", ""},
 			{"two.tgz", gzipped(tarred(plain, plain)), task.BadTask, "both file-0 and file-1"},
-			{"none.tgz", gzipped(tarred(other)), task.BadTask, "no database"},
+			{"none.tgz", gzipped(tarred(other)), task.BadTask, "no etcd database"},
 			{"a.zip", []byte("PK\x03\x04"), task.BadTask, "zip is not supported"},
 			{"cut.gz", gzipped(plain)[:100], task.SnapshotDamaged, ""},
 			{"member.tgz", gzipped(tarred(plain[:len(plain)-sha256.Size])), task.ChecksumMissing, ""},

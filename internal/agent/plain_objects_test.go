@@ -85,12 +85,12 @@ func TestAPromotionNamesPlainSegmentsAlsoAfterTheyWereMerged(t *testing.T) {
 	s.reaches(6, "")
 	plain := s.writePlain("seventh")
 	s.reaches(7, "")
-	from, err := s.open(&s.standby.kept)
+	from, err := s.open(&s.standby.local)
 	s.must(err)
 	s.standby.startMerge(t.Context(), from)
 	s.standby.merging.done <- <-s.standby.merging.done
 	s.must(s.standby.keepMerged(t.Context()))
-	NewWithT(t).Expect(s.standby.kept.segments).To(BeEmpty())
+	NewWithT(t).Expect(s.standby.local.segments).To(BeEmpty())
 	s.must(os.WriteFile(s.Roots.Promoted, []byte("true"), 0o600))
 	NewWithT(t).Expect(s.run(t.Context())).To(HaveField("Message", ContainSubstring(plain)))
 }
@@ -118,7 +118,7 @@ func TestRequiringEncryptionCostsAStandbyNoEncryptedRevision(t *testing.T) {
 	s.task.Location.RequireEncryption = true
 	s = standbyOf(s.pointTest)
 	err := s.standby.follow(t.Context())
-	if got := s.standby.kept.Reached; got.Revision != 8 || err == nil {
+	if got := s.standby.local.Reached; got.Revision != 8 || err == nil {
 		t.Errorf("the only copy of revision 8 was replaced by %s, with the problem %v", got, err)
 	}
 }

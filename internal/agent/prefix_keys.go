@@ -45,8 +45,8 @@ func (a *Agent) prefixKeys(ctx context.Context, t task.Task) []string {
 // oldKeysInUse returns the old keys that decrypt at least one snapshot. On an error, it returns all old keys. It tries each object, because
 // timestamps do not survive a copy of the bucket.
 func oldKeysInUse(ctx context.Context, in store.Folder, keys encryption.Keys) ([]string, error) {
-	ctx, end := context.WithTimeout(ctx, keySearchTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, keySearchTimeout)
+	defer cancel()
 	old := keys.Names()[1:]
 	unused := slices.Clone(old)
 	for o, err := range in.List(ctx, store.Listing{Shallow: true}) {

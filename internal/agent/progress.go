@@ -25,10 +25,10 @@ const (
 
 // Progress is the progress of an agent. The zero value is ready to use.
 type Progress struct {
-	mu      sync.Mutex
-	now     v1alpha2.SnapshotProgress
-	standby func() *task.StandbyState // nil unless the agent is a standby
-	lookout *task.SplitBrainDetectorState
+	mu         sync.Mutex
+	now        v1alpha2.SnapshotProgress
+	standby    func() *task.StandbyState // nil unless the agent is a standby
+	splitBrain *task.SplitBrainDetectorState
 }
 
 func (p *Progress) begin(step, member string, total int64) {
@@ -64,14 +64,14 @@ func (p *Progress) setStandby(state func() *task.StandbyState) {
 func (p *Progress) setSplitBrainDetector(state *task.SplitBrainDetectorState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lookout = state
+	p.splitBrain = state
 }
 
-// State returns the answer to GET /progress.
+// State returns the response to GET /progress.
 func (p *Progress) State() task.FetchState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	state := task.FetchState{SnapshotProgress: p.now, SplitBrainDetector: p.lookout}
+	state := task.FetchState{SnapshotProgress: p.now, SplitBrainDetector: p.splitBrain}
 	if p.standby != nil {
 		state.Standby = p.standby()
 	}
@@ -94,7 +94,7 @@ func (c counter) Read(p []byte) (int, error) {
 
 const headerTimeout = 5 * time.Second
 
-// Serve runs the agent's HTTP server until the context ends. It answers GET /progress, and lets uploads handle a snapshot that a user
+// Serve runs the agent's HTTP server until the context ends. It serves GET /progress, and lets uploads handle a snapshot that a user
 // sends.
 func (p *Progress) Serve(ctx context.Context, listener net.Listener, uploads *Uploads) error {
 	mux := http.NewServeMux()

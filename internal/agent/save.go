@@ -18,34 +18,34 @@ import (
 )
 
 // save stores a snapshot, unless an earlier attempt has done that, and verifies the stored copy.
-func (a *Agent) save(ctx context.Context, t task.Task, place store.ObjectHandle) (*v1alpha2.SnapshotArtifact, error) {
+func (a *Agent) save(ctx context.Context, t task.Task, object store.ObjectHandle) (*v1alpha2.SnapshotArtifact, error) {
 	began := a.Now()
 	a.Progress.begin(stepConnecting, "", 0)
-	stored, err := place.Stat(ctx)
+	stored, err := object.Stat(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if stored != nil && stored.UID != t.UID {
-		return nil, foreignError(t, place, stored)
+		return nil, foreignError(t, object, stored)
 	}
 	sources, err := a.findSources(ctx, t)
 	if err != nil && stored == nil {
 		return nil, err
 	}
 	defer closeAll(sources)
-	artifact, err := a.reuseOrSave(ctx, t, place, stored, sources, err)
+	artifact, err := a.reuseOrSave(ctx, t, object, stored, sources, err)
 	if err != nil {
 		return nil, err
 	}
-	a.removePartial(ctx, t, place)
+	a.removePartial(ctx, t, object)
 	artifact.TotalKeys = a.countKeys(ctx, sources, artifact.Revision)
 	artifact.Duration = &metav1.Duration{Duration: a.Now().Sub(began).Round(time.Millisecond)}
 	return artifact, a.recordBase(ctx, t, *artifact, takenAt(sources, stored))
 }
 
 // foreignError explains the usual cause of a name that is taken: the manifest of a deleted EtcdSnapshot was applied again.
-func foreignError(t task.Task, place store.ObjectHandle, stored *store.ObjectInfo) error {
-	err := fmt.Errorf("%s: %w", place.URI(), store.ErrForeign)
+func foreignError(t task.Task, object store.ObjectHandle, stored *store.ObjectInfo) error {
+	err := fmt.Errorf("%s: %w", object.URI(), store.ErrForeign)
 	if stored.Snapshot != t.Snapshot {
 		return err
 	}
@@ -55,57 +55,57 @@ func foreignError(t task.Task, place store.ObjectHandle, stored *store.ObjectInf
 // reuseOrSave uses the snapshot of an earlier attempt if it is intact, and otherwise stores a new one. noSource is the
 // error of findSources, if any; it matters only if a new snapshot is needed.
 func (a *Agent) reuseOrSave(
-	ctx context.Context, t task.Task, place store.ObjectHandle, stored *store.ObjectInfo, sources []memberSource, noSource error,
+	ctx context.Context, t task.Task, object store.ObjectHandle, stored *store.ObjectInfo, sources []memberSource, noSource error,
 ) (*v1alpha2.SnapshotArtifact, error) {
 	if stored != nil {
-		artifact, err := a.verifyStored(ctx, place, stored.OwnerMetadata, transfer{stored: stored.Bytes})
+		artifact, err := a.verifyStored(ctx, object, stored.OwnerMetadata, transfer{stored: stored.Bytes})
 		if err == nil || reasonOf(ctx, err) != task.SnapshotDamaged {
 			return artifact, err
 		}
-		a.Log.Info("replacing the damaged snapshot of an earlier attempt", "uri", place.URI(), "error", err.Error())
+		a.Log.Info("replacing the damaged snapshot of an earlier attempt", "uri", object.URI(), "error", err.Error())
 		if noSource != nil {
 			return nil, noSource
 		}
 		moveToEnd(sources, stored.Member) // its database may be damaged too
 	}
-	mark, sent, err := a.saveFromFirst(ctx, t, place, stored, sources)
+	owner, sent, err := a.saveFromFirst(ctx, t, object, stored, sources)
 	if err != nil {
 		return nil, err
 	}
-	return a.verifyStored(ctx, place, mark, sent)
+	return a.verifyStored(ctx, object, owner, sent)
 }
 
 // saveFromFirst stores a snapshot from the first member that can provide one. over is the stored object to replace, or
 // nil. It returns the facts about the member and the sent data.
 func (a *Agent) saveFromFirst(
-	ctx context.Context, t task.Task, place store.ObjectHandle, over *store.ObjectInfo, sources []memberSource,
+	ctx context.Context, t task.Task, object store.ObjectHandle, over *store.ObjectInfo, sources []memberSource,
 ) (store.OwnerMetadata, transfer, error) {
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	var refusals []error
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var errs []error
 	for i, from := range sources {
 		snapshot, err := beginSnapshot(ctx, from.saver)
 		if err != nil {
 			a.Log.Info("a member cannot provide a snapshot", "member", from.Member, "error", err.Error())
-			refusals = append(refusals, fmt.Errorf("%s: %w", from.Member, err))
+			errs = append(errs, fmt.Errorf("%s: %w", from.Member, err))
 			continue
 		}
 		sources[i] = sources[0]
 		sources[0] = from // countKeys begins with the member that provided the snapshot
 		sources[0].streamedAt = a.Now()
-		mark := store.OwnerMetadata{
+		owner := store.OwnerMetadata{
 			UID: t.UID, Snapshot: t.Snapshot, Member: from.Member, EtcdVersion: from.status.Version,
 			ClusterID: strconv.FormatUint(from.status.ClusterID, 16),
 		}
-		a.Log.Info("streaming", "member", from.Member, "bytes", snapshot.Bytes, "uri", place.URI())
+		a.Log.Info("streaming", "member", from.Member, "bytes", snapshot.Bytes, "uri", object.URI())
 		a.Progress.begin(stepStreaming, from.Member, snapshot.Bytes)
-		sent, err := a.storeStream(ctx, end, t, place, over, mark, snapshot)
-		return mark, sent, err
+		sent, err := a.storeStream(ctx, cancel, t, object, over, owner, snapshot)
+		return owner, sent, err
 	}
 	if ctx.Err() != nil {
 		return store.OwnerMetadata{}, transfer{}, ctx.Err()
 	}
-	return store.OwnerMetadata{}, transfer{}, noSourceError(refusals)
+	return store.OwnerMetadata{}, transfer{}, noSourceError(errs)
 }
 
 // catchUpTimeout limits how long a follower may take to catch up. After that the next member is used.
@@ -114,17 +114,18 @@ const catchUpTimeout = 10 * time.Second
 // beginSnapshot first waits until the member has caught up. The snapshot of a lagging follower would miss writes that were acknowledged
 // before the snapshot was requested.
 func beginSnapshot(ctx context.Context, from etcd.Saver) (*etcd.Snapshot, error) {
-	reading, end := context.WithTimeout(ctx, catchUpTimeout)
-	defer end()
+	reading, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
 	if err := from.Read(reading); err != nil {
 		return nil, fmt.Errorf("wait until the member has caught up with the leader: %w", err)
 	}
 	return from.Snapshot(ctx)
 }
 
-// storeStream stores the stream of a member. end cancels the stream.
+// storeStream stores the stream of a member. cancel stops the stream.
 func (a *Agent) storeStream(
-	ctx context.Context, end func(), t task.Task, place store.ObjectHandle, over *store.ObjectInfo, mark store.OwnerMetadata, snapshot *etcd.Snapshot,
+	ctx context.Context, cancel func(), t task.Task, object store.ObjectHandle, over *store.ObjectInfo, owner store.OwnerMetadata,
+	snapshot *etcd.Snapshot,
 ) (transfer, error) {
 	key, err := a.keyFor(t.Location)
 	if err != nil {
@@ -135,7 +136,7 @@ func (a *Agent) storeStream(
 		return transfer{}, err
 	}
 	defer func() {
-		end()
+		cancel()
 		_ = stream.Close()
 	}()
 	body := checksum.NewReader(a.Progress.countReads(stream))
@@ -148,7 +149,7 @@ func (a *Agent) storeStream(
 		sent = sizedData{data, snapshot.Bytes + snapshot.Bytes/100} // incompressible data grows slightly
 		storedBytes = func() int64 { return data.size }
 	}
-	if err := place.Write(ctx, mark, over, sent); err != nil {
+	if err := object.Write(ctx, owner, over, sent); err != nil {
 		return transfer{}, err
 	}
 	size := body.BytesRead()
@@ -156,7 +157,7 @@ func (a *Agent) storeStream(
 		return transfer{}, withReason(task.StreamBroken,
 			fmt.Errorf("the member announced a snapshot of %d bytes, but sent %d", snapshot.Bytes, size))
 	}
-	a.Log.Info("stored", "uri", place.URI(), "bytes", size)
+	a.Log.Info("stored", "uri", object.URI(), "bytes", size)
 	return transfer{size: size, stored: storedBytes(), checksum: sent.Sum()}, nil
 }
 
@@ -174,8 +175,8 @@ func (b streamReader) Read(p []byte) (int, error) {
 // countKeys asks the members for the number of keys at the revision. If a member has compacted the revision, the others have too, and the
 // number stays unknown.
 func (a *Agent) countKeys(ctx context.Context, sources []memberSource, revision int64) *int64 {
-	ctx, end := context.WithTimeout(ctx, countTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
 	for _, s := range sources {
 		count, err := s.saver.CountKeys(ctx, revision)
 		if err == nil {

@@ -111,12 +111,12 @@ func TestAMemberCatchesUpBeforeItStreams(t *testing.T) {
 // So the agent tries that member, a, last.
 func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	w, asked := newTestAgent(t), []string{}
-	place := store.Volume{Root: w.agent.Roots.Volume, PVC: "claim", Path: "nightly.db"}
+	object := store.Volume{Root: w.agent.Roots.Volume, PVC: "claim", Path: "nightly.db"}
 	damaged := newHashReader(strings.NewReader("damaged"))
-	if err := place.Write(t.Context(), store.OwnerMetadata{UID: "uid-1", Member: "a"}, nil, damaged); err != nil {
+	if err := object.Write(t.Context(), store.OwnerMetadata{UID: "uid-1", Member: "a"}, nil, damaged); err != nil {
 		t.Fatal(err)
 	}
-	stored, err := place.Stat(t.Context())
+	stored, err := object.Stat(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestADamagedSnapshotIsReplacedFromAnotherMember(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		sources = append(sources, memberSource{Endpoint: task.Endpoint{Member: name}, saver: recordingMember{name: name, asked: &asked}})
 	}
-	_, err = w.agent.reuseOrSave(t.Context(), task.Task{UID: "uid-1"}, place, stored, sources, nil)
+	_, err = w.agent.reuseOrSave(t.Context(), task.Task{UID: "uid-1"}, object, stored, sources, nil)
 	want := []string{"b reads", "b streams", "c reads", "c streams", "a reads", "a streams"}
 	if !slices.Equal(asked, want) || !errors.Is(err, errNoSource) {
 		t.Errorf("got the calls %q, want %q: %v", asked, want, err)

@@ -50,7 +50,7 @@ func (a *Agent) sendData(ctx context.Context, t task.Task, w http.ResponseWriter
 	defer data.Close()
 	if _, err := io.Copy(w, data); err != nil {
 		a.Log.Error(err, "the transfer was interrupted")
-		panic(http.ErrAbortHandler) // otherwise the answer would end as if it were complete
+		panic(http.ErrAbortHandler) // otherwise the response would end as if it were complete
 	}
 }
 
@@ -62,17 +62,17 @@ func (a *Agent) openData(ctx context.Context, t task.Task) (io.ReadCloser, error
 		}
 		return memberdata.Pack(dir), nil
 	}
-	place, err := a.place(task.Send, t)
+	object, err := a.object(task.Send, t)
 	if err != nil {
 		return nil, err
 	}
-	return place.Read(ctx)
+	return object.Read(ctx)
 }
 
 const (
 	senderInterval = 50 * time.Millisecond
 	// senderTimeout is how long a sender may be unreachable. It may still be starting, or waiting for NetworkPolicies to apply.
-	senderTimeout = admissionDelay
+	senderTimeout = networkPolicyDelay
 )
 
 // sender is the Pod that sends the data of a volume. It implements source.
@@ -121,7 +121,7 @@ func (s sender) request(ctx context.Context, method string) (io.ReadCloser, erro
 			since = s.agent.Now()
 			continue
 		}
-		body, err := askSender(ctx, client, method, at)
+		body, err := requestFromSender(ctx, client, method, at)
 		if err == nil || reasonOf(ctx, err) != task.StoreUnreachable || s.agent.Now().Sub(since) > senderTimeout {
 			return body, err
 		}
@@ -129,24 +129,24 @@ func (s sender) request(ctx context.Context, method string) (io.ReadCloser, erro
 	return nil, ctx.Err()
 }
 
-func askSender(ctx context.Context, client *http.Client, method string, at task.Sender) (io.ReadCloser, error) {
+func requestFromSender(ctx context.Context, client *http.Client, method string, at task.Sender) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+at.Address+"/"+at.Name, http.NoBody)
 	if err != nil {
 		return nil, withReason(task.BadTask, err)
 	}
-	answer, err := client.Do(request)
+	response, err := client.Do(request)
 	if err != nil {
 		return nil, withReason(task.StoreUnreachable, fmt.Errorf("the Pod %s is unreachable; a NetworkPolicy must allow port 2380 "+
 			"between Pods with the label app.kubernetes.io/managed-by=etcd-operator: %w", at.Name, err))
 	}
-	if answer.StatusCode == http.StatusOK {
+	if response.StatusCode == http.StatusOK {
 		return struct {
 			io.Reader
 			io.Closer
-		}{streamReader{answer.Body}, answer.Body}, nil
+		}{streamReader{response.Body}, response.Body}, nil
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	report := task.Report{Reason: task.StoreUnreachable, Message: "another Pod has the address of " + at.Name}
-	_ = json.NewDecoder(answer.Body).Decode(&report)
+	_ = json.NewDecoder(response.Body).Decode(&report)
 	return nil, withReason(report.Reason, errors.New(report.Message))
 }

@@ -96,7 +96,7 @@ func TestASweepDeletesOnlyTheNamedData(t *testing.T) {
 		for _, file := range files {
 			putFile(t, filepath.Join(a.Roots.Volume, file), nil)
 		}
-		if err := a.sweep(taskOnVolume(directory)); err != nil {
+		if err := a.deleteDataDir(taskOnVolume(directory)); err != nil {
 			t.Fatal(err)
 		}
 		for _, file := range files {

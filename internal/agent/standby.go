@@ -29,7 +29,7 @@ const (
 // expire leases, and so create revisions of its own.
 type standby struct {
 	pointFetch
-	kept    standbyCopy
+	local   standbyCopy
 	surveys surveys
 	access  accessCheck
 	merging *mergeJob // nil unless the copy is being merged
@@ -45,9 +45,9 @@ type standby struct {
 
 func newStandby(f pointFetch) (*standby, error) {
 	dir := filepath.Join(filepath.Dir(f.task.DataDir), launcher.StandbyDirectory)
-	s := &standby{pointFetch: f, kept: standbyCopy{Folder: f.bucket, dir: dir}}
-	err := s.kept.resume()
-	s.currentAt = cmp.Or(s.kept.Reached.Time, f.Now())
+	s := &standby{pointFetch: f, local: standbyCopy{Folder: f.bucket, dir: dir}}
+	err := s.local.resume()
+	s.currentAt = cmp.Or(s.local.Reached.Time, f.Now())
 	return s, err
 }
 
@@ -61,16 +61,16 @@ func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.Outl
 	for ctx.Err() == nil && !s.isPromoted() {
 		interval := s.followOnce(ctx)
 		for waited := time.Duration(0); waited < interval && !s.isPromoted(); waited += promotionInterval {
-			rest(ctx, promotionInterval)
+			sleep(ctx, promotionInterval)
 		}
 	}
 	if err := s.promote(ctx); err != nil {
 		return restored{}, nil, err
 	}
-	return restored{s.kept.Reached, s.kept.Plain}, append(s.kept.Timelines, archive.Outline{End: s.kept.Reached}), nil
+	return restored{s.local.Reached, s.local.Plain}, append(s.local.Timelines, archive.Outline{End: s.local.Reached}), nil
 }
 
-func rest(ctx context.Context, d time.Duration) {
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
@@ -87,14 +87,14 @@ func (s *standby) isPromoted() bool { return s.promotion() != "" }
 
 // followOnce polls once, and returns the delay until the next poll. The delay is longer while the primary is idle.
 func (s *standby) followOnce(ctx context.Context) time.Duration {
-	before := s.kept.Reached.Revision
+	before := s.local.Reached.Revision
 	err := s.follow(ctx)
-	if s.kept.Reached.Revision != before {
+	if s.local.Reached.Revision != before {
 		s.changedAt = s.Now()
 	}
 	switch {
 	case err != nil:
-		return troubleInterval
+		return retryInterval
 	case s.Now().Sub(s.changedAt) >= idleInterval: // one poll may come just before a segment
 		return idleInterval
 	}
@@ -105,10 +105,10 @@ func (s *standby) followOnce(ctx context.Context) time.Duration {
 func (s *standby) follow(ctx context.Context) error {
 	began := s.Now()
 	err := s.catchUp(ctx)
-	if s.kept.hasData() {
+	if s.local.hasData() {
 		err = cmp.Or(err, s.keepMerged(ctx), s.checkCopy(ctx), s.checkAccess(ctx))
 	}
-	reached := s.kept.Reached
+	reached := s.local.Reached
 	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
 	state.Listed = s.isListed
 	switch {
@@ -121,7 +121,7 @@ func (s *standby) follow(ctx context.Context) error {
 	default:
 		s.currentAt = began.Add(-reached.Behind)
 	}
-	if s.kept.hasData() {
+	if s.local.hasData() {
 		state.Reached = new(reached.API())
 		state.Bytes = s.databaseSize()
 		state.Primary = s.describePrimary()
@@ -136,7 +136,7 @@ func (s *standby) follow(ctx context.Context) error {
 }
 
 func (s *standby) databaseSize() int64 {
-	info, err := os.Stat(s.kept.snapshotOf(s.kept.Merged))
+	info, err := os.Stat(s.local.snapshotOf(s.local.Merged))
 	if err != nil {
 		return 0 // checkUsable reports that
 	}
@@ -145,7 +145,7 @@ func (s *standby) databaseSize() int64 {
 
 // checkCopy returns why the copy could not be promoted. After a downgrade, it first looks for a snapshot of the older version.
 func (s *standby) checkCopy(ctx context.Context) error {
-	obstacle := s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+	obstacle := s.checkUsable(s.local.snapshotOf(s.local.Merged))
 	if !errors.Is(obstacle, errTooNew) || s.Now().Before(s.nextSearch) {
 		return obstacle
 	}
@@ -154,17 +154,17 @@ func (s *standby) checkCopy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reached := s.kept.Reached
+	reached := s.local.Reached
 	if p, err := from.Resolve(ctx, archive.Target{Timeline: reached.Timeline}); err != nil || from.Reader.Obstacle(p.Record.Artifact) != "" {
 		return obstacle
 	}
 	if err := s.loadEnd(ctx, from, reached.Timeline, reached.Revision); err != nil {
 		return err
 	}
-	return s.checkUsable(s.kept.snapshotOf(s.kept.Merged))
+	return s.checkUsable(s.local.snapshotOf(s.local.Merged))
 }
 
-// checkUsable returns why etcd could not start from a file with the present spec.
+// checkUsable returns why etcd could not start from a file with the current spec.
 func (s *standby) checkUsable(file string) error {
 	facts, err := database.InspectHeader(file)
 	if err != nil {
@@ -183,8 +183,8 @@ func (s *standby) catchUp(ctx context.Context) error {
 		return err
 	}
 	if s.needsFirstLoad() {
-		least := max(1, s.kept.Plain.Encrypted) // the bucket may have lost what the copy still has
-		if err := s.loadEnd(ctx, from, cmp.Or(s.kept.Reached.Timeline, s.task.Until.Target.Timeline), least); err != nil {
+		minRevision := max(1, s.local.Plain.Encrypted) // the bucket may have lost what the copy still has
+		if err := s.loadEnd(ctx, from, cmp.Or(s.local.Reached.Timeline, s.task.Until.Target.Timeline), minRevision); err != nil {
 			return err
 		}
 	}
@@ -197,8 +197,8 @@ func (s *standby) catchUp(ctx context.Context) error {
 
 // needsFirstLoad reports whether the copy is empty, or has plain data from before requireEncryption was set.
 func (s *standby) needsFirstLoad() bool {
-	hasForbiddenData := s.task.Location.RequireEncryption && s.kept.Plain.Count > 0
-	return !s.kept.hasData() || hasForbiddenData
+	hasForbiddenData := s.task.Location.RequireEncryption && s.local.Plain.Count > 0
+	return !s.local.hasData() || hasForbiddenData
 }
 
 // poll adds the newest segments to the copy.
@@ -212,19 +212,19 @@ func (s *standby) poll(ctx context.Context, from archive.Archive) error {
 func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(context.Context, archive.Point) (archive.Plan, error)) error {
 	listing, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	p, err := plan(listing, s.kept.Reached)
+	p, err := plan(listing, s.local.Reached)
 	s.ended = p.Ended
 	s.isListed = p.Revision > 0
-	return cmp.Or(s.kept.extend(ctx, from, p), err)
+	return cmp.Or(s.local.extend(ctx, from, p), err)
 }
 
 // loadEnd replaces the copy with the newest restorable point of a timeline, which must be at or after minRevision.
-func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, least int64) error {
+func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, minRevision int64) error {
 	anyVersion := s.pointFetch // keep following an upgraded primary; checkUsable reports the version mismatch
 	anyVersion.task.EtcdVersion = ""
 	s.ended = false
 	return s.reload(func() (restored, error) {
-		p, err := anyVersion.loadAtLeast(ctx, from, archive.Target{Timeline: timeline}, least)
+		p, err := anyVersion.loadAtLeast(ctx, from, archive.Target{Timeline: timeline}, minRevision)
 		return restored{p.Point, from.PlainIn(p)}, err
 	})
 }
@@ -237,7 +237,7 @@ func (s *standby) reload(write func() (restored, error)) error {
 	s.stopMerge()
 	point, err := write()
 	if err == nil {
-		err = s.kept.replace(s.temporary(), point)
+		err = s.local.replace(s.temporary(), point)
 	}
 	if err != nil {
 		s.failure = err
@@ -249,7 +249,7 @@ func (s *standby) reload(write func() (restored, error)) error {
 // promote catches up a last time, and writes the data to the temporary file. If the archive stays unreachable, it uses the local copy,
 // which contains the point that the user saw in the status before promoting.
 func (s *standby) promote(ctx context.Context) (err error) {
-	for deadline := s.Now().Add(s.RetryTimeout); ctx.Err() == nil; rest(ctx, followInterval) {
+	for deadline := s.Now().Add(s.RetryTimeout); ctx.Err() == nil; sleep(ctx, followInterval) {
 		s.surveys = surveys{isFinal: true}
 		s.nextReload = time.Time{}
 		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {
@@ -260,17 +260,17 @@ func (s *standby) promote(ctx context.Context) (err error) {
 		return cmp.Or(ctx.Err(), err)
 	}
 	if err != nil {
-		s.Log.Info("cannot read the end of the archive, promoting the local copy", "point", s.kept.Reached.String(), "cause", err.Error())
+		s.Log.Info("cannot read the end of the archive, promoting the local copy", "point", s.local.Reached.String(), "cause", err.Error())
 	}
 	s.stopMerge()
 	merged, err := s.mergeCopy(ctx)
 	if err != nil {
 		return err
 	}
-	s.kept.Reached = merged.Point
-	s.kept.Plain = merged.plain
+	s.local.Reached = merged.Point
+	s.local.Plain = merged.plain
 	if err := s.checkUsable(s.temporary()); err != nil {
 		return err
 	}
-	return s.admitOperator(s.temporary())
+	return s.ensureOperatorAccess(s.temporary())
 }

@@ -57,16 +57,16 @@ func (s *standby) checkAccess(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	samples := slices.DeleteFunc(slices.Clone(s.kept.segments), func(segment archive.Segment) bool { return !segment.HasAuth })
-	version := authVersion{merged: s.kept.Merged, authSegments: len(samples)}
+	samples := slices.DeleteFunc(slices.Clone(s.local.segments), func(segment archive.Segment) bool { return !segment.HasAuth })
+	version := authVersion{merged: s.local.Merged, authSegments: len(samples)}
 	if s.access.isCurrent(version, want) {
 		return nil
 	}
-	from, err := s.open(&s.kept)
+	from, err := s.open(&s.local)
 	if err != nil {
 		return err
 	}
-	have, err := archive.ReadAuth(s.kept.snapshotOf(s.kept.Merged))
+	have, err := archive.ReadAuth(s.local.snapshotOf(s.local.Merged))
 	if err == nil {
 		have, err = from.AuthAfter(ctx, have, samples)
 	}
@@ -120,9 +120,9 @@ func (c accessCheck) describe(primary *v1alpha2.EtcdClusterSpec) []string {
 	return all
 }
 
-// admitOperator ensures that the operator can authenticate once etcd runs on file. Root keeps the primary's password, unless the user asked
-// to overwrite it. The operator checks this before a promotion too, but the last segments may have changed the password.
-func (s *standby) admitOperator(file string) error {
+// ensureOperatorAccess ensures that the operator can authenticate once etcd runs on file. Root keeps the primary's password, unless the
+// user asked to overwrite it. The operator checks this before a promotion too, but the last segments may have changed the password.
+func (s *standby) ensureOperatorAccess(file string) error {
 	want, errWant := s.declaredAccess()
 	have, errHave := archive.ReadAuth(file)
 	if err := errors.Join(errWant, errHave); err != nil {
@@ -151,8 +151,8 @@ func (s *standby) describePrimary() *task.Primary {
 	p := &task.Primary{
 		AuthEnabled: s.access.isEnabled, RootAccepted: s.access.acceptsRoot, OtherAccess: s.access.describe(spec), Spec: comparedPart(spec),
 	}
-	all := s.kept.Timelines
-	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }); i >= 0 {
+	all := s.local.Timelines
+	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.local.Reached.Timeline }); i >= 0 {
 		newer := archive.Newer(all, all[i])
 		p.Since = all[i].Start
 		p.Ancestors = apiPoints(archive.Ancestors(all, all[i].ID))

@@ -54,7 +54,7 @@ func TestAnOlderPasswordOfRootNeverReplacesThePrimarysUnasked(t *testing.T) {
 	s.declare(auth.Want{Root: "root-1"})
 	s.setUsers(2, "root:root-2")
 	s.must(os.WriteFile(s.Roots.Promoted, []byte("true"), 0o600))
-	g.Expect(s.run(t.Context())).Error().To(MatchError(ContainSubstring("root has another password")))
+	g.Expect(s.run(t.Context())).Error().To(MatchError(ContainSubstring("root's password differs")))
 	g.Expect(s.task.File).NotTo(BeAnExistingFile())
 	s.must(os.WriteFile(s.Roots.Promoted, []byte(task.PromotedWithNewRoot), 0o600))
 	s.fetches(5, "fifth")
@@ -99,9 +99,9 @@ func TestASplitBrainDetectorFindsTheClusterThatWrites(t *testing.T) {
 	}
 	own, paused, lost := outline("own", 0, false), outline("paused", 0, true), outline("lost", time.Hour, false)
 	g := NewWithT(t)
-	g.Expect(lastSign([]archive.Outline{own}, "own", now)).To(BeZero())
-	g.Expect(lastSign([]archive.Outline{lost, paused, own}, "own", now).Writing).To(BeFalse())
-	g.Expect(lastSign([]archive.Outline{lost, outline("running", time.Minute, false), paused, own}, "own", now)).To(
+	g.Expect(latestActivity([]archive.Outline{own}, "own", now)).To(BeZero())
+	g.Expect(latestActivity([]archive.Outline{lost, paused, own}, "own", now).Writing).To(BeFalse())
+	g.Expect(latestActivity([]archive.Outline{lost, outline("running", time.Minute, false), paused, own}, "own", now)).To(
 		And(HaveField("Writing", true), HaveField("End.Timeline", "running")))
 }
 

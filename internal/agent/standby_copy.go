@@ -55,11 +55,11 @@ func (c *standbyCopy) resume() error {
 	if err := errors.Join(os.MkdirAll(c.dir, 0o700), readRecord(c.path(standbyRecordName), &c.standbyRecord)); err != nil {
 		return err
 	}
-	return c.sweep()
+	return c.rescan()
 }
 
-// sweep rebuilds c.segments from the directory, and deletes all files that the record does not need.
-func (c *standbyCopy) sweep() error {
+// rescan rebuilds c.segments from the directory, and deletes all files that the record does not need.
+func (c *standbyCopy) rescan() error {
 	entries, err := os.ReadDir(c.dir)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (c *standbyCopy) plan() archive.Plan {
 
 // replace makes a merged file the whole copy. The previous copy stays until the new one is complete.
 func (c *standbyCopy) replace(file string, p restored) error {
-	if err := errors.Join(c.sweep(), c.store(file, p.Point)); err != nil { // a canceled merge may have left a snapshot
+	if err := errors.Join(c.rescan(), c.store(file, p.Point)); err != nil { // a canceled merge may have left a snapshot
 		return err
 	}
 	return c.rebase(p.Point, p)
@@ -185,7 +185,7 @@ func (c *standbyCopy) rebase(merged archive.Point, reached restored) error {
 	if err := c.record(merged, reached); err != nil {
 		return err
 	}
-	return c.sweep()
+	return c.rescan()
 }
 
 func (c *standbyCopy) needsMerge() bool {

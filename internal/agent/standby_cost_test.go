@@ -73,7 +73,7 @@ func (b *oldBucket) past(prefix string) (names []string) {
 func standbyOfAnOldArchive(t *testing.T) (*standbyTest, *oldBucket) {
 	s := newStandbyTest(t)
 	bucket := &oldBucket{Folder: s.memory, before: s.primary.Now.Truncate(time.Hour)}
-	s.standby.bucket, s.standby.kept.Folder = bucket, bucket
+	s.standby.bucket, s.standby.local.Folder = bucket, bucket
 	return s, bucket
 }
 
@@ -85,7 +85,7 @@ func TestAStandbyListsLittle(t *testing.T) {
 		s.primary.Tick, s.primary.Now = 0, bucket.before.Add(50*time.Minute)
 		s.write("recent")
 		s.standby.followOnce(t.Context())
-		s.standby.surveys.wholeAt = time.Time{}
+		s.standby.surveys.fullListAt = time.Time{}
 		s.primary.Now = s.primary.Now.Add(surveyInterval)
 		*bucket = oldBucket{Folder: s.memory, before: bucket.before}
 		s.standby.followOnce(t.Context())
@@ -102,8 +102,8 @@ func TestAStandbyListsLittle(t *testing.T) {
 		}
 		pages, bytes := bucket.pages*int(month/measured)+30*dailyPages, bucket.bytes*int(month/measured)+30*dailyBytes
 		t.Logf("%s: %.2f million listings a month, with %.1f GB", name, float64(pages)/1e6, float64(bytes)/1e9)
-		if pages > 1_500_000 || bytes > 5e9 || s.standby.kept.Reached.Revision != s.primary.Revision {
-			t.Errorf("%s: that is too much, or %s is not the end", name, s.standby.kept.Reached)
+		if pages > 1_500_000 || bytes > 5e9 || s.standby.local.Reached.Revision != s.primary.Revision {
+			t.Errorf("%s: that is too much, or %s is not the end", name, s.standby.local.Reached)
 		}
 	}
 }

@@ -18,12 +18,13 @@ type mergeJob struct {
 
 // keepMerged starts or completes a background merge. If the local copy cannot be merged, it is reloaded from the bucket.
 func (s *standby) keepMerged(ctx context.Context) error {
-	from, err := s.open(&s.kept)
+	from, err := s.open(&s.local)
 	if err != nil {
 		return err
 	}
 	repair := func() error { return s.reload(func() (restored, error) { return s.mergeCopy(ctx) }) }
-	lacksKey := slices.ContainsFunc(s.kept.segments, func(segment archive.Segment) bool { return !from.Reader.CanDecrypt(string(segment.Key)) })
+	isUnreadable := func(segment archive.Segment) bool { return !from.Reader.CanDecrypt(string(segment.Key)) }
+	lacksKey := slices.ContainsFunc(s.local.segments, isUnreadable)
 	switch job := s.merging; {
 	case lacksKey:
 		return repair()
@@ -33,8 +34,8 @@ func (s *standby) keepMerged(ctx context.Context) error {
 		if <-job.done != nil {
 			return repair()
 		}
-		return s.kept.rebase(job.point, restored{s.kept.Reached, s.kept.Plain})
-	case job != nil, !s.kept.needsMerge(): // still running, or not due
+		return s.local.rebase(job.point, restored{s.local.Reached, s.local.Plain})
+	case job != nil, !s.local.needsMerge(): // still running, or not due
 	case s.Now().Before(s.nextReload):
 		return s.failure
 	default:
@@ -45,13 +46,13 @@ func (s *standby) keepMerged(ctx context.Context) error {
 
 func (s *standby) startMerge(ctx context.Context, from archive.Archive) {
 	ctx, stop := context.WithCancel(ctx)
-	p, base := s.kept.plan(), s.kept.snapshotOf(s.kept.Merged)
+	p, base := s.local.plan(), s.local.snapshotOf(s.local.Merged)
 	job := &mergeJob{point: p.Point, stop: stop, done: make(chan error, 1)}
 	s.merging = job
 	go func() {
 		err := s.merge(ctx, from, p, base)
 		if err == nil {
-			err = s.kept.store(s.temporary(), p.Point)
+			err = s.local.store(s.temporary(), p.Point)
 		}
 		job.done <- err
 	}()
@@ -68,14 +69,14 @@ func (s *standby) stopMerge() {
 
 // mergeCopy merges the local copy into the temporary file. If the copy is damaged, or its key is gone, it restores from the bucket instead.
 func (s *standby) mergeCopy(ctx context.Context) (restored, error) {
-	from, err := s.open(&s.kept)
+	from, err := s.open(&s.local)
 	if err != nil {
 		return restored{}, err
 	}
-	p := s.kept.plan()
-	failure := s.merge(ctx, from, p, s.kept.snapshotOf(s.kept.Merged))
+	p := s.local.plan()
+	failure := s.merge(ctx, from, p, s.local.snapshotOf(s.local.Merged))
 	if failure == nil {
-		return restored{p.Point, s.kept.Plain}, nil
+		return restored{p.Point, s.local.Plain}, nil
 	}
 	from.Folder = s.bucket
 	if p, err = s.loadAtLeast(ctx, from, archive.Target{Timeline: p.Timeline}, p.Revision); err != nil {

@@ -18,9 +18,9 @@ import (
 //	stopped         every 10 s, since a promotion is likely   once a day
 //	stale, blocked  after 10 s, backing off to 1 minute       after 10 s, backing off to 10 minutes
 const (
-	surveyInterval  = time.Minute
-	troubleInterval = 10 * time.Second
-	wholeInterval   = 24 * time.Hour
+	surveyInterval   = time.Minute
+	retryInterval    = 10 * time.Second
+	fullListInterval = 24 * time.Hour
 	// missedHeartbeats is the time without a segment after which the archive is stale. An idle archiver stores one every 30 s.
 	missedHeartbeats = 75 * time.Second
 )
@@ -29,13 +29,13 @@ const (
 type followState int
 
 const (
-	flowing followState = iota
-	stopped             // it has written an end record
-	silent              // it has missed its heartbeats
-	blocked             // its segments do not continue the copy
+	stateActive  followState = iota
+	stateStopped             // it has written an end record
+	stateStale               // it has missed its heartbeats
+	stateBlocked             // its segments do not continue the copy
 )
 
-func (f followState) isTroubled() bool { return f == silent || f == blocked }
+func (f followState) isDegraded() bool { return f == stateStale || f == stateBlocked }
 
 // surveys is what a standby remembers from one survey to the next.
 type surveys struct {
@@ -44,20 +44,20 @@ type surveys struct {
 	finding error // the problem that the last survey found
 	isFinal bool  // the standby is promoted
 
-	state                             followState
-	since, lastAt, dormantAt, wholeAt time.Time
+	state                                followState
+	since, lastAt, dormantAt, fullListAt time.Time
 }
 
 func (s *standby) stateAfter(obstacle error) followState {
 	switch {
 	case obstacle != nil, s.surveys.isFinal:
-		return blocked
-	case s.Now().Sub(s.kept.Reached.Time) > missedHeartbeats:
-		return silent
+		return stateBlocked
+	case s.Now().Sub(s.local.Reached.Time) > missedHeartbeats:
+		return stateStale
 	case s.ended:
-		return stopped
+		return stateStopped
 	}
-	return flowing
+	return stateActive
 }
 
 // isDue records the state, and reports whether it is time for a survey.
@@ -69,16 +69,16 @@ func (v *surveys) isDue(now time.Time, state followState) bool {
 	}
 	interval := surveyInterval
 	switch {
-	case state.isTroubled():
+	case state.isDegraded():
 		interval = min(v.backOff(now), surveyInterval)
-	case state == stopped, v.finding != nil:
-		interval = troubleInterval
+	case state == stateStopped, v.finding != nil:
+		interval = retryInterval
 	}
 	return now.Sub(v.lastAt) >= interval
 }
 
 func (v *surveys) backOff(now time.Time) time.Duration {
-	return min(max(now.Sub(v.since)/10, troubleInterval), archive.WatchInterval)
+	return min(max(now.Sub(v.since)/10, retryInterval), archive.WatchInterval)
 }
 
 // list returns all timelines, and whether it did a full listing. Timelines that were idle for an hour are dormant, and refreshed less
@@ -86,14 +86,14 @@ func (v *surveys) backOff(now time.Time) time.Duration {
 func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.Outline, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	age := now.Sub(v.wholeAt)
-	isRetryDue := v.state.isTroubled() && age >= v.backOff(now)
-	isWhole := age >= wholeInterval || isRetryDue
-	if isWhole {
+	age := now.Sub(v.fullListAt)
+	isRetryDue := v.state.isDegraded() && age >= v.backOff(now)
+	isFullList := age >= fullListInterval || isRetryDue
+	if isFullList {
 		v.watch = archive.Watch{}
-		v.wholeAt = now
+		v.fullListAt = now
 	}
-	wakesDormant := v.state != flowing || now.Sub(v.dormantAt) >= archive.WatchInterval
+	wakesDormant := v.state != stateActive || now.Sub(v.dormantAt) >= archive.WatchInterval
 	if wakesDormant {
 		v.dormantAt = now
 	}
@@ -103,67 +103,67 @@ func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time,
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own }); i >= 0 {
 		v.spec, err = from.NewestSpec(ctx, all[i], v.spec)
 	}
-	return all, isWhole, err
+	return all, isFullList, err
 }
 
 // survey loads data that polling cannot reach: in a new timeline, or after a gap. obstacle is the error of the last poll.
 func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle error) error {
-	v, reached := &s.surveys, s.kept.Reached
+	v, reached := &s.surveys, s.local.Reached
 	v.lastAt = s.Now()
 	v.watch.Note(reached, s.ended)
-	all, isWhole, err := v.list(ctx, from, s.Now(), reached.Timeline)
-	var heir archive.Outline
+	all, isFullList, err := v.list(ctx, from, s.Now(), reached.Timeline)
+	var latest archive.Outline
 	v.finding = err
 	if err == nil {
-		heir, v.finding = s.findHeir(all)
+		latest, v.finding = s.timelineToFollow(all)
 	}
-	if heir.ID != "" && heir.ID != reached.Timeline {
-		v.finding = s.loadEnd(ctx, from, heir.ID, 1)
+	if latest.ID != "" && latest.ID != reached.Timeline {
+		v.finding = s.loadEnd(ctx, from, latest.ID, 1)
 		if v.finding == nil {
 			v.lastAt = time.Time{} // survey again soon, to read the new timeline's spec
 			return s.poll(ctx, from)
 		}
 	}
-	if isWhole && v.state.isTroubled() { // even after a finding, so that a promotion gets the whole followed timeline
-		obstacle = s.overcome(ctx, from, all, obstacle)
+	if isFullList && v.state.isDegraded() { // even after a finding, so that a promotion gets the whole followed timeline
+		obstacle = s.recoverFromGap(ctx, from, all, obstacle)
 	}
 	return cmp.Or(v.finding, obstacle)
 }
 
-// findHeir returns the timeline to follow, or the zero Outline. The error describes a conflict, and may accompany a valid timeline.
-func (s *standby) findHeir(all []archive.Outline) (archive.Outline, error) {
-	own := s.kept.Reached.Timeline
-	heir, found := lastHeir(slices.Concat(s.kept.Timelines, all), own)
+// timelineToFollow returns the timeline to follow, or the zero Outline. The error describes a conflict, and may accompany a valid timeline.
+func (s *standby) timelineToFollow(all []archive.Outline) (archive.Outline, error) {
+	own := s.local.Reached.Timeline
+	latest, found := latestContinuation(slices.Concat(s.local.Timelines, all), own)
 	if len(all) == 0 || !found {
 		return archive.Outline{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
 	}
 	s.remember(all)
-	switch rival, isShared := archive.ConcurrentWriter(all, heir.ID, s.Now()); {
-	case isShared && heir.DescendsFrom(rival.ID):
+	switch rival, isShared := archive.ConcurrentWriter(all, latest.ID, s.Now()); {
+	case isShared && latest.DescendsFrom(rival.ID):
 		return archive.Outline{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
-			heir.ID, rival.ID)
-	case heir.ID == own:
-		return heir, checkSuccessors(all, heir)
-	case len(heir.Bases) == 0:
-		return archive.Outline{}, fmt.Errorf("the primary has moved to timeline %s, which has no snapshot yet", heir.ID)
+			latest.ID, rival.ID)
+	case latest.ID == own:
+		return latest, checkReplacements(all, latest)
+	case len(latest.Bases) == 0:
+		return archive.Outline{}, fmt.Errorf("the primary has moved to timeline %s, which has no snapshot yet", latest.ID)
 	}
-	return heir, nil
+	return latest, nil
 }
 
-// overcome recovers from a failed poll. It tries a newer snapshot first, because the copy may be weeks of segments behind.
-func (s *standby) overcome(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
-	own := archive.Outline{Timeline: archive.Timeline{ID: s.kept.Reached.Timeline}}
+// recoverFromGap recovers from a failed poll. It tries a newer snapshot first, because the copy may be weeks of segments behind.
+func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
+	own := archive.Outline{Timeline: archive.Timeline{ID: s.local.Reached.Timeline}}
 	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own.ID }); i >= 0 {
 		own = all[i]
 	}
 	nearest, _ := newestNearby(obstacle, own.ID)
 	isBehind := func() bool {
-		reached := s.kept.Reached.Revision
+		reached := s.local.Reached.Revision
 		return nearest.Revision > reached || slices.ContainsFunc(own.Bases, func(b archive.Base) bool { return b.Revision > reached })
 	}
 	var failure error
 	if isBehind() {
-		failure = s.loadEnd(ctx, from, own.ID, s.kept.Reached.Revision+1)
+		failure = s.loadEnd(ctx, from, own.ID, s.local.Reached.Revision+1)
 	}
 	err := s.extend(ctx, from, from.Continue)
 	if isBehind() {
@@ -176,31 +176,31 @@ func (s *standby) overcome(ctx context.Context, from archive.Archive, all []arch
 // latestContinuation starts from it.
 func (s *standby) remember(all []archive.Outline) {
 	all = slices.Clone(all)
-	isOwn := func(o archive.Outline) bool { return o.ID == s.kept.Reached.Timeline }
-	if i := slices.IndexFunc(s.kept.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {
-		all = slices.Insert(all, 0, s.kept.Timelines[i])
+	isOwn := func(o archive.Outline) bool { return o.ID == s.local.Reached.Timeline }
+	if i := slices.IndexFunc(s.local.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {
+		all = slices.Insert(all, 0, s.local.Timelines[i])
 	}
 	for i := range all {
 		all[i].Bases = nil
 	}
-	s.kept.Timelines = all
+	s.local.Timelines = all
 }
 
-// lastHeir returns the newest timeline that continues id: a later timeline of the same EtcdCluster, or of a cluster restored with all
-// data after the primary stopped. A clone of a running primary does not qualify, nor does a cluster that started empty or from older data.
-// If all lists a timeline twice, the later entry wins.
-func lastHeir(all []archive.Outline, id string) (heir archive.Outline, found bool) {
+// latestContinuation returns the newest timeline that continues id: a later timeline of the same EtcdCluster, or of a cluster restored with
+// all data after the primary stopped. A clone of a running primary does not qualify, nor does a cluster that started empty or from older
+// data. If all lists a timeline twice, the later entry wins.
+func latestContinuation(all []archive.Outline, id string) (latest archive.Outline, found bool) {
 	for _, o := range all {
-		isSameCluster := o.UID != "" && o.UID == heir.UID
-		hasTakenOver := comesAfter(o, heir) && o.HasAllOf(heir)
-		isUpdate := found && o.ID == heir.ID
-		continues := found && o.Start.After(heir.Start) && (isSameCluster || hasTakenOver)
+		isSameCluster := o.UID != "" && o.UID == latest.UID
+		hasTakenOver := comesAfter(o, latest) && o.HasAllOf(latest)
+		isUpdate := found && o.ID == latest.ID
+		continues := found && o.Start.After(latest.Start) && (isSameCluster || hasTakenOver)
 		if o.ID == id || isUpdate || continues {
-			heir = o
+			latest = o
 			found = true
 		}
 	}
-	return heir, found
+	return latest, found
 }
 
 // comesAfter reports whether a timeline descends from another one that had stopped by then.
@@ -212,8 +212,8 @@ func outlives(o, earlier archive.Outline) bool {
 	return o.End.Time.Sub(earlier.End.Time) > archive.SilenceLimit
 }
 
-// checkSuccessors returns an error if another cluster has replaced an inactive primary, but lacks its newest data.
-func checkSuccessors(all []archive.Outline, own archive.Outline) error {
+// checkReplacements returns an error if another cluster has replaced an inactive primary, but lacks its newest data.
+func checkReplacements(all []archive.Outline, own archive.Outline) error {
 	for _, o := range all {
 		if comesAfter(o, own) && outlives(o, own) {
 			return fmt.Errorf("timeline %s was restored from older data than the standby has from timeline %s; to follow it anyway, "+

@@ -96,7 +96,7 @@ func TestAStandbyServesItsCopyWithoutTheBucket(t *testing.T) {
 
 func TestAStandbyWithADamagedCopyServesFromTheBucket(t *testing.T) {
 	s := newStandbyTest(t)
-	kept := &s.standby.kept
+	kept := &s.standby.local
 	s.must(os.Truncate(kept.path(kept.segments[0].Name), 10))
 	s.serves(5, "fifth")
 }
@@ -170,7 +170,7 @@ func TestAStandbyReadsANewKey(t *testing.T) {
 
 func TestAStandbyMergesItsSegments(t *testing.T) {
 	s := newStandbyTest(t)
-	s.standby.kept.segments[0].Bytes = maxKeptBytes
+	s.standby.local.segments[0].Bytes = maxKeptBytes
 	s.reaches(5, "")
 	job := s.standby.merging
 	outcome := <-job.done // the merge seems to go on until the test puts this back
@@ -178,7 +178,7 @@ func TestAStandbyMergesItsSegments(t *testing.T) {
 	s.reaches(6, "")
 	job.done <- outcome
 	s.reaches(6, "")
-	if files, _ := os.ReadDir(s.standby.kept.dir); len(files) != 3 {
+	if files, _ := os.ReadDir(s.standby.local.dir); len(files) != 3 {
 		t.Errorf("got %v, want the record, one snapshot, and the segment that came during the merge", files)
 	}
 	s.memory.Fail(store.ErrUnreachable)
@@ -252,7 +252,7 @@ func TestAStandbyReportsAPrimaryThatResumesBesideItsCopy(t *testing.T) {
 		original.Put("key", "of the original")
 		original.Flush()
 	}
-	s.reaches(111, "both take writes")
+	s.reaches(111, "both accept writes")
 }
 
 func TestAStandbyFollowsASwitchThereAndBack(t *testing.T) {
@@ -275,7 +275,7 @@ func TestAStandbyTakesTheSnapshotAfterADowngrade(t *testing.T) {
 	s.reaches(4, "")
 	s.task.EtcdVersion, s.standby.task.EtcdVersion = "3.6.16", "3.6.16"
 	s.write("fifth")
-	s.reaches(5, "the version of its primary")
+	s.reaches(5, "spec.version to match the primary")
 	s.primary.SetVersion("3.6.16")
 	s.primary.Snapshot()
 	s.primary.Now = s.primary.Now.Add(reloadInterval)
@@ -292,7 +292,7 @@ func TestALastingFolderTrustsANewCA(t *testing.T) {
 	for _, key := range []string{task.S3AccessKey, task.S3SecretKey} {
 		p.must(os.WriteFile(filepath.Join(p.Roots.StoreLogin, key), []byte("test"), 0o600))
 	}
-	folder, err := p.openLasting(v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: server.URL, Bucket: "etcd", Region: "here"}})
+	folder, err := p.openReloading(v1alpha2.SnapshotLocation{S3: &v1alpha2.S3Location{Endpoint: server.URL, Bucket: "etcd", Region: "here"}})
 	p.must(err)
 	if err := folder.Delete(t.Context(), "a"); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Fatalf("without the CA: %v", err)

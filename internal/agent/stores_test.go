@@ -27,13 +27,13 @@ type storeCase struct {
 	ctx    context.Context
 	login  map[string]string
 	folder store.Folder
-	place  store.ObjectHandle
+	object store.ObjectHandle
 }
 
 func TestEveryStoreKeepsTheContract(t *testing.T) {
 	t.Parallel()
 	eachStore(t, func(t *testing.T, s *testStore) {
-		for pvc, check := range map[string]func(*storeCase){
+		for claim, check := range map[string]func(*storeCase){
 			"listings are complete":             (*storeCase).listings,
 			"writes are conditional":            (*storeCase).conditionalWrites,
 			"a broken source stores nothing":    (*storeCase).brokenSource,
@@ -44,9 +44,9 @@ func TestEveryStoreKeepsTheContract(t *testing.T) {
 			"each request uses the last Secret": (*storeCase).changedCredentials,
 			"a missing bucket is not empty":     (*storeCase).missingBucket,
 		} {
-			t.Run(pvc, func(t *testing.T) {
+			t.Run(claim, func(t *testing.T) {
 				c := &storeCase{WithT: NewWithT(t), testStore: s, ctx: t.Context(), login: s.logins[0]}
-				c.open(bucket, "prod ä+%/"+pvc)
+				c.open(bucket, "prod ä+%/"+claim)
 				check(c)
 			})
 		}
@@ -58,7 +58,7 @@ func (c *storeCase) open(bucket, prefix string) {
 	var err error
 	c.folder, err = store.OpenFolder(task.WithKey(c.in(bucket), prefix), access)
 	c.Expect(err).To(Succeed())
-	c.place, err = store.OpenObject(task.WithKey(c.in(bucket), prefix+"/a.db"), access)
+	c.object, err = store.OpenObject(task.WithKey(c.in(bucket), prefix+"/a.db"), access)
 	c.Expect(err).To(Succeed())
 }
 
@@ -90,7 +90,7 @@ func (c *storeCase) get(name string) (string, error) {
 }
 
 func (c *storeCase) write(uid string, over *store.ObjectInfo, data io.Reader) error {
-	return c.place.Write(c.ctx, store.OwnerMetadata{UID: uid, EtcdVersion: "3.6.16"}, over, newHashReader(data))
+	return c.object.Write(c.ctx, store.OwnerMetadata{UID: uid, EtcdVersion: "3.6.16"}, over, newHashReader(data))
 }
 
 // severalParts returns more data than one request uploads.
@@ -122,7 +122,7 @@ func (c *storeCase) conditionalWrites() {
 	c.Expect(c.write("mine", nil, strings.NewReader("first"))).To(Succeed())
 	c.Expect(c.write("other", nil, strings.NewReader("small"))).To(MatchError(store.ErrForeign))
 	c.Expect(c.write("other", nil, severalParts())).To(MatchError(store.ErrForeign))
-	first, err := c.place.Stat(c.ctx)
+	first, err := c.object.Stat(c.ctx)
 	c.Expect(first, err).To(And(HaveField("Mark", store.OwnerMetadata{UID: "mine", EtcdVersion: "3.6.16"}), HaveField("Bytes", int64(5))))
 	c.Expect(c.write("mine", first, strings.NewReader("second"))).To(Succeed())
 	c.Expect(c.write("mine", first, strings.NewReader("stale"))).NotTo(Succeed())
@@ -133,16 +133,16 @@ func (c *storeCase) brokenSource() {
 	broken := errors.New("the member has stopped")
 	for _, start := range []io.Reader{strings.NewReader("little"), severalParts()} {
 		c.Expect(c.write("mine", nil, io.MultiReader(start, iotest.ErrReader(broken)))).To(Equal(broken))
-		c.Expect(c.place.Stat(c.ctx)).To(BeNil())
+		c.Expect(c.object.Stat(c.ctx)).To(BeNil())
 	}
 }
 
 func (c *storeCase) deletion() {
 	c.Expect(c.write("mine", nil, strings.NewReader("data"))).To(Succeed())
-	c.Expect(c.place.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "other"}})).To(MatchError(store.ErrForeign))
+	c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "other"}})).To(MatchError(store.ErrForeign))
 	for range 2 {
-		c.Expect(c.place.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "mine"}})).To(Succeed())
-		c.Expect(c.place.Stat(c.ctx)).To(BeNil())
+		c.Expect(c.object.Delete(c.ctx, &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{UID: "mine"}})).To(Succeed())
+		c.Expect(c.object.Stat(c.ctx)).To(BeNil())
 	}
 	c.Expect(c.folder.Delete(c.ctx, "never")).To(Succeed())
 	c.Expect(c.get("never")).Error().To(MatchError(store.ErrNotFound))
@@ -192,7 +192,7 @@ func (c *storeCase) changedCredentials() {
 		c.Expect(c.folder.Put(c.ctx, "b", []byte("b"))).To(denied)
 		c.Expect(c.get("a")).Error().To(denied)
 		c.Expect(c.names(store.Listing{Hidden: true})).Error().To(denied)
-		c.Expect(c.place.Stat(c.ctx)).Error().To(denied)
+		c.Expect(c.object.Stat(c.ctx)).Error().To(denied)
 	}
 	for _, c.login = range c.logins {
 		c.put(rand.Text())
@@ -203,7 +203,7 @@ func (c *storeCase) changedCredentials() {
 func (c *storeCase) missingBucket() {
 	c.open("missing", "prod")
 	c.Expect(c.names(store.Listing{Hidden: true})).Error().To(MatchError(store.ErrNoBucket))
-	c.Expect(c.place.Stat(c.ctx)).Error().To(MatchError(store.ErrNoBucket))
+	c.Expect(c.object.Stat(c.ctx)).Error().To(MatchError(store.ErrNoBucket))
 	c.Expect(c.get("a")).Error().To(MatchError(store.ErrNoBucket))
 	if !c.createsBuckets {
 		c.Expect(c.folder.Put(c.ctx, "a", []byte("a"))).To(MatchError(store.ErrNoBucket))

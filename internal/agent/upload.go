@@ -34,8 +34,8 @@ type upload struct {
 	body        io.Reader
 	setDeadline func(on bool) error // sets a deadline for the next read of body, or removes it
 	broken      bool                // the connection ended early
-	verdict     chan error          // receives the result of the verification
-	answered    chan struct{}       // is closed when the sender knows the result
+	result      chan error          // receives the result of the verification
+	responded   chan struct{}       // is closed when the sender knows the result
 }
 
 // ServeHTTP implements http.Handler. It responds when the snapshot is verified.
@@ -44,20 +44,20 @@ func (u *Uploads) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "snapshots are only accepted through the port forwarding of the API server", http.StatusForbidden)
 		return
 	}
-	one := &upload{body: r.Body, verdict: make(chan error, 1), answered: make(chan struct{}), setDeadline: func(on bool) error {
+	one := &upload{body: r.Body, result: make(chan error, 1), responded: make(chan struct{}), setDeadline: func(on bool) error {
 		deadline := time.Time{}
 		if on {
 			deadline = u.now().Add(u.IdleTimeout)
 		}
 		return http.NewResponseController(w).SetReadDeadline(deadline)
 	}}
-	defer close(one.answered)
+	defer close(one.responded)
 	select {
 	case u.arrived <- one:
 	case <-r.Context().Done():
 		return
 	}
-	if err := <-one.verdict; err != nil {
+	if err := <-one.result; err != nil {
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
 	} else {
 		w.Header().Set("Content-Length", "0")
@@ -104,8 +104,8 @@ func (a *Agent) receive(ctx context.Context, t task.Task) error {
 		}
 		one.name = t.Upload
 		_, err := a.fetch(ctx, t, one)
-		one.verdict <- err
-		<-one.answered
+		one.result <- err
+		<-one.responded
 		if !one.broken || ctx.Err() != nil {
 			return err
 		}

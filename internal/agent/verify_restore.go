@@ -20,7 +20,7 @@ import (
 
 const (
 	temporaryName = "drill" // of the temporary member and its directory; drill is the API's word for a verification
-	// etcd gets baseTimeout to start and again to answer, plus the time to read its database at slowestRead.
+	// etcd gets baseTimeout to start and again to respond, plus the time to read its database at slowestRead.
 	baseTimeout = 5 * time.Minute
 	slowestRead = 20_000_000 / 3 // bytes per second, if the database is larger than the memory
 	// stopTimeout is how long etcd may take to stop after SIGTERM.
@@ -29,15 +29,15 @@ const (
 )
 
 // errVerification means that the snapshot is bad. Only a message of etcdutl or the data of the restored member can prove that. If etcd is
-// slow, gets killed or does not answer, a later attempt may succeed (errUnanswered).
+// slow, gets killed or does not respond, a later attempt may succeed (errNoResponse).
 var (
 	errVerification = errors.New("the restored data differs from the saved data")
-	errUnanswered   = errors.New("the temporary etcd member that verifies the snapshot did not respond")
+	errNoResponse   = errors.New("the temporary etcd member that verifies the snapshot did not respond")
 )
 
 // verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
 // facts. It also verifies the archive, if the task has one.
-func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.ObjectHandle) (*task.ArchiveProof, error) {
+func (a *Agent) verifyRestore(ctx context.Context, t task.Task, object store.ObjectHandle) (*task.ArchiveProof, error) {
 	if t.Expect.Revision == 0 {
 		return nil, withReason(task.BadTask,
 			fmt.Errorf("%w: the revision of the saved snapshot is missing, so the data cannot be compared", errTask))
@@ -48,7 +48,7 @@ func (a *Agent) verifyRestore(ctx context.Context, t task.Task, place store.Obje
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	file := filepath.Join(dir, "snapshot.db")
-	if _, err := a.downloadVerified(ctx, t, place, file); err != nil {
+	if _, err := a.downloadVerified(ctx, t, object, file); err != nil {
 		return nil, err
 	}
 	proof := a.proveArchive(ctx, t, file)
@@ -216,11 +216,11 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 	if err := d.awaitReady(ctx, member); err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(ctx, d.timeout())
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, d.timeout())
+	defer cancel()
 	status, err := member.Status(ctx)
 	if err != nil {
-		return withReason(task.Interrupted, fmt.Errorf("%w: read status: %w", errUnanswered, err))
+		return withReason(task.Interrupted, fmt.Errorf("%w: read status: %w", errNoResponse, err))
 	}
 	// A higher revision proves nothing: leases that have expired since the member started delete keys.
 	if status.Revision < t.Expect.Revision {
@@ -230,7 +230,7 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 	if want := t.Expect.TotalKeys; want != nil {
 		count, err := member.CountKeys(ctx, t.Expect.Revision)
 		if err != nil {
-			return withReason(task.Interrupted, fmt.Errorf("%w: count the keys: %w", errUnanswered, err))
+			return withReason(task.Interrupted, fmt.Errorf("%w: count the keys: %w", errNoResponse, err))
 		}
 		if count != *want {
 			return withReason(task.VerificationFailed, fmt.Errorf("%w: there are %d keys instead of %d", errVerification, count, *want))
@@ -239,7 +239,7 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 	if want := t.Expect.HashKV; want != "" {
 		hash, err := member.HashKV(ctx, t.Expect.Revision)
 		if err != nil {
-			return withReason(task.Interrupted, fmt.Errorf("%w: read HashKV: %w", errUnanswered, err))
+			return withReason(task.Interrupted, fmt.Errorf("%w: read HashKV: %w", errNoResponse, err))
 		}
 		if got := formatSum(hash.Hash); got != want {
 			return withReason(task.VerificationFailed, fmt.Errorf("%w: HashKV is %s instead of %s", errVerification, got, want))
@@ -251,8 +251,8 @@ func (a *Agent) compareData(ctx context.Context, t task.Task, d *temporaryMember
 
 // awaitReady waits until the member serves.
 func (d *temporaryMember) awaitReady(ctx context.Context, member etcd.Saver) error {
-	ctx, end := context.WithTimeout(ctx, d.timeout())
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, d.timeout())
+	defer cancel()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for {
@@ -262,9 +262,9 @@ func (d *temporaryMember) awaitReady(ctx context.Context, member etcd.Saver) err
 		}
 		select {
 		case <-d.ended:
-			return withReason(d.endReason(), fmt.Errorf("%w: etcd has stopped: %s", errUnanswered, d.lastOutput()))
+			return withReason(d.endReason(), fmt.Errorf("%w: etcd has stopped: %s", errNoResponse, d.lastOutput()))
 		case <-ctx.Done():
-			return withReason(task.Interrupted, fmt.Errorf("%w: it did not become ready in time: %w", errUnanswered, err))
+			return withReason(task.Interrupted, fmt.Errorf("%w: it did not become ready in time: %w", errNoResponse, err))
 		case <-tick.C:
 		}
 	}

@@ -27,40 +27,42 @@ const copyMode = 0o640
 
 // verifyStored reads the stored snapshot back. It checks that the snapshot is complete, equal to the sent data (if its checksum is
 // known), and a database that can be read completely.
-func (a *Agent) verifyStored(ctx context.Context, place store.ObjectHandle, mark store.OwnerMetadata, sent transfer) (*v1alpha2.SnapshotArtifact, error) {
-	a.Progress.begin(stepVerifying, mark.Member, sent.stored)
-	got, inspect, err := a.readBack(ctx, task.Task{Expect: v1alpha2.SnapshotArtifact{SizeBytes: sent.size}}, place)
+func (a *Agent) verifyStored(
+	ctx context.Context, object store.ObjectHandle, owner store.OwnerMetadata, sent transfer,
+) (*v1alpha2.SnapshotArtifact, error) {
+	a.Progress.begin(stepVerifying, owner.Member, sent.stored)
+	got, inspect, err := a.readBack(ctx, task.Task{Expect: v1alpha2.SnapshotArtifact{SizeBytes: sent.size}}, object)
 	if sent.checksum != "" && errors.Is(err, errOtherSnapshot) {
 		return nil, taskError{task.ReadBackDiffers, err}
 	}
 	if sent.checksum != "" && got.checksum != sent.checksum && (err == nil || reasonOf(ctx, err) == task.SnapshotDamaged) {
 		return nil, withReason(task.ReadBackDiffers, fmt.Errorf("%s differs from the sent data: its sha256 is %s instead of %s",
-			place.URI(), got.checksum, sent.checksum))
+			object.URI(), got.checksum, sent.checksum))
 	}
 	if err != nil {
 		return nil, err
 	}
 	facts, err := inspect()
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", place.URI(), err)
+		return nil, fmt.Errorf("open %s: %w", object.URI(), err)
 	}
 	artifact := &v1alpha2.SnapshotArtifact{
-		URI: place.URI(), SizeBytes: got.size, StoredBytes: got.stored, Checksum: checksumPrefix + got.checksum,
-		EtcdVersion: mark.EtcdVersion, Revision: facts.Revision, CompactRevision: facts.CompactRevision,
-		HashKV: formatHash(facts), ClusterID: mark.ClusterID, Member: mark.Member, EncryptedFor: string(got.key.Name()),
+		URI: object.URI(), SizeBytes: got.size, StoredBytes: got.stored, Checksum: checksumPrefix + got.checksum,
+		EtcdVersion: owner.EtcdVersion, Revision: facts.Revision, CompactRevision: facts.CompactRevision,
+		HashKV: formatHash(facts), ClusterID: owner.ClusterID, Member: owner.Member, EncryptedFor: string(got.key.Name()),
 	}
-	a.Log.Info("verified", "uri", place.URI(), "bytes", got.size, "revision", facts.Revision, "hashKV", artifact.HashKV)
+	a.Log.Info("verified", "uri", object.URI(), "bytes", got.size, "revision", facts.Revision, "hashKV", artifact.HashKV)
 	return artifact, nil
 }
 
 // readBack reads the stored snapshot completely, and returns a function that inspects the database. A plain local file is inspected
 // in place, everything else as a copy.
-func (a *Agent) readBack(ctx context.Context, t task.Task, place store.ObjectHandle) (transfer, func() (database.Facts, error), error) {
-	if on, local := place.(store.Local); local && !isPacked(place.URI()) {
+func (a *Agent) readBack(ctx context.Context, t task.Task, object store.ObjectHandle) (transfer, func() (database.Facts, error), error) {
+	if on, local := object.(store.Local); local && !isPacked(object.URI()) {
 		return a.hashAndInspect(ctx, on)
 	}
 	file := filepath.Join(a.Roots.Scratch, "snapshot.db")
-	got, err := a.download(ctx, t, place, file)
+	got, err := a.download(ctx, t, object, file)
 	if err != nil {
 		_ = os.Remove(file)
 	}
@@ -122,11 +124,11 @@ type transfer struct {
 }
 
 // download writes the stored snapshot to a file, decrypted and decompressed. t gives the limits.
-func (a *Agent) download(ctx context.Context, t task.Task, place source, name string) (transfer, error) {
-	if most, refusal := sizeLimit(t, place.URI()); t.Expect.SizeBytes > most {
-		return transfer{}, refusal
+func (a *Agent) download(ctx context.Context, t task.Task, object source, name string) (transfer, error) {
+	if limit, tooLarge := sizeLimit(t, object.URI()); t.Expect.SizeBytes > limit {
+		return transfer{}, tooLarge
 	}
-	from, err := place.Read(ctx)
+	from, err := object.Read(ctx)
 	if err != nil {
 		return transfer{}, err
 	}
@@ -134,7 +136,7 @@ func (a *Agent) download(ctx context.Context, t task.Task, place source, name st
 	if err != nil {
 		return transfer{}, errors.Join(scratchError(fmt.Errorf("create a file for the downloaded snapshot: %w", err)), from.Close())
 	}
-	got, err := a.readThrough(ctx, t, place, from, &copyWriter{to: file})
+	got, err := a.readThrough(ctx, t, object, from, &copyWriter{to: file})
 	if closed := file.Close(); closed != nil && err == nil {
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", closed))
 	}
@@ -143,7 +145,7 @@ func (a *Agent) download(ctx context.Context, t task.Task, place source, name st
 
 // readThrough copies the stored data in from to the writer to, decompressed, and closes from. If it returns no error, the snapshot has
 // the correct checksum at its end.
-func (a *Agent) readThrough(ctx context.Context, t task.Task, place source, from io.ReadCloser, to *copyWriter) (transfer, error) {
+func (a *Agent) readThrough(ctx context.Context, t task.Task, object source, from io.ReadCloser, to *copyWriter) (transfer, error) {
 	defer from.Close()
 	keys, err := a.keys()
 	if err != nil {
@@ -151,10 +153,10 @@ func (a *Agent) readThrough(ctx context.Context, t task.Task, place source, from
 	}
 	stream := &storeReader{Reader: a.Progress.countReads(from), ctx: ctx}
 	stored := bufio.NewReader(stream)
-	most, tooLarge := sizeLimit(t, place.URI())
+	limit, tooLarge := sizeLimit(t, object.URI())
 	var got transfer
-	if err = encryption.Admit(place.URI(), stored, t.Location.RequireEncryption); err == nil {
-		got, err = copyUnpacked(to, stored, keys, most)
+	if err = encryption.Admit(object.URI(), stored, t.Location.RequireEncryption); err == nil {
+		got, err = copyUnpacked(to, stored, keys, limit)
 	}
 	switch {
 	case stream.err != nil:
@@ -162,32 +164,32 @@ func (a *Agent) readThrough(ctx context.Context, t task.Task, place source, from
 	case to.err != nil:
 		return transfer{}, scratchError(fmt.Errorf("write the downloaded snapshot to the node's disk: %w", to.err))
 	case errors.Is(err, encryption.ErrNoKey):
-		return got, fmt.Errorf("%s: %w", place.URI(), err)
+		return got, fmt.Errorf("%s: %w", object.URI(), err)
 	case errors.Is(err, unpack.ErrTooLarge):
 		return got, tooLarge
 	case errors.Is(err, unpack.ErrUnusable), errors.Is(err, encryption.ErrPlain):
-		return got, withReason(task.BadTask, fmt.Errorf("%s: %w", place.URI(), err))
+		return got, withReason(task.BadTask, fmt.Errorf("%s: %w", object.URI(), err))
 	case err != nil:
-		return got, withReason(task.SnapshotDamaged, fmt.Errorf("%s: %w", place.URI(), err))
+		return got, withReason(task.SnapshotDamaged, fmt.Errorf("%s: %w", object.URI(), err))
 	}
 	return got, nil
 }
 
 // sizeLimit returns the size at which a download stops, and the error for a larger snapshot. Scratch volumes have no limit of their
 // own, because the kubelet would enforce it by evicting the member.
-func sizeLimit(t task.Task, uri string) (most int64, refusal error) {
-	most = cmp.Or(t.MaxBytes, unpack.MaxBytes)
+func sizeLimit(t task.Task, uri string) (limit int64, tooLarge error) {
+	limit = cmp.Or(t.MaxBytes, unpack.MaxBytes)
 	switch size := t.Expect.SizeBytes; {
-	case 0 < size && size <= most:
+	case 0 < size && size <= limit:
 		return size, withReason(task.SnapshotDamaged, fmt.Errorf("%s %w: its size is more than %d", uri, errOtherSnapshot, size))
-	case 0 < t.Quota && t.Quota <= most:
+	case 0 < t.Quota && t.Quota <= limit:
 		return t.Quota, quotaError(t, uri, fmt.Sprintf("more than %d MiB", t.Quota>>20))
 	}
-	return most, withReason(task.BadTask, fmt.Errorf("%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
-		uri, bytesize.Format(most)))
+	return limit, withReason(task.BadTask, fmt.Errorf("%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
+		uri, bytesize.Format(limit)))
 }
 
-func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, most int64) (got transfer, err error) {
+func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, limit int64) (got transfer, err error) {
 	copyChecked := func(snapshot io.Reader) error {
 		body := checksum.NewReader(snapshot)
 		_, err := store.Copy(to, body)
@@ -195,13 +197,13 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, mo
 		return err
 	}
 	if !unpack.IsPacked(stored) {
-		err = copyChecked(unpack.Limit(stored, most))
+		err = copyChecked(unpack.Limit(stored, limit))
 		return got, err
 	}
 	packed := newHashReader(stored)
 	plain, key, err := keys.Decrypt(packed)
 	if err == nil {
-		err = unpack.Snapshot(plain, most, copyChecked)
+		err = unpack.Snapshot(plain, limit, copyChecked)
 	}
 	isRefused := errors.Is(err, unpack.ErrUnusable) || errors.Is(err, unpack.ErrTooLarge) || errors.Is(err, encryption.ErrNoKey)
 	if to.err == nil && !isRefused {

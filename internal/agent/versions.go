@@ -11,13 +11,13 @@ import (
 
 // downloadSaved is like downloadVerified, but falls back to noncurrent versions in a versioned bucket. That requires a known checksum,
 // because versions may be different snapshots: an EtcdSnapshot may reuse a name, and a retry overwrites a damaged upload.
-func (a *Agent) downloadSaved(ctx context.Context, t task.Task, place source, file string) (verified, error) {
-	facts, failure := a.downloadVerified(ctx, t, place, file)
+func (a *Agent) downloadSaved(ctx context.Context, t task.Task, object source, file string) (verified, error) {
+	facts, failure := a.downloadVerified(ctx, t, object, file)
 	if t.Expect.Checksum == "" || !mayBeOtherVersion(ctx, failure) {
 		return facts, failure
 	}
-	for _, version := range a.hiddenVersions(ctx, t, place) {
-		a.Log.Info("trying a hidden version of the snapshot", "uri", place.URI(), "version", version.object.HiddenVersion)
+	for _, version := range a.hiddenVersions(ctx, t, object) {
+		a.Log.Info("trying a hidden version of the snapshot", "uri", object.URI(), "version", version.object.HiddenVersion)
 		facts, err := a.downloadVerified(ctx, t, version, file)
 		if !mayBeOtherVersion(ctx, err) && reasonOf(ctx, err) != task.StoreAccessDenied { // versions need a permission of their own
 			return facts, err
@@ -33,8 +33,8 @@ func mayBeOtherVersion(ctx context.Context, err error) bool {
 }
 
 // hiddenVersions returns the noncurrent versions with the expected size. It only logs a failure: the current version's error matters more.
-func (a *Agent) hiddenVersions(ctx context.Context, t task.Task, place source) (hidden []inFolder) {
-	in, isInFolder := place.(inFolder)
+func (a *Agent) hiddenVersions(ctx context.Context, t task.Task, object source) (hidden []inFolder) {
+	in, isInFolder := object.(inFolder)
 	var versions []store.Object
 	var err error
 	if !isInFolder {
@@ -49,7 +49,7 @@ func (a *Agent) hiddenVersions(ctx context.Context, t task.Task, place source) (
 		versions, err = store.Versions(ctx, in.folder, in.object.Name, t.Expect.StoredBytes)
 	}
 	if err != nil {
-		a.Log.Info("cannot list the versions of the snapshot", "uri", place.URI(), "error", err.Error())
+		a.Log.Info("cannot list the versions of the snapshot", "uri", object.URI(), "error", err.Error())
 	}
 	for _, version := range versions {
 		if version.HiddenVersion != in.object.HiddenVersion && version.HiddenVersion != "" {

@@ -81,7 +81,7 @@ func TestStandbyTakesOverAsPlannedAndAfterALoss(t *testing.T) {
 	primary.runPlugin("restore", primary.name, "--in-place", "--from", "present", "--apply")
 	primary.awaitReady(1)
 	standby.awaitFor(archiveLimit, "the standby asks for the version of the new snapshot", func() {
-		standby.Expect(standby.get().Status.Standby.Message).To(gomega.ContainSubstring("version of its primary"))
+		standby.Expect(standby.get().Status.Standby.Message).To(gomega.ContainSubstring("spec.version to match the primary"))
 	})
 	standby.Expect((&busyCluster{standby.cluster, load}).patchSpec(upgrade)).To(gomega.Succeed())
 	standby.awaitFollowing(primary)

@@ -64,7 +64,7 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 		t.Fatalf("got %+v, %v", file, err)
 	}
 	text, _ := os.ReadFile(good)
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		text []byte
 		want string
 	}{
@@ -73,7 +73,7 @@ func TestFilesAreCheckedBeforeTheyAreSent(t *testing.T) {
 		"another file":                  {bytes.Repeat([]byte("text"), 5000), "damaged"},
 		"an empty file":                 {nil, "has only 0 bytes"},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "file.db")
 			if err := os.WriteFile(path, tc.text, 0o600); err != nil {
 				t.Fatal(err)

@@ -131,6 +131,6 @@ func (e *TargetError) Error() string {
 // Unwrap returns the cause.
 func (e *TargetError) Unwrap() error { return e.Cause }
 
-func refusal(cause error, format string, args ...any) *TargetError {
+func targetErrorf(cause error, format string, args ...any) *TargetError {
 	return &TargetError{Cause: cause, Detail: fmt.Sprintf(format, args...)}
 }

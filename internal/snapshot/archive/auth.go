@@ -91,9 +91,9 @@ const (
 func (a Auth) appendTo(record []byte) []byte {
 	for _, bucket := range authBuckets {
 		for _, e := range a[bucket] {
-			entry := appendText(nil, entryBucket, []byte(bucket))
-			entry = appendText(entry, entryKey, e.Key)
-			record = appendText(record, partAuthEntry, appendText(entry, entryValue, e.Value))
+			entry := appendBytes(nil, entryBucket, []byte(bucket))
+			entry = appendBytes(entry, entryKey, e.Key)
+			record = appendBytes(record, partAuthEntry, appendBytes(entry, entryValue, e.Value))
 		}
 	}
 	return record

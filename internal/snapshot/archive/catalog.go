@@ -37,7 +37,7 @@ func listVisible[T any](ctx context.Context, in store.Folder, l store.Listing, p
 			all = append(all, item)
 		}
 		if len(all) > maxListed {
-			return nil, refusal(ErrOverLimit, "%s/%s has more than %d objects", in.URI(), l.Prefix, maxListed)
+			return nil, targetErrorf(ErrOverLimit, "%s/%s has more than %d objects", in.URI(), l.Prefix, maxListed)
 		}
 	}
 	return all, nil
@@ -62,7 +62,7 @@ func inParallel[T, R any](ctx context.Context, items []T, request func(context.C
 func (a Archive) timelineIDs(ctx context.Context) ([]string, error) {
 	ids, err := list(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
 	if len(ids) > maxTimelines {
-		return nil, refusal(ErrOverLimit, "%s has more than %d timelines", a.Folder.URI(), maxTimelines)
+		return nil, targetErrorf(ErrOverLimit, "%s has more than %d timelines", a.Folder.URI(), maxTimelines)
 	}
 	return ids, err
 }
@@ -105,7 +105,7 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 		}
 		found, err := list(ctx, a.Folder, l, ParseSegment)
 		if count.Add(int64(len(found))) > maxSegments {
-			return nil, refusal(ErrOverLimit, "timeline %s has more than %d segments in the requested period", timeline, maxSegments)
+			return nil, targetErrorf(ErrOverLimit, "timeline %s has more than %d segments in the requested period", timeline, maxSegments)
 		}
 		return found, err
 	})
@@ -205,7 +205,7 @@ func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, erro
 	}
 	all, err := inParallel(ctx, ids, func(ctx context.Context, id string) (Outline, error) {
 		timeline, err := a.readTimeline(ctx, id)
-		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !concernsVersion(err)) {
+		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !mayBeOtherVersion(err)) {
 			return Outline{}, err
 		}
 		return a.outline(ctx, timeline)
@@ -216,14 +216,14 @@ func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, erro
 	all = slices.DeleteFunc(all, func(o Outline) bool { return o.Start.IsZero() }) // some stores keep empty folders
 	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
 	for i := range all {
-		all[i].endAtTakeover(all[i+1:])
+		all[i].capEndAtRestore(all[i+1:])
 	}
 	return all, nil
 }
 
-// endAtTakeover caps End.Time at the start of a timeline restored from End. A stopped cluster keeps renewing its end record, which would
+// capEndAtRestore caps End.Time at the start of a timeline restored from End. A stopped cluster keeps renewing its end record, which would
 // otherwise look as if both clusters had run concurrently.
-func (o *Outline) endAtTakeover(newer []Outline) {
+func (o *Outline) capEndAtRestore(newer []Outline) {
 	for _, child := range newer {
 		if o.Ended && child.Parent == o.ID && child.ParentRevision == o.End.Revision && child.Start.Before(o.End.Time) {
 			o.End.Time = child.Start

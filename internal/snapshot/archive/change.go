@@ -36,16 +36,16 @@ type Row struct {
 
 // Put returns the row of a written key.
 func Put(kv KeyValue) Row {
-	data := appendText(make([]byte, 0, len(kv.Key)+len(kv.Value)+48), fieldKey, kv.Key)
+	data := appendBytes(make([]byte, 0, len(kv.Key)+len(kv.Value)+48), fieldKey, kv.Key)
 	data = appendNumber(data, fieldCreateRevision, kv.CreateRevision)
 	data = appendNumber(data, fieldModRevision, kv.ModRevision)
 	data = appendNumber(data, fieldVersion, kv.Version)
-	data = appendText(data, fieldValue, kv.Value)
+	data = appendBytes(data, fieldValue, kv.Value)
 	return Row{Data: appendNumber(data, fieldLease, kv.Lease)}
 }
 
 // Delete returns the row of a deleted key.
-func Delete(key []byte) Row { return Row{Deleted: true, Data: appendText(nil, fieldKey, key)} }
+func Delete(key []byte) Row { return Row{Deleted: true, Data: appendBytes(nil, fieldKey, key)} }
 
 // Decode parses the row without copying its data. For a deletion, only Key is set.
 func (r Row) Decode() (kv KeyValue, err error) {
@@ -105,7 +105,7 @@ func (c Change) hasRowsOf(other Change) bool {
 // maxEvents limits the events of one revision, to bound the archiver's memory.
 const maxEvents = 2_000_000
 
-// ErrCompacted: a snapshot no longer has all events of the wanted revisions.
+// ErrCompacted: a snapshot no longer has all events of the requested revisions.
 var ErrCompacted = errors.New("etcd has compacted the revisions")
 
 // ReadChanges visits the changes after a revision in a snapshot file, oldest first. They are Late, have no Time, and are valid only

@@ -28,12 +28,12 @@ func (a Archive) DownloadFile(ctx context.Context, p Plan, name string) error {
 	}
 	listed := p.Base.Snapshot
 	failure := download(listed)
-	if !listed.Overwritten || !concernsVersion(failure) {
+	if !listed.Overwritten || !mayBeOtherVersion(failure) {
 		return failure
 	}
 	versions, err := store.Versions(ctx, a.Folder, listed.Name, p.Record.Artifact.StoredBytes)
 	for _, version := range versions {
-		if err := download(version); !concernsVersion(err) {
+		if err := download(version); !mayBeOtherVersion(err) {
 			return err
 		}
 	}
@@ -52,20 +52,20 @@ func (a Archive) Download(ctx context.Context, p Plan, to io.Writer) error {
 	}
 	defer from.Close()
 	sum := sha256.New()
-	stored := bufio.NewReader(io.TeeReader(from, io.MultiWriter(sum, &downloadMeter{archive: a, total: snapshot.Bytes})))
+	stored := bufio.NewReader(io.TeeReader(from, io.MultiWriter(sum, &progressWriter{archive: a, total: snapshot.Bytes})))
 	unpackErr := a.unpackBase(p, stored, to)
 	switch {
 	case errors.Is(unpackErr, encryption.ErrNoKey):
-		return refusal(unpackErr, "%s is encrypted for %s", snapshot.Name, recorded.EncryptedFor)
+		return targetErrorf(unpackErr, "%s is encrypted for %s", snapshot.Name, recorded.EncryptedFor)
 	case errors.Is(unpackErr, encryption.ErrPlain):
-		return refusal(unpackErr, "%s", snapshot.Name)
+		return targetErrorf(unpackErr, "%s", snapshot.Name)
 	case errors.Is(unpackErr, unpack.ErrTooLarge), errors.Is(unpackErr, encryption.ErrMisnamed):
-		return refusal(ErrDamaged, "%s differs from its record: %v", snapshot.Name, unpackErr)
+		return targetErrorf(ErrDamaged, "%s differs from its record: %v", snapshot.Name, unpackErr)
 	}
 	// Any other unpackErr may mean corruption, a broken connection or a full disk. Read the rest, and let the checksum decide.
 	_, readErr := io.Copy(io.Discard, stored)
 	if readErr == nil && fmt.Sprintf("sha256:%x", sum.Sum(nil)) != recorded.Checksum {
-		return refusal(ErrDamaged, "%s differs from its recorded checksum", snapshot.Name)
+		return targetErrorf(ErrDamaged, "%s differs from its recorded checksum", snapshot.Name)
 	}
 	if err := cmp.Or(readErr, unpackErr); err != nil {
 		return fmt.Errorf("download %s/%s: %w", a.Folder.URI(), snapshot.Name, err)
@@ -88,17 +88,17 @@ func (a Archive) unpackBase(p Plan, stored *bufio.Reader, to io.Writer) error {
 }
 
 func (a Archive) overLimit(what string) error {
-	return refusal(ErrOverLimit, "%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
+	return targetErrorf(ErrOverLimit, "%s exceeds the limit of %s; raise options.quotaBackendBytes to increase it",
 		what, bytesize.Format(a.maxBytes()))
 }
 
-// downloadMeter reports how much was written to it.
-type downloadMeter struct {
+// progressWriter reports how much was written to it.
+type progressWriter struct {
 	archive     Archive
 	done, total int64
 }
 
-func (m *downloadMeter) Write(p []byte) (int, error) {
+func (m *progressWriter) Write(p []byte) (int, error) {
 	m.done += int64(len(p))
 	m.archive.report(StepDownload, m.done, m.total)
 	return len(p), nil

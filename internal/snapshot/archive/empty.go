@@ -20,8 +20,8 @@ func (a Archive) IsEmpty(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// plainName matches the names that are safe in a message.
-var plainName = regexp.MustCompile(`^[\w.:+=@-]{1,200}/?$`)
+// printableName matches the names that are safe in a message.
+var printableName = regexp.MustCompile(`^[\w.:+=@-]{1,200}/?$`)
 
 // explainEmpty returns ErrEmpty, with suggestions based on what the prefix does contain.
 func (a Archive) explainEmpty(ctx context.Context) error {
@@ -31,7 +31,7 @@ func (a Archive) explainEmpty(ctx context.Context) error {
 		switch {
 		case err != nil:
 			return err
-		case !plainName.MatchString(o.Name), o.Name == rootFolder, len(objects)+len(folders) == maxListed:
+		case !printableName.MatchString(o.Name), o.Name == rootFolder, len(objects)+len(folders) == maxListed:
 		case strings.HasSuffix(o.Name, "/"):
 			folders = append(folders, o)
 		default:
@@ -55,5 +55,5 @@ func (a Archive) explainEmpty(ctx context.Context) error {
 	case len(folders) > 0:
 		advice += ", perhaps " + some(folders)
 	}
-	return refusal(ErrEmpty, "%s/%s has no timeline; %s", a.Folder.URI(), rootFolder, advice)
+	return targetErrorf(ErrEmpty, "%s/%s has no timeline; %s", a.Folder.URI(), rootFolder, advice)
 }

@@ -34,7 +34,7 @@ func (a Archive) CheckEncryption(ctx context.Context, p Plan) error {
 		return nil
 	}
 	if isPlain(p.Base.Snapshot.Name) {
-		return refusal(encryption.ErrPlain, "%s", p.Base.Snapshot.Name)
+		return targetErrorf(encryption.ErrPlain, "%s", p.Base.Snapshot.Name)
 	}
 	if slices.ContainsFunc(p.Segments, func(s Segment) bool { return isPlain(s.Name) }) {
 		// Another archiver may have stored the same revisions encrypted. Only reading the segments shows that.

@@ -16,9 +16,9 @@ import (
 // It usually takes one short listing. So it misses deleted segments, and a timeline that has ended over an hour ago; Continue finds those.
 func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, error) {
 	oldest := now.Add(-time.Hour)
-	p, err := continueWith(from, []time.Duration{0, handover}, func(since time.Time) ([]Segment, error) {
+	p, err := continueWith(from, []time.Duration{0, overlapTolerance}, func(since time.Time) ([]Segment, error) {
 		if since.After(now) { // from came from a fast clock; the next archiver may use earlier timestamps
-			since = now.Add(-handover)
+			since = now.Add(-overlapTolerance)
 		}
 		return a.recentSegments(ctx, from.Timeline, later(since, oldest), later(from.Time, now))
 	})
@@ -30,7 +30,7 @@ func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, err
 
 // Continue is like Poll, but lists all hours since the point, with the versions of deleted objects.
 func (a Archive) Continue(ctx context.Context, from Point) (Plan, error) {
-	return continueWith(from, []time.Duration{handover, margin}, func(since time.Time) ([]Segment, error) {
+	return continueWith(from, []time.Duration{overlapTolerance, margin}, func(since time.Time) ([]Segment, error) {
 		return a.Segments(ctx, from.Timeline, since)
 	})
 }
@@ -60,7 +60,7 @@ func planAfter(from Point, segments []Segment) (Plan, error) {
 		}
 	}
 	if end := runs[len(runs)-1].end; end.Revision > p.Revision {
-		gap := Target{Revision: end.Revision}.refuseAfter(p.Point, gapsOf(runs, nil))
+		gap := Target{Revision: end.Revision}.errorAfter(p.Point, gapsOf(runs, nil))
 		gap.Nearest = []Point{p.Point}
 		return p, gap
 	}
@@ -93,7 +93,7 @@ type Watch struct {
 
 // Update returns all timelines, oldest first. After the first call, it only checks for new timelines, and for new segments of those that
 // needsRefresh selects. Bases are only reloaded for a timeline that has none.
-func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, looksAt func(Outline) bool) ([]Outline, error) {
+func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, needsRefresh func(Outline) bool) ([]Outline, error) {
 	ids, err := listVisible(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
 	slices.Sort(ids)
 	switch {
@@ -101,7 +101,7 @@ func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, looksAt fu
 	case len(w.all) == 0 || !slices.Equal(ids, w.ids):
 		w.all, err = a.Outlines(ctx)
 	default:
-		err = w.refresh(ctx, a, now, looksAt)
+		err = w.refresh(ctx, a, now, needsRefresh)
 	}
 	if err != nil {
 		*w = Watch{}
@@ -111,10 +111,10 @@ func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, looksAt fu
 	return slices.Clone(w.all), nil
 }
 
-func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, looksAt func(Outline) bool) error {
+func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, needsRefresh func(Outline) bool) error {
 	for i := range w.all {
 		o := &w.all[i]
-		if !looksAt(*o) {
+		if !needsRefresh(*o) {
 			continue
 		}
 		segments, err := a.recentSegments(ctx, o.ID, later(o.End.Time, now.Add(-2*WatchInterval)), now)
@@ -138,7 +138,7 @@ func (w *Watch) Note(p Point, hasEnded bool) {
 		if o := &w.all[i]; o.ID == p.Timeline && p.Revision >= o.End.Revision {
 			o.include(p)
 			o.Ended = hasEnded
-			o.endAtTakeover(w.all[i+1:])
+			o.capEndAtRestore(w.all[i+1:])
 		}
 	}
 }

@@ -66,40 +66,40 @@ func leasesOf(db *database.Reader) (all []Lease, err error) {
 	return all, nil
 }
 
-// maxSpareLeases limits how many expired leases a merge remembers in case an older event refers to them.
-const maxSpareLeases = 100_000
+// maxExpiredLeases limits how many expired leases a merge remembers in case an older event refers to them.
+const maxExpiredLeases = 100_000
 
-// leaseBook reconstructs the leases at the restore target. Samples must be added newest first.
-type leaseBook struct {
-	used    map[int64]bool     // by the keys at the target
-	sampled map[int64]sighting // between the base and the target
-	outside map[int64]int64    // TTLs from before the base and after the target
-	listed  time.Time          // time of the newest full list; leases last seen earlier have expired
+// leaseTracker reconstructs the leases at the restore target. Samples must be added newest first.
+type leaseTracker struct {
+	used    map[int64]bool        // by the keys at the target
+	sampled map[int64]leaseSample // between the base and the target
+	outside map[int64]int64       // TTLs from before the base and after the target
+	listed  time.Time             // time of the newest full list; leases last seen earlier have expired
 }
 
-type sighting struct {
+type leaseSample struct {
 	ttl int64
 	at  time.Time
 }
 
-func newLeaseBook() *leaseBook {
-	return &leaseBook{used: map[int64]bool{}, sampled: map[int64]sighting{}, outside: map[int64]int64{}}
+func newLeaseTracker() *leaseTracker {
+	return &leaseTracker{used: map[int64]bool{}, sampled: map[int64]leaseSample{}, outside: map[int64]int64{}}
 }
 
-func (b *leaseBook) add(s sample) {
+func (b *leaseTracker) add(s sample) {
 	if s.isList && s.time.After(b.listed) {
 		b.listed = s.time
 	}
 	hasEnded := s.time.Before(b.listed)
 	for _, l := range s.leases {
-		matters := !hasEnded || b.used[l.ID] || len(b.sampled) < maxSpareLeases
+		matters := !hasEnded || b.used[l.ID] || len(b.sampled) < maxExpiredLeases
 		if matters && l.TTL > 0 && s.time.After(b.sampled[l.ID].at) {
-			b.sampled[l.ID] = sighting{l.TTL, s.time}
+			b.sampled[l.ID] = leaseSample{l.TTL, s.time}
 		}
 	}
 }
 
-func (b *leaseBook) addOutside(s sample) {
+func (b *leaseTracker) addOutside(s sample) {
 	for _, l := range s.leases {
 		if l.TTL > 0 {
 			b.outside[l.ID] = l.TTL
@@ -108,7 +108,7 @@ func (b *leaseBook) addOutside(s sample) {
 }
 
 // result returns the leases in bbolt key order. It includes every lease that a key refers to, or that key would never expire.
-func (b *leaseBook) result(ofBase []Lease) (all []Lease) {
+func (b *leaseTracker) result(ofBase []Lease) (all []Lease) {
 	ttls := map[int64]int64{}
 	for _, l := range ofBase {
 		if b.listed.IsZero() || b.used[l.ID] {

@@ -18,8 +18,8 @@ import (
 )
 
 func TestASegmentWithMoreRecordsThanAnArchiverWritesIsRefused(t *testing.T) {
-	users := appendText(nil, recordAuth, Auth{"auth": {{Key: []byte("k")}}}.appendTo(newRecord(noon)))
-	leases := appendText(nil, recordLeaseList, newRecord(noon))
+	users := appendBytes(nil, recordAuth, Auth{"auth": {{Key: []byte("k")}}}.appendTo(newRecord(noon)))
+	leases := appendBytes(nil, recordLeaseList, newRecord(noon))
 	for _, records := range [][]byte{bytes.Repeat(users, 10_001), bytes.Repeat(leases, 500_001)} {
 		_, err := decodeRecords(Segment{Time: noon}, records)
 		NewWithT(t).Expect(err).To(MatchError(ContainSubstring("more than")))

@@ -20,8 +20,8 @@ import (
 const (
 	// parallelRequests hides the latency of the store, because most segments are small.
 	parallelRequests = 16
-	// aheadBytes limits the memory for prefetched segments.
-	aheadBytes = 16 << 20
+	// prefetchBytes limits the memory for prefetched segments.
+	prefetchBytes = 16 << 20
 	// readAttempts keeps one cut connection from failing a restore of thousands of objects.
 	readAttempts = 3
 )
@@ -37,7 +37,7 @@ func (a Archive) get(ctx context.Context, o store.Object, limit int64) ([]byte, 
 		_ = from.Close()
 		switch {
 		case int64(len(data)) > limit:
-			return nil, refusal(ErrDamaged, "%s is larger than %s", o.Name, bytesize.Format(limit))
+			return nil, targetErrorf(ErrDamaged, "%s is larger than %s", o.Name, bytesize.Format(limit))
 		case err == nil:
 			return data, nil
 		case attempt == readAttempts:
@@ -63,27 +63,27 @@ func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, r
 		return read(o)
 	}
 	for _, version := range versions {
-		if got, err = read(version); !concernsVersion(err) {
+		if got, err = read(version); !mayBeOtherVersion(err) {
 			break
 		}
 	}
 	return got, err
 }
 
-// concernsVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because noncurrent
+// mayBeOtherVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because noncurrent
 // versions need a separate permission.
-func concernsVersion(err error) bool {
+func mayBeOtherVersion(err error) bool {
 	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrDenied)
 }
 
 // fetch reads and decrypts a segment.
 func (a Archive) fetch(ctx context.Context, s Segment) ([]byte, error) {
 	if isPlain(s.Name) && a.Reader.RefusesPlain {
-		return nil, refusal(encryption.ErrPlain, "%s", s.Name)
+		return nil, targetErrorf(encryption.ErrPlain, "%s", s.Name)
 	}
 	data, err := a.get(ctx, s.Object, MaxSegmentBytes)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, refusal(ErrMissing, "%s was deleted", s.Name)
+		return nil, targetErrorf(ErrMissing, "%s was deleted", s.Name)
 	}
 	if err != nil || isPlain(s.Name) {
 		return data, err
@@ -94,7 +94,7 @@ func (a Archive) fetch(ctx context.Context, s Segment) ([]byte, error) {
 func (a Archive) decrypt(s Segment, data []byte) ([]byte, error) {
 	stored := bufio.NewReader(bytes.NewReader(data))
 	if err := encryption.Admit(s.Name, stored, false); err != nil {
-		return nil, refusal(ErrDamaged, "open %s: %v", s.Name, err)
+		return nil, targetErrorf(ErrDamaged, "open %s: %v", s.Name, err)
 	}
 	plain, _, err := a.Keys.Decrypt(stored)
 	if err == nil {
@@ -102,9 +102,9 @@ func (a Archive) decrypt(s Segment, data []byte) ([]byte, error) {
 	}
 	switch {
 	case errors.Is(err, encryption.ErrNoKey) && !a.Keys.Has(s.Key):
-		return nil, refusal(encryption.ErrNoKey, "the segment of %s is encrypted for %s", formatTime(s.Time), s.Key)
+		return nil, targetErrorf(encryption.ErrNoKey, "the segment of %s is encrypted for %s", formatTime(s.Time), s.Key)
 	case err != nil:
-		return nil, refusal(ErrDamaged, "open %s: %v", s.Name, err)
+		return nil, targetErrorf(ErrDamaged, "open %s: %v", s.Name, err)
 	}
 	return data, nil
 }
@@ -128,12 +128,12 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 		var requested, done int64
 		total := storedBytes(segments)
 		for i, s := range segments {
-			for len(ahead) < min(parallelRequests, len(segments)-i) && requested-done < aheadBytes {
+			for len(ahead) < min(parallelRequests, len(segments)-i) && requested-done < prefetchBytes {
 				next := segments[i+len(ahead)]
 				fetch := sync.OnceValues(func() ([]byte, error) { return a.fetch(ctx, next) })
 				running.Go(func() { _, _ = fetch() })
 				ahead = append(ahead, fetch)
-				requested = requested + next.Bytes
+				requested += next.Bytes
 			}
 			l := loaded{Segment: s}
 			var err error
@@ -141,7 +141,7 @@ func (a Archive) load(ctx context.Context, segments []Segment) iter.Seq2[loaded,
 				err = nil
 			}
 			ahead = slices.Delete(ahead, 0, 1)
-			done = done + s.Bytes
+			done += s.Bytes
 			a.report(StepSegments, done, total)
 			if !yield(l, cmp.Or(err, ctx.Err())) {
 				return

@@ -82,7 +82,9 @@ func (s Segment) ClockLowerBound() time.Time {
 	return s.Time
 }
 
-func (s Segment) isAhead() bool { return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > handover }
+func (s Segment) isAhead() bool {
+	return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > overlapTolerance
+}
 
 func (s Segment) has(wanted int64) bool { return s.After < wanted && wanted <= s.Last }
 

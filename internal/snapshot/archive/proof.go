@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	// ErrNothingToProve: the snapshot is the first of its timeline, or the first after a gap.
+	// ErrNotFoundToProve: the snapshot is the first of its timeline, or the first after a gap.
 	ErrNothingToProve = errors.New("there is no earlier snapshot to replay from")
 	// ErrMismatch: the archive would restore other data than the cluster had.
 	ErrMismatch = errors.New("the archive differs from the snapshot")
@@ -33,7 +33,7 @@ func (a Archive) PlanProof(ctx context.Context, timeline string, revision int64)
 		return Plan{}, ErrNothingToProve
 	}
 	if last.Last < revision {
-		return Plan{}, refusal(ErrAfterEnd, "the segments reach revision %d, and the snapshot has %d", last.Last, revision)
+		return Plan{}, targetErrorf(ErrAfterEnd, "the segments reach revision %d, and the snapshot has %d", last.Last, revision)
 	}
 	p, err := a.resolveIn(ctx, Outline{Timeline: Timeline{ID: timeline}, Bases: earlier, End: last.Point()}, Target{Revision: revision})
 	if errors.Is(err, ErrGap) {
@@ -49,7 +49,7 @@ func (a Archive) Prove(ctx context.Context, p Plan, base, next string) error {
 		if wanted.Revision != p.Revision {
 			return fmt.Errorf("%w: the snapshot has revision %d instead of %d", ErrMismatch, wanted.Revision, p.Revision)
 		}
-		keys := keyScanner{wanted.NewestFirst(), newSieve(p.Revision)}
+		keys := keyScanner{wanted.NewestFirst(), newCompactor(p.Revision)}
 		err := database.Read(base, func(db *database.Reader) error {
 			_, err := a.readState(ctx, p, db, func(row database.Row, kv KeyValue) error {
 				if !isKey(row, kv) {
@@ -68,13 +68,13 @@ func (a Archive) Prove(ctx context.Context, p Plan, base, next string) error {
 
 // keyScanner yields the live keys of a snapshot, newest first. At the end, it yields the zero Row.
 type keyScanner struct {
-	rows  *database.Scanner
-	sieve *sieve
+	rows      *database.Scanner
+	compactor *compactor
 }
 
 func (k keyScanner) next() (database.Row, error) {
 	for k.rows.Scan() {
-		kv, keep, err := k.sieve.sift(k.rows.Row)
+		kv, keep, err := k.compactor.filter(k.rows.Row)
 		isLive := keep && isKey(k.rows.Row, kv)
 		if err != nil || isLive {
 			return k.rows.Row, err

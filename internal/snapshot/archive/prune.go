@@ -120,14 +120,14 @@ func (a Archive) pruneSegments(ctx context.Context, r retention, p *Pruned) erro
 				p.NeededKeys = addKey(p.NeededKeys, s.Key)
 			} else if s.HiddenVersion == "" && compareSegments(s, last) < 0 {
 				expired = append(expired, s.Name)
-				bytes = bytes + s.Bytes
+				bytes += s.Bytes
 			}
 		}
 		if err := a.deleteAll(ctx, expired); err != nil {
 			return err
 		}
-		p.Segments = p.Segments + len(expired)
-		p.Bytes = p.Bytes + bytes
+		p.Segments += len(expired)
+		p.Bytes += bytes
 	}
 	return nil
 }

@@ -145,8 +145,8 @@ func (a Archive) readTimeline(ctx context.Context, id string) (Timeline, error) 
 }
 
 func (t Timeline) check() error {
-	isAbsurd := func(p Point) bool { return !isRevision(p.Revision) }
-	if len(t.Ancestors) > maxAncestors || !isRevision(t.ParentRevision) || slices.ContainsFunc(t.Ancestors, isAbsurd) {
+	isInvalid := func(p Point) bool { return !isRevision(p.Revision) }
+	if len(t.Ancestors) > maxAncestors || !isRevision(t.ParentRevision) || slices.ContainsFunc(t.Ancestors, isInvalid) {
 		return errors.New("has too many ancestors, or an invalid revision")
 	}
 	return nil
@@ -165,15 +165,15 @@ func readRecord[R any](ctx context.Context, a Archive, name string, limit int64,
 		}
 		var record R
 		if err := json.Unmarshal(text, &record); err != nil {
-			return none, refusal(ErrDamaged, "decode %s: %v", name, err)
+			return none, targetErrorf(ErrDamaged, "decode %s: %v", name, err)
 		}
 		if err := check(record); err != nil {
-			return none, refusal(ErrDamaged, "%s %v", name, err)
+			return none, targetErrorf(ErrDamaged, "%s %v", name, err)
 		}
 		return record, nil
 	})
 }
 
 func newerFormat(name string, format int) error {
-	return refusal(ErrNewerFormat, "%s has format %d, and this program reads format %d", name, format, Format)
+	return targetErrorf(ErrNewerFormat, "%s has format %d, and this program reads format %d", name, format, Format)
 }

@@ -64,7 +64,7 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 	}
 	p.NewerSnapshot, err = a.snapshotAfter(ctx, p, stored)
 	if isChosen := t.Timeline != "" || t.Own == p.Timeline; p.NewerSnapshot != "" && !isChosen {
-		return Plan{}, refusal(ErrOutdated, "start from the snapshot %s instead, or name the timeline %s to get %s",
+		return Plan{}, targetErrorf(ErrOutdated, "start from the snapshot %s instead, or name the timeline %s to get %s",
 			p.NewerSnapshot, p.Timeline, p.Point)
 	}
 	return p, err
@@ -72,7 +72,7 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 
 // explainNoBase returns the error for a timeline without a snapshot. It suggests the ends of the other timelines.
 func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outline) error {
-	e := refusal(ErrBeforeStart, "timeline %s has no snapshot", wanted.ID)
+	e := targetErrorf(ErrBeforeStart, "timeline %s has no snapshot", wanted.ID)
 	for _, o := range all {
 		h, err := a.historyWith(ctx, o.ID, o.Bases)
 		if err != nil {

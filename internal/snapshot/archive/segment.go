@@ -73,7 +73,7 @@ func decodeSegment(s Segment, compressed []byte) (content, error) {
 	}
 	plain, err := decoder.DecodeAll(compressed, nil)
 	if err != nil {
-		return content{}, refusal(ErrDamaged, "decompress %s: %v", s.Name, err)
+		return content{}, targetErrorf(ErrDamaged, "decompress %s: %v", s.Name, err)
 	}
 	var format int
 	if _, err := fmt.Sscanf(string(plain[:min(len(plain), 32)]), formatLine, &format); err == nil && format > Format {
@@ -81,15 +81,15 @@ func decodeSegment(s Segment, compressed []byte) (content, error) {
 	}
 	end := max(len(plain)-sha256.Size, 0)
 	if sum := sha256.Sum256(plain[:end]); !bytes.Equal(sum[:], plain[end:]) {
-		return content{}, refusal(ErrDamaged, "%s does not end with its checksum", s.Name)
+		return content{}, targetErrorf(ErrDamaged, "%s does not end with its checksum", s.Name)
 	}
 	records, hasHeader := bytes.CutPrefix(plain[:end], []byte(headerOf(s)))
 	if !hasHeader {
-		return content{}, refusal(ErrDamaged, "%s was written under another name", s.Name)
+		return content{}, targetErrorf(ErrDamaged, "%s was written under another name", s.Name)
 	}
 	c, err := decodeRecords(s, records)
 	if err != nil {
-		return content{}, refusal(ErrDamaged, "decode %s: %v", s.Name, err)
+		return content{}, targetErrorf(ErrDamaged, "decode %s: %v", s.Name, err)
 	}
 	return c, nil
 }
@@ -140,7 +140,7 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 	case s.time.Before(d.time):
 		return fmt.Errorf("the time goes back after revision %d", d.revision)
 	}
-	d.revision = d.revision + 1
+	d.revision++
 	d.time = s.time
 	c := Change{Revision: d.revision, Time: s.time, Late: kind == recordLateChange, Rows: rows}
 	d.changes = append(d.changes, c)
@@ -165,7 +165,7 @@ func (d *recordDecoder) readParts(record []byte) (rows []Row, s sample, err erro
 		case partAuthEntry:
 			if s.auth == nil {
 				s.auth = Auth{}
-				d.auths = d.auths + 1
+				d.auths++
 			}
 			m.err = s.auth.addEntry(m.text)
 		default:

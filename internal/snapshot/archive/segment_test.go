@@ -102,8 +102,8 @@ func TestTheReaderSaysWhatItRefuses(t *testing.T) {
 		"another name":       pack(strings.Replace(headerOf(s), "/a1/", "/b2/", 1), records),
 		"ends at revision 4": pack(headerOf(s), nil),
 		"event of revision":  pack(headerOf(s), slices.Concat(records, records)),
-		"unknown kind":       pack(headerOf(s), appendText(nil, 99, newRecord(noon))),
-		"more than 4000000":  pack(headerOf(s), appendText(nil, recordLease, bytes.Repeat([]byte{8, 1}, maxItems+1))),
+		"unknown kind":       pack(headerOf(s), appendBytes(nil, 99, newRecord(noon))),
+		"more than 4000000":  pack(headerOf(s), appendBytes(nil, recordLease, bytes.Repeat([]byte{8, 1}, maxItems+1))),
 		"exceeds":            []byte("\x28\xb5\x2f\xfd\x80\x00\x01\x00\x00\x08\x01\x00\x00"), // announces one byte more than the limit
 	} {
 		if _, err := decodeSegment(s, data); err == nil || !strings.Contains(err.Error(), says) {
@@ -140,11 +140,11 @@ func TestTimesDoNotGoBackWithTheClock(t *testing.T) {
 }
 
 func TestKeysThatComeAndGoTakeNoMemory(t *testing.T) {
-	s := newSieve(10_000)
+	s := newCompactor(10_000)
 	for revision := int64(9000); revision > 0; revision -= 2 {
 		key := fmt.Append(nil, revision)
 		for i, row := range []Row{Delete(key), Put(KeyValue{Key: key, Version: 1})} {
-			if _, keep, err := s.sift(database.Row{Revision: revision - int64(i), Deleted: row.Deleted, Data: row.Data}); keep || len(s.seen) > 1 {
+			if _, keep, err := s.filter(database.Row{Revision: revision - int64(i), Deleted: row.Deleted, Data: row.Data}); keep || len(s.seen) > 1 {
 				t.Fatalf("kept %t with %d keys in memory: %v", keep, len(s.seen), err)
 			}
 		}

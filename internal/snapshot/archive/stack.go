@@ -91,7 +91,7 @@ func (s *stack) pop() (rows []database.Row, err error) {
 func (s *stack) readBatch() error {
 	last := s.batches[len(s.batches)-1]
 	s.batches = s.batches[:len(s.batches)-1]
-	s.written = s.written - int64(last.bytes)
+	s.written -= int64(last.bytes)
 	s.top = s.top[:last.bytes]
 	if _, err := s.file.ReadAt(s.top, s.written); err != nil {
 		return err

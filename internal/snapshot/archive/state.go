@@ -10,18 +10,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/database"
 )
 
-// sieve receives rows newest first, and keeps those that would survive a compaction at target: the newest row of each live key.
-type sieve struct {
+// compactor receives rows newest first, and keeps those that would survive a compaction at target: the newest row of each live key.
+type compactor struct {
 	target int64
 	seeds  [2]maphash.Seed
 	seen   map[[2]uint64]struct{} // 128-bit key hashes, so collisions are negligible
 }
 
-func newSieve(target int64) *sieve {
-	return &sieve{target: target, seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, seen: map[[2]uint64]struct{}{}}
+func newCompactor(target int64) *compactor {
+	return &compactor{target: target, seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, seen: map[[2]uint64]struct{}{}}
 }
 
-func (s *sieve) sift(row database.Row) (kv KeyValue, keep bool, err error) {
+func (s *compactor) filter(row database.Row) (kv KeyValue, keep bool, err error) {
 	if kv, err = (Row{Data: row.Data}).Decode(); err != nil {
 		return kv, false, fmt.Errorf("%w: decode an event of revision %d: %w", database.ErrDamaged, row.Revision, err)
 	}
@@ -52,11 +52,11 @@ type state struct {
 // stateReader accumulates a state from the segments and the base.
 type stateReader struct {
 	state
-	plan  Plan
-	base  Point
-	sieve *sieve
-	book  *leaseBook
-	visit func(database.Row, KeyValue) error
+	plan      Plan
+	base      Point
+	compactor *compactor
+	tracker   *leaseTracker
+	visit     func(database.Row, KeyValue) error
 }
 
 // limitRows wraps visit, and fails once the rows exceed the size limit. Small segments can decompress to a lot of data.
@@ -74,13 +74,13 @@ func (a Archive) limitRows(p Plan, visit func(database.Row, KeyValue) error) fun
 // readState visits the rows at the point of a plan, newest first. It takes the revision of the base from the file, not from its name.
 func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, visit func(database.Row, KeyValue) error) (state, error) {
 	if db.Revision > p.Revision {
-		return state{}, refusal(ErrBeforeStart, "the snapshot has revision %d, which is after the target %d", db.Revision, p.Revision)
+		return state{}, targetErrorf(ErrBeforeStart, "the snapshot has revision %d, which is after the target %d", db.Revision, p.Revision)
 	}
 	s := stateReader{
 		state: state{auth: authOf(db)}, plan: p, base: Point{Timeline: p.Timeline, Revision: db.Revision, Time: p.Base.Time},
-		sieve: newSieve(p.Revision), book: newLeaseBook(), visit: a.limitRows(p, visit),
+		compactor: newCompactor(p.Revision), tracker: newLeaseTracker(), visit: a.limitRows(p, visit),
 	}
-	r := rewind{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}
+	r := reverseReplay{base: s.base, target: p.Revision, onChange: s.addChange, onSample: s.addSample}
 	if err := r.run(ctx, a, p.Segments); err != nil {
 		return state{}, err
 	}
@@ -91,7 +91,7 @@ func (a Archive) readState(ctx context.Context, p Plan, db *database.Reader, vis
 		return state{}, err
 	}
 	ofBase, err := leasesOf(db)
-	s.leases = s.book.result(ofBase)
+	s.leases = s.tracker.result(ofBase)
 	return s.state, err
 }
 
@@ -125,7 +125,7 @@ func (s *stateReader) addBase(ctx context.Context, a Archive, db *database.Reade
 }
 
 func (s *stateReader) addRow(row database.Row) error {
-	kv, keep, err := s.sieve.sift(row)
+	kv, keep, err := s.compactor.filter(row)
 	if !keep {
 		return err
 	}
@@ -133,7 +133,7 @@ func (s *stateReader) addRow(row database.Row) error {
 		s.keys++
 	}
 	if kv.Lease != 0 {
-		s.book.used[kv.Lease] = true
+		s.tracker.used[kv.Lease] = true
 	}
 	return s.visit(row, kv)
 }
@@ -146,9 +146,9 @@ func (s *stateReader) addSample(found sample) {
 		s.auth = found.auth
 	}
 	if isTooNew || comparePoints(Point{Revision: found.revision, Time: found.time}, s.base) < 0 {
-		s.book.addOutside(found)
+		s.tracker.addOutside(found)
 	} else {
-		s.book.add(found)
+		s.tracker.add(found)
 	}
 }
 

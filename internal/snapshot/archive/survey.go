@@ -112,12 +112,12 @@ func summarize(segments []Segment) hourSummary {
 // InvalidateRecent makes the next Update relist the segments since the newest usable base.
 func (s *Survey) InvalidateRecent() {
 	if bases := s.usableBases(); len(bases) > 0 {
-		s.forgetFrom(bases[len(bases)-1].Time.Add(-handover).Truncate(time.Hour))
+		s.invalidateFrom(bases[len(bases)-1].Time.Add(-overlapTolerance).Truncate(time.Hour))
 	}
 }
 
-// forgetFrom marks summaries as stale instead of deleting them, because the next Update may fail.
-func (s *Survey) forgetFrom(first time.Time) {
+// invalidateFrom marks summaries as stale instead of deleting them, because the next Update may fail.
+func (s *Survey) invalidateFrom(first time.Time) {
 	for hour, summary := range s.hours {
 		summary.isStale = summary.isStale || !hour.Before(first)
 		s.hours[hour] = summary
@@ -132,7 +132,7 @@ func (s *Survey) ChangeReader(r task.Reader) bool {
 }
 
 // InvalidateAll makes the next Update list all segments again.
-func (s *Survey) InvalidateAll() { s.forgetFrom(time.Time{}) }
+func (s *Survey) InvalidateAll() { s.invalidateFrom(time.Time{}) }
 
 // Lists reports whether a stored snapshot is a base.
 func (s *Survey) Lists(snapshot string) bool {
@@ -217,15 +217,15 @@ type Coverage struct {
 	Needs int64
 }
 
-// maxPromisedGaps limits the size of the status. With more gaps, Since moves forward.
-const maxPromisedGaps = 10
+// maxReportedGaps limits the size of the status. With more gaps, Since moves forward.
+const maxReportedGaps = 10
 
 // Coverage returns the restorable range of a timeline that is archived up to revision end. It ignores deleted snapshots, because the store
 // may expire their versions at any time.
 func (s *Survey) Coverage(end int64) Coverage {
 	runs := s.usableRuns()
 	windows := windowsOf(runs, visible(s.usableBases()))
-	windows = windows[max(len(windows)-maxPromisedGaps, 0):]
+	windows = windows[max(len(windows)-maxReportedGaps, 0):]
 	// Skip old snapshots that were retained without their segments.
 	for len(windows) > 1 && windows[0].From == windows[0].To {
 		windows = windows[1:]

@@ -88,8 +88,8 @@ func narrow(all []Outline, timeline string) ([]Outline, error) {
 	return nil, chooseAmong(ErrNoTimeline, all)
 }
 
-// handover is how long consecutive timelines may appear to overlap because of clock skew.
-const handover = time.Minute
+// overlapTolerance is how long consecutive timelines may appear to overlap because of clock skew.
+const overlapTolerance = time.Minute
 
 // candidates returns the timelines that may contain the target; all must not be empty. Several results mean that the target is ambiguous.
 // A single match is unambiguous if it belongs to the named cluster, or continues all earlier timelines.
@@ -103,11 +103,11 @@ func (t Target) candidates(all []Outline) []Outline {
 		return fitting
 	}
 	chosen := fitting[0]
-	line := lineOf(all, chosen.ID)
+	lineage := lineageOf(all, chosen.ID)
 	for _, o := range all {
 		// After a disaster, a GitOps tool may recreate the cluster empty, or from an old snapshot. Its timeline must not hide the earlier data.
-		isLeftBehind := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(line)
-		if isLeftBehind || o.isNeighborOf(chosen) {
+		isLeftBehind := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(lineage)
+		if isLeftBehind || o.ranConcurrentlyWith(chosen) {
 			fitting = append(fitting, o)
 		}
 	}
@@ -130,7 +130,7 @@ func (t Target) ownCandidates(all []Outline) []Outline {
 func (t Target) fits(o, newest Outline) bool {
 	switch {
 	case t.IsEnd():
-		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(handover))
+		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(overlapTolerance))
 	case t.Revision != 0:
 		return len(o.Bases) > 0 && t.isIn(Window{o.Bases[0].Point, o.End})
 	}
@@ -151,7 +151,7 @@ func chooseAmong(cause error, outlines []Outline) error {
 		texts = append(texts, fmt.Sprintf("%s (%s, from %s to revision %d at %s)", o.ID, origin, formatTime(o.Start), o.End.Revision,
 			formatTime(later(o.End.Time, o.Start))))
 	}
-	return refusal(cause, "name the timeline %s", strings.Join(texts, " or "))
+	return targetErrorf(cause, "name the timeline %s", strings.Join(texts, " or "))
 }
 
 // explain says why a target is in no window of these timelines, and names the nearest points that are.
@@ -173,10 +173,10 @@ func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) erro
 		}
 	}
 	byDistance := func(x, y Point) int { return cmp.Compare(t.distance(x), t.distance(y)) }
-	e := refusal(ErrBeforeStart, "%s cannot be restored", t)
+	e := targetErrorf(ErrBeforeStart, "%s cannot be restored", t)
 	if len(before) > 0 {
 		last := slices.MinFunc(before, byDistance)
-		e = t.refuseAfter(last, gaps)
+		e = t.errorAfter(last, gaps)
 		e.Nearest = []Point{last}
 		if !slices.ContainsFunc(outlines, func(o Outline) bool { return t.distance(o.End) <= 0 }) {
 			e.Cause = ErrAfterEnd
@@ -188,15 +188,15 @@ func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) erro
 	return e
 }
 
-// refuseAfter returns the error for a target beyond last, which is the end of a restorable window.
-func (t Target) refuseAfter(last Point, gaps []Gap) *TargetError {
+// errorAfter returns the error for a target beyond last, which is the end of a restorable window.
+func (t Target) errorAfter(last Point, gaps []Gap) *TargetError {
 	switch gap, found := GapAfter(gaps, last); {
 	case !found:
-		return refusal(ErrGap, "%s cannot be restored", t)
+		return targetErrorf(ErrGap, "%s cannot be restored", t)
 	case gap.Recorded:
-		return refusal(ErrGap, "%s cannot be restored, because %s", t, gap)
+		return targetErrorf(ErrGap, "%s cannot be restored, because %s", t, gap)
 	default:
-		return refusal(ErrMissing, "%s cannot be restored, because %s", t, gap)
+		return targetErrorf(ErrMissing, "%s cannot be restored, because %s", t, gap)
 	}
 }
 

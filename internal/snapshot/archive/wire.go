@@ -53,8 +53,8 @@ func appendNumber(to []byte, field protowire.Number, number int64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(to, field, protowire.VarintType), uint64(number))
 }
 
-// appendText leaves out an empty text, as etcd does.
-func appendText(to []byte, field protowire.Number, text []byte) []byte {
+// appendBytes leaves out an empty text, as etcd does.
+func appendBytes(to []byte, field protowire.Number, text []byte) []byte {
 	if len(text) == 0 {
 		return to
 	}

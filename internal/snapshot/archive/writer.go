@@ -23,18 +23,18 @@ var (
 
 // Writer builds the consecutive segments of one archiver. Their timestamps never decrease. It is not safe for concurrent use.
 type Writer struct {
-	open    Segment   // its Time is that of the last change or segment
-	sealed  time.Time // of the previous segment
-	whole   time.Time // no write from before this time is missing
-	records []byte
-	items   int
-	encoder *zstd.Encoder
+	open          Segment   // its Time is that of the last change or segment
+	sealed        time.Time // of the previous segment
+	completeUntil time.Time // no write from before this time is missing
+	records       []byte
+	items         int
+	encoder       *zstd.Encoder
 }
 
 // NewWriter returns a Writer that continues after a point. name must be alphanumeric, and unique among writers.
 func NewWriter(from Point, name string) *Writer {
 	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
-		sealed: from.Time, whole: from.CompleteUntil()}
+		sealed: from.Time, completeUntil: from.CompleteUntil()}
 }
 
 // Last returns the last revision.
@@ -87,21 +87,21 @@ func (w *Writer) Add(c Change) error {
 	w.open.Last = c.Revision
 	w.open.Time = at
 	if !c.Late {
-		w.whole = at
+		w.completeUntil = at
 	}
 	return nil
 }
 
 // AddLease adds a new lease. It belongs into the segment with its first key, or into the next one.
 func (w *Writer) AddLease(at time.Time, l Lease) error {
-	return w.addRecord(recordLease, appendText(newRecord(at), partLease, l.encode()), 1)
+	return w.addRecord(recordLease, appendBytes(newRecord(at), partLease, l.encode()), 1)
 }
 
 // AddLeaseList adds the full list of active leases. All other leases count as expired.
 func (w *Writer) AddLeaseList(at time.Time, all []Lease) error {
 	record := newRecord(at)
 	for _, l := range all {
-		record = appendText(record, partLease, l.encode())
+		record = appendBytes(record, partLease, l.encode())
 	}
 	return w.addRecord(recordLeaseList, record, len(all))
 }
@@ -146,7 +146,7 @@ func (w *Writer) addChange(kind protowire.Number, at time.Time, rows []Row) erro
 		if row.Deleted {
 			part = partDelete
 		}
-		w.records = appendText(w.records, part, row.Data)
+		w.records = appendBytes(w.records, part, row.Data)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, 
 	s.Time = later(at, s.Time)
 	s.Time = later(s.Time, w.sealed.Add(time.Nanosecond)) // strictly after the previous segment
 	s.Time = roundUp(s.Time, time.Millisecond)
-	if behind := s.Time.Sub(later(at, w.whole)); behind > time.Second {
+	if behind := s.Time.Sub(later(at, w.completeUntil)); behind > time.Second {
 		s.Behind = behind.Truncate(time.Second) + time.Second
 	}
 	s.Name = s.name()

@@ -34,7 +34,7 @@ type Archiver struct {
 	Open func() (archive.Archive, error)
 	// ReadOrders returns the current dynamic configuration.
 	ReadOrders func() (task.Orders, error)
-	// Connect connects to a voter that serves a linearizable read, with the present credentials.
+	// Connect connects to a voter that serves a linearizable read, with the current credentials.
 	Connect func(context.Context, task.Endpoint) (Member, error)
 	// Download writes a member's snapshot to a file, and checks it.
 	Download func(ctx context.Context, from Member, file string) error
@@ -43,10 +43,10 @@ type Archiver struct {
 	Clock   func() time.Time
 	Log     logr.Logger
 
-	board    board
-	passed   atomic.Pointer[passedTime]
-	spool    *spool
-	recorder *recorder
+	status     sharedStatus
+	clockBound atomic.Pointer[clockBound]
+	spool      *spool
+	recorder   *recorder
 }
 
 // Member is a connection to a member, with its status at the time.
@@ -99,11 +99,11 @@ const (
 
 // Run archives until ctx is canceled, then flushes the remaining segments. It retries all etcd and store failures; State reports them.
 func (a *Archiver) Run(ctx context.Context) (err error) {
-	a.board.change(func(f *facts) { f.safeUntil = a.Now() })
+	a.status.update(func(f *status) { f.safeUntil = a.Now() })
 	if a.spool, err = openSpool(filepath.Join(a.Scratch, "segments"), a.Limits.SpoolBytes); err != nil {
 		return err
 	}
-	if !a.retry(ctx, ofOrders, a.loadOrders) || !a.retry(ctx, ofStore, func() error { return a.inStore(ctx, a.findPosition) }) {
+	if !a.retry(ctx, componentOrders, a.loadOrders) || !a.retry(ctx, componentStore, func() error { return a.inStore(ctx, a.findPosition) }) {
 		return nil
 	}
 	// Uploads continue for Limits.Flush after ctx is canceled.
@@ -117,7 +117,7 @@ func (a *Archiver) Run(ctx context.Context) (err error) {
 	others.Go(func() { follower.run(ctx) })
 	others.Go(func() { newSurveyor(a).run(ctx) })
 	others.Go(func() { a.recordSpecs(ctx) })
-	a.keepTime(ctx)
+	a.runTimers(ctx)
 
 	defer time.AfterFunc(a.Limits.Flush, stopUploads).Stop()
 	others.Wait()
@@ -133,7 +133,7 @@ func (a *Archiver) Run(ctx context.Context) (err error) {
 func (a *Archiver) loadOrders() error {
 	orders, err := a.ReadOrders()
 	if err == nil {
-		a.board.change(func(f *facts) {
+		a.status.update(func(f *status) {
 			f.endRefuted = f.endRefuted && f.orders.EndAt == orders.EndAt
 			f.orders = orders
 		})
@@ -151,8 +151,8 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 		return err
 	}
 	if found {
-		a.notePassed(last)
-		a.board.change(func(f *facts) {
+		a.setClockBound(last)
+		a.status.update(func(f *status) {
 			f.Stored = last.Last
 			f.endStored = last.End
 			f.storedAt = last.Time
@@ -172,8 +172,8 @@ func (a *Archiver) findPosition(ctx context.Context, in archive.Archive) error {
 	return nil
 }
 
-// keepTime periodically seals segments and reloads the orders, until ctx is canceled.
-func (a *Archiver) keepTime(ctx context.Context) {
+// runTimers periodically seals segments and reloads the orders, until ctx is canceled.
+func (a *Archiver) runTimers(ctx context.Context) {
 	period, probe := time.NewTicker(a.Limits.Period), time.NewTicker(a.Limits.Probe)
 	defer period.Stop()
 	defer probe.Stop()
@@ -182,10 +182,10 @@ func (a *Archiver) keepTime(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-period.C:
-			a.report(ofSegment, a.recorder.closePeriod())
+			a.report(componentSegment, a.recorder.closePeriod())
 		case <-probe.C:
-			a.report(ofOrders, a.loadOrders())
-			a.report(ofEnd, a.recorder.settleEnd())
+			a.report(componentOrders, a.loadOrders())
+			a.report(componentEnd, a.recorder.reconcileEndRecord())
 		}
 	}
 }
@@ -194,33 +194,33 @@ func (a *Archiver) keepTime(ctx context.Context) {
 func (a *Archiver) upload(ctx context.Context) {
 	for {
 		next, exists := a.spool.awaitOldest(ctx)
-		if !exists || !a.retry(ctx, ofStore, func() error { return a.put(ctx, next) }) {
+		if !exists || !a.retry(ctx, componentStore, func() error { return a.put(ctx, next) }) {
 			return
 		}
 		a.spool.dropOldest()
-		a.board.change(func(f *facts) { f.SpooledBytes = a.spool.bytes() })
+		a.status.update(func(f *status) { f.SpooledBytes = a.spool.bytes() })
 	}
 }
 
 func (a *Archiver) put(ctx context.Context, next entry) error {
-	if next.End && !a.board.read().isStopped() {
+	if next.End && !a.status.read().isStopped() {
 		return nil // the cluster has resumed while the store was down
 	}
 	data, err := next.read()
-	if errors.Is(err, errSpoiled) {
+	if errors.Is(err, errSpoolCorrupt) {
 		a.Log.Error(err, "a segment is lost", "segment", next.Name)
 		return nil // the next one shows the gap
 	}
 	if err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(ctx, putTimeout+time.Duration(len(data)/slowestUpload)*time.Second)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, putTimeout+time.Duration(len(data)/slowestUpload)*time.Second)
+	defer cancel()
 	err = a.inStore(ctx, func(ctx context.Context, in archive.Archive) error { return in.Folder.Put(ctx, next.Name, data) })
 	if err != nil && !errors.Is(err, store.ErrExists) {
 		return err
 	}
-	a.board.change(func(f *facts) { f.noteStored(next) })
+	a.status.update(func(f *status) { f.noteStored(next) })
 	return nil
 }
 
@@ -229,16 +229,16 @@ func (a *Archiver) inStore(ctx context.Context, work func(context.Context, archi
 	if err != nil {
 		return err
 	}
-	ctx, end := context.WithTimeout(ctx, storeTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
 	return work(ctx, in)
 }
 
 // retry calls try with exponential backoff until it succeeds. It returns false if ctx is canceled first.
-func (a *Archiver) retry(ctx context.Context, of topic, try func() error) bool {
+func (a *Archiver) retry(ctx context.Context, c component, try func() error) bool {
 	for pause := a.Limits.Probe / 4; ; pause = min(2*pause, 4*a.Limits.Probe) {
 		err := try()
-		a.report(of, err)
+		a.report(c, err)
 		if err == nil {
 			return true
 		}
@@ -258,9 +258,9 @@ func wait(ctx context.Context, pause time.Duration) bool {
 	}
 }
 
-// within limits the duration of a call.
-func within[T any](ctx context.Context, limit time.Duration, call func(context.Context) (T, error)) (T, error) {
-	ctx, end := context.WithTimeout(ctx, limit)
-	defer end()
+// withTimeout limits the duration of a call.
+func withTimeout[T any](ctx context.Context, limit time.Duration, call func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	return call(ctx)
 }

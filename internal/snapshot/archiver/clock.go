@@ -6,13 +6,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// passedTime is a lower bound for the real time, and the monotonic clock reading at which it was learned.
-type passedTime struct{ time, seenAt time.Time }
+// clockBound is a lower bound for the real time, and the monotonic clock reading at which it was learned.
+type clockBound struct{ time, seenAt time.Time }
 
 // Now returns the node's time, corrected if a stored segment proves that the clock is behind. A slow clock would backdate changes, and a
 // restore to just before an accident would then include the accident.
 func (a *Archiver) Now() time.Time {
-	now, passed := a.Clock(), a.passed.Load()
+	now, passed := a.Clock(), a.clockBound.Load()
 	if passed == nil {
 		return now
 	}
@@ -22,7 +22,7 @@ func (a *Archiver) Now() time.Time {
 	return now
 }
 
-// notePassed derives the lower bound from a stored segment.
-func (a *Archiver) notePassed(s archive.Segment) {
-	a.passed.Store(&passedTime{s.ClockLowerBound(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
+// setClockBound derives the lower bound from a stored segment.
+func (a *Archiver) setClockBound(s archive.Segment) {
+	a.clockBound.Store(&clockBound{s.ClockLowerBound(), time.Now()}) //nolint:forbidigo // only its monotonic reading counts
 }

@@ -39,13 +39,13 @@ func newFollower(a *Archiver) *follower {
 }
 
 func (f *follower) run(ctx context.Context) {
-	for f.awaitRoom(ctx) {
+	for f.awaitSpoolSpace(ctx) {
 		began := f.Now()
 		err := f.followOne(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		f.report(ofMember, fmt.Errorf("%w: %w", ErrMember, err))
+		f.report(componentMember, fmt.Errorf("%w: %w", ErrMember, err))
 		f.isLoginSlow = errors.Is(err, etcd.ErrLoginUnanswered)
 		pause := f.Limits.Probe - f.Now().Sub(began)
 		if errors.Is(err, etcd.ErrAuthFailed) { // each wrong password costs the member a slow hash
@@ -55,9 +55,9 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// awaitRoom waits until a full spool has drained completely, because every new watch makes the member replay a backlog. It returns false
-// if ctx is canceled.
-func (f *follower) awaitRoom(ctx context.Context) bool {
+// awaitSpoolSpace waits until a full spool has drained completely, because every new watch makes the member replay a backlog. It returns
+// false if ctx is canceled.
+func (f *follower) awaitSpoolSpace(ctx context.Context) bool {
 	for waits := f.spool.isFull(); waits; {
 		waits = wait(ctx, f.Limits.Probe) && f.spool.bytes() > 0
 	}
@@ -72,8 +72,8 @@ func (f *follower) followOne(ctx context.Context) error {
 	}
 	defer s.feed.Close()
 	f.previous = s.member.Member
-	f.board.change(func(f *facts) { f.Member = s.member.Member })
-	defer f.board.change(func(f *facts) { f.Member = "" })
+	f.status.update(func(f *status) { f.Member = s.member.Member })
+	defer f.status.update(func(f *status) { f.Member = "" })
 	f.Log.Info("following a member", "member", f.previous, "afterRevision", f.recorder.last())
 	for again := true; again; {
 		err = s.follow(ctx)
@@ -84,7 +84,7 @@ func (f *follower) followOne(ctx context.Context) error {
 
 // choose connects to a Raft follower, or else to the leader. The member of the last session is the last resort.
 func (f *follower) choose(ctx context.Context) (leader *session, err error) {
-	all := f.board.read().orders.Endpoints
+	all := f.status.read().orders.Endpoints
 	next := slices.IndexFunc(all, func(e task.Endpoint) bool { return e.Member == f.previous }) + 1
 	refusals := errors.New("no member is available")
 	for _, at := range slices.Concat(all[next:], all[:next]) {
@@ -115,14 +115,14 @@ func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, err
 	if f.isLoginSlow {
 		limit = slowLoginTimeout
 	}
-	ctx, end := context.WithTimeout(ctx, limit)
-	defer end()
-	endAt := f.board.read().orders.EndAt
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	endAt := f.status.read().orders.EndAt
 	m, err := f.Connect(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	f.board.refuteEnd(endAt)
+	f.status.refuteEnd(endAt)
 	if err := checkPatch(m.Status.Version); err != nil {
 		_ = m.Feed.Close()
 		return nil, err
@@ -142,7 +142,7 @@ func checkPatch(version string) error {
 // follow runs one watch. If a watch cannot deliver the next revisions, it catches up from a snapshot or records a gap. A nil result means
 // that the caller should watch again.
 func (s *session) follow(ctx context.Context) error {
-	now, err := s.readNow(ctx, s.Limits.RequestTimeout) // this read may have to authenticate
+	now, err := s.readRevision(ctx, s.Limits.RequestTimeout) // this read may have to authenticate
 	if err != nil {
 		return err
 	}
@@ -190,21 +190,21 @@ func isAny(err error, kinds ...error) bool {
 
 // catchUp takes the missing revisions from a snapshot. For a watch, etcd would read the whole backlog again for each 1,000 revisions,
 // and block writes meanwhile.
-func (s *session) catchUp(ctx context.Context, why error) error {
-	if s.joinOther(ctx) {
+func (s *session) catchUp(ctx context.Context, cause error) error {
+	if s.skipToArchiveEnd(ctx) {
 		return nil
 	}
 	if !wait(ctx, s.caughtUpAt.Add(s.Limits.SnapshotPause).Sub(s.Now())) {
 		return ctx.Err()
 	}
-	s.Log.Info("catching up from a snapshot", "afterRevision", s.recorder.last(), "cause", why.Error())
+	s.Log.Info("catching up from a snapshot", "afterRevision", s.recorder.last(), "cause", cause.Error())
 	s.caughtUpAt = s.Now()
 	err := s.withSnapshot(ctx, func(file string) error {
 		if err := s.addLeasesOf(file); err != nil {
 			return err
 		}
 		_, err := archive.ReadChanges(file, s.recorder.last(), func(c archive.Change) error {
-			if !s.awaitRoom(ctx) {
+			if !s.awaitSpoolSpace(ctx) {
 				return ctx.Err()
 			}
 			return s.recorder.add(c)
@@ -228,31 +228,31 @@ func (s *session) withSnapshot(ctx context.Context, read func(file string) error
 	if err := s.Download(ctx, s.member, file); err != nil {
 		return err
 	}
-	if _, err := s.readNow(ctx, s.Limits.RequestTimeout); err != nil { // checks the cluster ID, which a snapshot lacks
+	if _, err := s.readRevision(ctx, s.Limits.RequestTimeout); err != nil { // checks the cluster ID, which a snapshot lacks
 		return err
 	}
 	return read(file)
 }
 
-// leaveGap gives up on the missing revisions, and continues at the present one.
-func (s *session) leaveGap(ctx context.Context, why error) error {
-	if !s.wasRewound && s.joinOther(ctx) {
+// leaveGap gives up on the missing revisions, and continues at the current one.
+func (s *session) leaveGap(ctx context.Context, cause error) error {
+	if !s.wasRewound && s.skipToArchiveEnd(ctx) {
 		return nil
 	}
-	now, err := s.readNow(ctx, s.Limits.RequestTimeout)
+	now, err := s.readRevision(ctx, s.Limits.RequestTimeout)
 	if err != nil || now.Revision <= s.recorder.last() {
-		return cmp.Or(err, why)
+		return cmp.Or(err, cause)
 	}
-	s.Log.Info("recording a gap", "afterRevision", s.recorder.last(), "resumedAt", now.Revision, "cause", why.Error())
+	s.Log.Info("recording a gap", "afterRevision", s.recorder.last(), "resumedAt", now.Revision, "cause", cause.Error())
 	err = s.recorder.skipTo(now)
 	s.wasRewound = s.wasRewound && err != nil
 	return err
 }
 
-// joinOther skips to the end of the archive if another archiver is ahead, and reports whether it did.
-func (f *follower) joinOther(ctx context.Context) bool {
-	ctx, end := context.WithTimeout(ctx, f.Limits.RequestTimeout)
-	defer end()
+// skipToArchiveEnd skips to the end of the archive if another archiver is ahead, and reports whether it did.
+func (f *follower) skipToArchiveEnd(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, f.Limits.RequestTimeout)
+	defer cancel()
 	in, err := f.Open()
 	if err != nil {
 		return false

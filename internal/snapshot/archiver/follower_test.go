@@ -26,7 +26,7 @@ func TestFollowersComeFirstAndTheFailedMemberLast(t *testing.T) {
 			}
 			return Member{at, unusedFeed{}, etcd.Status{MemberID: uint64(at.Member[0]), Leader: 'l'}}, nil
 		}})
-		f.previous, f.board.facts.orders.Endpoints = c.previous, []task.Endpoint{{Member: "leader"}, {Member: "b"}, {Member: "c"}}
+		f.previous, f.status.status.orders.Endpoints = c.previous, []task.Endpoint{{Member: "leader"}, {Member: "b"}, {Member: "c"}}
 		if s, err := f.choose(t.Context()); err != nil || s.member.Member != c.want {
 			t.Errorf("%+v: got %+v, %v", c, s, err)
 		}
@@ -51,8 +51,8 @@ func TestOnlyAnAnswerAfterTheOrderRefutesTheEnd(t *testing.T) {
 			}
 			return Member{at, stoppedFeed{}, etcd.Status{MemberID: 1, Leader: 1}}, nil
 		}
-		f.board.facts.orders.Endpoints = []task.Endpoint{{Member: "before"}, {Member: "leader"}, {Member: "last"}}
-		if err := f.followOne(t.Context()); f.board.read().isStopped() != wantStopped {
+		f.status.status.orders.Endpoints = []task.Endpoint{{Member: "before"}, {Member: "leader"}, {Member: "last"}}
+		if err := f.followOne(t.Context()); f.status.read().isStopped() != wantStopped {
 			t.Errorf("with an order while %q is asked, the cluster counts as stopped: %t (%v)", orderedWhileAsking, !wantStopped, err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestALoginThatDidNotFinishGetsMoreTime(t *testing.T) {
 		}
 		return Member{}, etcd.ErrLoginUnanswered
 	}})
-	f.board.facts.orders.Endpoints = []task.Endpoint{{Member: "a"}}
+	f.status.status.orders.Endpoints = []task.Endpoint{{Member: "a"}}
 	if f.run(ctx); !slices.Equal(hadTime, []bool{false, true}) {
 		t.Errorf("with limits of 0, these attempts had time: %v", hadTime)
 	}

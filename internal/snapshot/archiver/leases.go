@@ -14,8 +14,8 @@ import (
 const (
 	// maxLookups limits the open requests for TTLs, and the revisions that wait for them.
 	maxLookups = 32
-	// claimed is the placeholder TTL while a lookup is in flight.
-	claimed = -1
+	// pendingTTL is the placeholder TTL while a lookup is in flight.
+	pendingTTL = -1
 )
 
 // leases tracks the archived leases. A restored key whose lease is missing would never expire.
@@ -26,13 +26,13 @@ type leases struct {
 	isListed bool            // the last archived list is still current
 }
 
-// pvc marks an unknown lease as pending, and returns true. The caller must then look up its TTL.
-func (l *leases) pvc(id int64) bool {
+// beginLookup marks an unknown lease as pending, and returns true. The caller must then look up its TTL.
+func (l *leases) beginLookup(id int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, isKnown := l.known[id]
 	if !isKnown {
-		l.known[id] = claimed
+		l.known[id] = pendingTTL
 	}
 	return !isKnown
 }
@@ -55,8 +55,8 @@ func (l *leases) postpone(id int64) {
 
 // repeatLookups retries failed lookups before the next watch, because a restore searches only one segment ahead for a key's lease.
 func (s *session) repeatLookups(ctx context.Context) {
-	ctx, end := context.WithTimeout(ctx, s.Limits.ReadTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.ReadTimeout)
+	defer cancel()
 	failed := s.leases.failed
 	s.leases.failed = nil
 	for _, id := range failed {
@@ -64,19 +64,19 @@ func (s *session) repeatLookups(ctx context.Context) {
 	}
 }
 
-// living returns the leases with a TTL. It forgets expired leases, because a client may reuse an ID.
-func (l *leases) living() map[int64]int64 {
+// active returns the leases with a TTL. It forgets expired leases, because a client may reuse an ID.
+func (l *leases) active() map[int64]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.known, func(_, ttl int64) bool { return ttl == 0 })
 	all := maps.Clone(l.known)
-	maps.DeleteFunc(all, func(_, ttl int64) bool { return ttl == claimed })
+	maps.DeleteFunc(all, func(_, ttl int64) bool { return ttl == pendingTTL })
 	return all
 }
 
 func (s *session) lookUp(ctx context.Context, id int64) error {
-	ctx, end := context.WithTimeout(ctx, s.Limits.RequestTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.RequestTimeout)
+	defer cancel()
 	ttl, err := s.feed.GrantedTTL(ctx, id)
 	if err != nil {
 		s.leases.postpone(id)
@@ -103,11 +103,11 @@ func (f *follower) addLeasesOf(file string) error {
 
 // sampleLeases lists all leases, to find those without keys and those that expired. On success, the recorder also has all earlier writes.
 func (s *session) sampleLeases(ctx context.Context) error {
-	gone := s.leases.living()
-	if _, err := s.readNow(ctx, s.Limits.ReadTimeout); err != nil { // a member lists only what it has applied
+	gone := s.leases.active()
+	if _, err := s.readRevision(ctx, s.Limits.ReadTimeout); err != nil { // a member lists only what it has applied
 		return err
 	}
-	ids, err := within(ctx, s.Limits.RequestTimeout, s.feed.Leases)
+	ids, err := withTimeout(ctx, s.Limits.RequestTimeout, s.feed.Leases)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 	lookups.SetLimit(maxLookups)
 	for _, id := range ids {
 		delete(gone, id)
-		if s.leases.pvc(id) {
+		if s.leases.beginLookup(id) {
 			lookups.Go(func() error { return s.lookUp(looking, id) })
 		}
 	}

@@ -89,7 +89,7 @@ func (r *recorder) confirm(now archive.Point) <-chan struct{} {
 		return r.advanced
 	}
 	r.confirmed = later(r.confirmed, now.Time)
-	r.board.change(func(f *facts) {
+	r.status.update(func(f *status) {
 		if f.Stored >= now.Revision {
 			f.safeUntil = later(f.safeUntil, now.Time)
 		}
@@ -101,7 +101,7 @@ func (r *recorder) confirm(now archive.Point) <-chan struct{} {
 func (r *recorder) skipTo(now archive.Point) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.sealNews(); err != nil {
+	if err := r.sealIfChanged(); err != nil {
 		return err
 	}
 	if err := r.writer.SkipTo(now.Revision); err != nil {
@@ -121,10 +121,10 @@ func (r *recorder) closePeriod() error {
 	hasChanges := !r.writer.IsEmpty()
 	isSpoolEmpty := r.spool.bytes() == 0
 	if hasChanges && isSpoolEmpty {
-		return r.sealNews()
+		return r.sealIfChanged()
 	}
 	if (hasChanges || isSpoolEmpty) && r.Now().Sub(r.sealedAt) >= r.Limits.Heartbeat {
-		return r.sealNews()
+		return r.sealIfChanged()
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (r *recorder) closePeriod() error {
 func (r *recorder) flush() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.sealNews()
+	return r.sealIfChanged()
 }
 
 // completeSync seals a segment whose upload acknowledges the Orders.Sync token.
@@ -143,7 +143,7 @@ func (r *recorder) completeSync(order string) error {
 	return r.seal(r.confirmed, order)
 }
 
-func (r *recorder) sealNews() error {
+func (r *recorder) sealIfChanged() error {
 	if r.writer == nil {
 		return nil
 	}
@@ -162,7 +162,7 @@ func (r *recorder) sealIfFull() error {
 
 // seal spools the open segment. Its timestamp is always after the previous one, so it withdraws an end record even with a wrong clock.
 func (r *recorder) seal(at time.Time, order string) error {
-	segment, data, err := r.writer.Seal(at, encryption.PublicKey(r.board.read().orders.PublicKey))
+	segment, data, err := r.writer.Seal(at, encryption.PublicKey(r.status.read().orders.PublicKey))
 	if err != nil {
 		return fmt.Errorf("close a segment: %w", err)
 	}
@@ -170,21 +170,22 @@ func (r *recorder) seal(at time.Time, order string) error {
 	r.sealedAt = r.Now()
 	r.ended = segment.End
 	r.spool.add(entry{Segment: segment, confirmed: r.confirmed, sync: order}, data)
-	r.board.change(func(f *facts) { f.SpooledBytes = r.spool.bytes() })
+	r.status.update(func(f *status) { f.SpooledBytes = r.spool.bytes() })
 	return nil
 }
 
-// settleEnd writes an end record if the archive provably has all writes of a stopped cluster, and withdraws it once that is uncertain.
-func (r *recorder) settleEnd() error {
+// reconcileEndRecord writes an end record if the archive provably has all writes of a stopped cluster, and withdraws it once that is
+// uncertain.
+func (r *recorder) reconcileEndRecord() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	f, last := r.board.read(), r.lastLocked()
+	f, last := r.status.read(), r.lastLocked()
 	isComplete := f.isStopped() && last >= f.orders.EndAt
 	switch {
 	case r.ended && !isComplete:
 		return r.seal(r.confirmed, "")
 	case r.ended:
-		r.board.change(func(f *facts) { f.safeUntil = r.Now() }) // the pause does not count as lag afterwards
+		r.status.update(func(f *status) { f.safeUntil = r.Now() }) // the pause does not count as lag afterwards
 		return r.renewEnd()
 	case isComplete:
 		r.endedAt = r.Now()
@@ -205,16 +206,16 @@ func (r *recorder) renewEnd() error {
 
 // writeEnd writes the end record only once everything else is uploaded and restorable. So the record carries no data, and is safe to drop.
 func (r *recorder) writeEnd() error {
-	if err := r.sealNews(); err != nil || r.spool.bytes() > 0 {
+	if err := r.sealIfChanged(); err != nil || r.spool.bytes() > 0 {
 		return err
 	}
-	switch f := r.board.read(); {
+	switch f := r.status.read(); {
 	case !f.isSurveyed:
 		return nil
 	case f.Stored < f.orders.EndAt || f.NeedsSnapshot != 0:
 		return fmt.Errorf("%w: revision %d is not restorable from the stored snapshots and segments", ErrEndMissed, f.orders.EndAt)
 	}
-	r.board.change(func(f *facts) { f.endPending = true })
+	r.status.update(func(f *status) { f.endPending = true })
 	r.writer.MarkEnd()
 	return r.seal(r.Now(), "")
 }

@@ -22,7 +22,7 @@ type session struct {
 	member          Member
 	feed            etcd.Feed
 	isAfterSnapshot bool  // just caught up from a snapshot; another one would not shrink the backlog
-	maxBacklog      int64 // of the present watch
+	maxBacklog      int64 // of the current watch
 }
 
 // watch records changes, leases and users until something fails. present is the cluster's revision at the start.
@@ -30,12 +30,12 @@ func (s *session) watch(ctx context.Context, present int64) error {
 	s.repeatLookups(ctx)
 	s.maxBacklog = s.Limits.Backlog + present - s.recorder.last()
 	// The watch outlives ctx, so that an archiver that is asked to stop still gets all acknowledged writes.
-	watching, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	watching, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	var parts sync.WaitGroup
 	defer parts.Wait()
-	defer end(nil)
-	parts.Go(func() { s.receive(watching, end, present) })
-	parts.Go(func() { end(s.probe(watching)) })
+	defer cancel(nil)
+	parts.Go(func() { s.receive(watching, cancel, present) })
+	parts.Go(func() { cancel(s.probe(watching)) })
 	parts.Go(func() { s.sample(watching) })
 	select {
 	case <-watching.Done():
@@ -55,7 +55,7 @@ func (s *session) watch(ctx context.Context, present int64) error {
 func (s *session) receive(ctx context.Context, fail func(error), present int64) {
 	var lookups errgroup.Group
 	lookups.SetLimit(maxLookups)
-	from, queue := s.recorder.last(), make(chan *arrival, maxLookups)
+	from, queue := s.recorder.last(), make(chan *pendingChange, maxLookups)
 	hasBacklog := from < present
 	if from == s.oversized && !hasBacklog {
 		from = 0 // etcd begins with the next revision, which no compaction can have touched
@@ -81,17 +81,17 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 	}
 }
 
-// arrival is a revision that waits for the TTLs of its new leases, so that no segment ends between a key and its lease.
-type arrival struct {
+// pendingChange is a revision that waits for the TTLs of its new leases, so that no segment ends between a key and its lease.
+type pendingChange struct {
 	archive.Change
 	leases sync.WaitGroup
 }
 
-func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *arrival {
-	a := &arrival{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
+func (s *session) prepare(ctx context.Context, fail func(error), lookups *errgroup.Group, events []etcd.Event) *pendingChange {
+	a := &pendingChange{Change: archive.Change{Revision: events[0].ModRevision, Rows: make([]archive.Row, len(events))}}
 	for i, e := range events {
 		a.Rows[i] = rowOf(e)
-		if e.Lease == 0 || !s.leases.pvc(e.Lease) {
+		if e.Lease == 0 || !s.leases.beginLookup(e.Lease) {
 			continue
 		}
 		a.leases.Add(1)
@@ -119,7 +119,7 @@ func rowOf(e etcd.Event) archive.Row {
 func (s *session) probe(ctx context.Context) error {
 	err := s.confirm(ctx)
 	if err == nil {
-		s.report(ofMember, nil)
+		s.report(componentMember, nil)
 		err = s.recorder.completeSync("")
 	}
 	for err == nil && wait(ctx, s.Limits.Probe) {
@@ -130,7 +130,7 @@ func (s *session) probe(ctx context.Context) error {
 
 // confirm returns once the recorder has all writes that were acknowledged before the call.
 func (s *session) confirm(ctx context.Context) error {
-	now, err := s.readNow(ctx, s.Limits.ReadTimeout)
+	now, err := s.readRevision(ctx, s.Limits.ReadTimeout)
 	if err != nil {
 		return err
 	}
@@ -149,14 +149,14 @@ func (s *session) confirm(ctx context.Context) error {
 	return nil
 }
 
-// readNow reads the revision linearizably. It covers every write acknowledged before the returned time.
-func (s *session) readNow(ctx context.Context, limit time.Duration) (archive.Point, error) {
-	began, endAt := s.Now(), s.board.read().orders.EndAt
-	revision, err := within(ctx, limit, s.feed.Revision)
+// readRevision reads the revision linearizably. It covers every write acknowledged before the returned time.
+func (s *session) readRevision(ctx context.Context, limit time.Duration) (archive.Point, error) {
+	began, endAt := s.Now(), s.status.read().orders.EndAt
+	revision, err := withTimeout(ctx, limit, s.feed.Revision)
 	if err != nil {
 		return archive.Point{}, fmt.Errorf("read the revision: %w", err)
 	}
-	s.board.refuteEnd(endAt)
+	s.status.refuteEnd(endAt)
 	return archive.Point{Timeline: s.Timeline.ID, Revision: revision, Time: began}, nil
 }
 
@@ -164,7 +164,7 @@ func (s *session) readNow(ctx context.Context, limit time.Duration) (archive.Poi
 func (s *session) sample(ctx context.Context) {
 	var sampledAt time.Time
 	for tried, again := s.synced, true; again; again = wait(ctx, s.Limits.Probe) {
-		order := s.board.read().orders.Sync
+		order := s.status.read().orders.Sync
 		isUrgent := order != "" && order != tried
 		if !isUrgent && s.Now().Sub(sampledAt) < s.Limits.Sample {
 			continue
@@ -176,23 +176,23 @@ func (s *session) sample(ctx context.Context) {
 }
 
 func (s *session) sampleOnce(ctx context.Context, order string, isUrgent bool) {
-	noLeases := s.sampleLeases(ctx)
-	hasUsers, noUsers := s.sampleUsers(ctx, isUrgent)
+	leasesErr := s.sampleLeases(ctx)
+	hasUsers, usersErr := s.sampleUsers(ctx, isUrgent)
 	if ctx.Err() != nil {
 		return
 	}
-	s.reportSample(ofLeases, "leases", noLeases)
-	if hasUsers || noUsers != nil {
-		s.reportSample(ofUsers, "users", noUsers)
+	s.reportSample(componentLeases, "leases", leasesErr)
+	if hasUsers || usersErr != nil {
+		s.reportSample(componentUsers, "users", usersErr)
 	}
-	if order != s.synced && noLeases == nil && hasUsers && s.recorder.completeSync(order) == nil {
+	if order != s.synced && leasesErr == nil && hasUsers && s.recorder.completeSync(order) == nil {
 		s.synced = order
 	}
 }
 
-func (s *session) reportSample(of topic, what string, err error) {
+func (s *session) reportSample(c component, what string, err error) {
 	if err != nil {
 		err = fmt.Errorf("%w: read the %s from %s: %w", ErrMember, what, s.member.Member, err)
 	}
-	s.report(of, err)
+	s.report(c, err)
 }

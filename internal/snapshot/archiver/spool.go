@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
-// errSpoiled: a spool file is missing or corrupt. The files are not fsynced, because that could slow a member on the same disk.
-var errSpoiled = errors.New("a buffered segment is damaged")
+// errSpoolCorrupt: a spool file is missing or corrupt. The files are not fsynced, because that could slow a member on the same disk.
+var errSpoolCorrupt = errors.New("a buffered segment is damaged")
 
 // spool is an on-disk upload queue. Each file contains a SHA-256 of the remainder, the segment's name, a newline, and the segment.
 type spool struct {
@@ -46,8 +46,8 @@ type entry struct {
 func openSpool(dir string, limit int64) (*spool, error) {
 	s := &spool{dir: dir, limit: limit, added: make(chan struct{}, 1)}
 	err := os.MkdirAll(dir, 0o700)
-	files, unlisted := os.ReadDir(dir)
-	if err = errors.Join(err, unlisted); err != nil {
+	files, listErr := os.ReadDir(dir)
+	if err = errors.Join(err, listErr); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSpoolFull, err)
 	}
 	intact := true
@@ -62,7 +62,7 @@ func openSpool(dir string, limit int64) (*spool, error) {
 		}
 		s.number, _ = strconv.Atoi(f.Name())
 		s.entries = append(s.entries, entry{Segment: segment, file: file})
-		s.size = s.size + segment.Bytes
+		s.size += segment.Bytes
 	}
 	return s, nil
 }
@@ -73,7 +73,7 @@ func readSpooled(file string) (name string, data []byte, err error) {
 		return "", nil, fmt.Errorf("read a buffered segment: %w", err)
 	}
 	if len(text) < sha256.Size || [sha256.Size]byte(text) != sha256.Sum256(text[sha256.Size:]) {
-		return "", nil, errSpoiled
+		return "", nil, errSpoolCorrupt
 	}
 	line, data, _ := bytes.Cut(text[sha256.Size:], []byte("\n"))
 	return string(line), data, nil
@@ -101,7 +101,7 @@ func (s *spool) add(e entry, data []byte) {
 		e.data = bytes.Clone(data)
 	}
 	s.entries = append(s.entries, e)
-	s.size = s.size + e.Bytes
+	s.size += e.Bytes
 	select {
 	case s.added <- struct{}{}:
 	default:
@@ -111,7 +111,7 @@ func (s *spool) add(e entry, data []byte) {
 // close says that no more segments come.
 func (s *spool) close() { close(s.added) }
 
-// awaitOldest returns false if ctx ends, or if the spool is closed and empty.
+// awaitOldest returns false if ctx is canceled, or if the spool is closed and empty.
 func (s *spool) awaitOldest(ctx context.Context) (entry, bool) {
 	for isOpen := true; ; {
 		if e, exists := s.oldest(); exists || !isOpen {

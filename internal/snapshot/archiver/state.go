@@ -11,41 +11,41 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// topic is a part of the archiver that can fail independently. State reports the first failing one, in this order.
-type topic int
+// component is a part of the archiver that can fail independently. State reports the first failing one, in this order.
+type component int
 
 const (
-	ofOrders topic = iota
-	ofStore
-	ofSegment
-	ofEnd
-	ofMember
-	ofBases
-	ofLeases
-	ofUsers
-	ofSpec
-	topics
+	componentOrders component = iota
+	componentStore
+	componentSegment
+	componentEnd
+	componentMember
+	componentSurvey
+	componentLeases
+	componentUsers
+	componentSpec
+	numComponents
 )
 
-// facts is the state that the archiver's goroutines share.
-type facts struct {
+// status is the state that the archiver's goroutines share.
+type status struct {
 	task.ArchiverState
 	orders     task.Orders
-	obstacles  [topics]error
-	failedAt   [topics]time.Time // when each component began to fail
-	safeUntil  time.Time         // the store has all writes acknowledged before this time
-	lastBreak  int64             // the revision at which uploads last resumed after a discontinuity, or 0
-	isSurveyed bool              // Gaps and NeedsSnapshot consider lastBreak
-	storedAt   time.Time         // the time of the last segment
-	endRefuted bool              // the cluster has served a read since orders.EndAt was set
-	endPending bool              // an end record is in the spool, or its upload is unconfirmed
+	obstacles  [numComponents]error
+	failedAt   [numComponents]time.Time // when each component began to fail
+	safeUntil  time.Time                // the store has all writes acknowledged before this time
+	lastBreak  int64                    // the revision at which uploads last resumed after a discontinuity, or 0
+	isSurveyed bool                     // Gaps and NeedsSnapshot consider lastBreak
+	storedAt   time.Time                // the time of the last segment
+	endRefuted bool                     // the cluster has served a read since orders.EndAt was set
+	endPending bool                     // an end record is in the spool, or its upload is unconfirmed
 	endStored  bool
 }
 
 // isStopped reports whether the operator says that all members have stopped, and no member has responded since.
-func (f facts) isStopped() bool { return f.orders.EndAt != 0 && !f.endRefuted && f.Member == "" }
+func (f status) isStopped() bool { return f.orders.EndAt != 0 && !f.endRefuted && f.Member == "" }
 
-func (f *facts) noteStored(e entry) {
+func (f *status) noteStored(e entry) {
 	if e.After > f.Stored {
 		f.lastBreak = e.After
 		f.isSurveyed = false
@@ -60,11 +60,11 @@ func (f *facts) noteStored(e entry) {
 }
 
 // lag also counts the time in which leases and users cannot reach the store. They change without a new revision.
-func (f facts) lag(now time.Time) time.Duration {
+func (f status) lag(now time.Time) time.Duration {
 	lag := max(0, now.Sub(f.safeUntil))
-	for _, of := range []topic{ofStore, ofSegment, ofLeases, ofUsers} {
-		if f.obstacles[of] != nil {
-			lag = max(lag, now.Sub(f.failedAt[of]))
+	for _, c := range []component{componentStore, componentSegment, componentLeases, componentUsers} {
+		if f.obstacles[c] != nil {
+			lag = max(lag, now.Sub(f.failedAt[c]))
 		}
 	}
 	return lag
@@ -77,37 +77,37 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// board guards the status with a mutex.
-type board struct {
-	mu    sync.Mutex
-	facts facts
+// sharedStatus guards the status with a mutex.
+type sharedStatus struct {
+	mu     sync.Mutex
+	status status
 }
 
-func (b *board) read() facts {
+func (b *sharedStatus) read() status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.facts
+	return b.status
 }
 
-func (b *board) change(change func(*facts)) {
+func (b *sharedStatus) update(change func(*status)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	change(&b.facts)
+	change(&b.status)
 }
 
 // refuteEnd records that the cluster is still serving. endAt is Orders.EndAt from before the read, so a newer value stays valid.
-func (b *board) refuteEnd(endAt int64) {
-	b.change(func(f *facts) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
+func (b *sharedStatus) refuteEnd(endAt int64) {
+	b.update(func(f *status) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
 }
 
 // report sets or clears the error of a component. It logs an error once, not on every retry.
-func (a *Archiver) report(of topic, err error) {
+func (a *Archiver) report(c component, err error) {
 	var before error
-	a.board.change(func(f *facts) {
-		before = f.obstacles[of]
-		f.obstacles[of] = err
+	a.status.update(func(f *status) {
+		before = f.obstacles[c]
+		f.obstacles[c] = err
 		if before == nil && err != nil {
-			f.failedAt[of] = a.Now()
+			f.failedAt[c] = a.Now()
 		}
 	})
 	if err != nil && (before == nil || before.Error() != err.Error()) {
@@ -117,7 +117,7 @@ func (a *Archiver) report(of topic, err error) {
 
 // State returns what the operator needs to know. It may be called at any time.
 func (a *Archiver) State() task.ArchiverState {
-	f := a.board.read()
+	f := a.status.read()
 	state := f.ArchiverState
 	state.Timeline = a.Timeline.ID
 	state.Ended = f.endStored || f.endPending

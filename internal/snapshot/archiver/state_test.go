@@ -9,17 +9,17 @@ import (
 )
 
 func TestALastingFailureIsLagAlthoughAllRevisionsAreStored(t *testing.T) {
-	for _, of := range []topic{ofStore, ofSegment, ofLeases, ofUsers} {
+	for _, c := range []component{componentStore, componentSegment, componentLeases, componentUsers} {
 		now := time.Unix(1000, 0)
 		a := &Archiver{Clock: func() time.Time { return now }, Explain: func(error) (task.Reason, string) { return "", "" }}
 		for range 3 {
-			a.report(of, errors.New("refused"))
+			a.report(c, errors.New("refused"))
 			now = now.Add(time.Minute)
 		}
-		a.board.facts.safeUntil = now
+		a.status.status.safeUntil = now
 		during := a.State().Lag
-		if a.report(of, nil); during != 3*time.Minute || a.State().Lag != 0 {
-			t.Errorf("topic %d: the lag is %s during the failure, and %s after it", of, during, a.State().Lag)
+		if a.report(c, nil); during != 3*time.Minute || a.State().Lag != 0 {
+			t.Errorf("topic %d: the lag is %s during the failure, and %s after it", c, during, a.State().Lag)
 		}
 	}
 }

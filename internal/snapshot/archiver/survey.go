@@ -18,11 +18,11 @@ import (
 const (
 	// recentInterval is the time between two listings of the snapshots, and of the segments after the newest one.
 	recentInterval = 10 * time.Minute
-	// wholeInterval is the longest time between two listings of all segments.
-	wholeInterval = 6 * time.Hour
+	// fullListInterval is the longest time between two listings of all segments.
+	fullListInterval = 6 * time.Hour
 	// Other timelines are listed more often just after startup, because a concurrent writer only shows once it has written again.
-	leastOthersInterval = 2 * time.Minute
-	mostOthersInterval  = time.Hour
+	minOthersInterval = 2 * time.Minute
+	maxOthersInterval = time.Hour
 )
 
 // surveyor periodically works out what is restorable. It lists the store, because objects can vanish, and earlier archivers may have left
@@ -35,7 +35,7 @@ type surveyor struct {
 	orders  task.Orders // of the last survey
 	stored  int64       // the last uploaded revision at that time
 
-	startedAt, listedAt, recentAt, wholeAt, othersAt time.Time
+	startedAt, listedAt, recentAt, fullListAt, othersAt time.Time
 }
 
 func newSurveyor(a *Archiver) *surveyor {
@@ -44,22 +44,23 @@ func newSurveyor(a *Archiver) *surveyor {
 
 func (s *surveyor) run(ctx context.Context) {
 	for wait(ctx, s.Limits.Probe) {
-		if f := s.board.read(); f.Stored != 0 && s.isDue(f) {
-			s.retry(ctx, ofBases, func() error { return s.inStore(ctx, s.survey) })
+		if f := s.status.read(); f.Stored != 0 && s.isDue(f) {
+			s.retry(ctx, componentSurvey, func() error { return s.inStore(ctx, s.survey) })
 		}
 	}
 }
 
-func (s *surveyor) isDue(f facts) bool {
+func (s *surveyor) isDue(f status) bool {
 	now := s.Now()
-	hasNews := f.orders.Newest != s.orders.Newest || f.orders.Pruned != s.orders.Pruned || !reflect.DeepEqual(f.orders.Reader, s.orders.Reader)
+	ordersChanged := f.orders.Newest != s.orders.Newest || f.orders.Pruned != s.orders.Pruned ||
+		!reflect.DeepEqual(f.orders.Reader, s.orders.Reader)
 	// Poll for a needed snapshot with a growing interval.
 	awaitsSnapshot := f.NeedsSnapshot != 0 && now.Sub(s.listedAt) >= min(now.Sub(s.recentAt)/10, s.Limits.Heartbeat)
-	return !f.isSurveyed || hasNews || awaitsSnapshot || now.Sub(s.recentAt) >= recentInterval || s.areOthersDue()
+	return !f.isSurveyed || ordersChanged || awaitsSnapshot || now.Sub(s.recentAt) >= recentInterval || s.areOthersDue()
 }
 
 func (s *surveyor) areOthersDue() bool {
-	interval := min(max(s.othersAt.Sub(s.startedAt), leastOthersInterval), mostOthersInterval)
+	interval := min(max(s.othersAt.Sub(s.startedAt), minOthersInterval), maxOthersInterval)
 	if s.rival != "" {
 		interval = min(interval, recentInterval)
 	}
@@ -67,11 +68,11 @@ func (s *surveyor) areOthersDue() bool {
 }
 
 func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
-	before := s.board.read()
+	before := s.status.read()
 	in.Reader = before.orders.Reader
-	s.forgetStale(before)
+	s.invalidateStale(before)
 	if err := s.own.Update(ctx, in); err != nil {
-		s.judgeAgain(in.Reader)
+		s.reevaluate(in.Reader)
 		return err
 	}
 	if s.areOthersDue() {
@@ -82,11 +83,11 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	s.orders = before.orders
 	s.stored = before.Stored
 	s.listedAt = s.Now()
-	promise, keys := s.own.Coverage(before.Stored), s.neededKeys()
-	s.board.change(func(f *facts) {
+	coverage, keys := s.own.Coverage(before.Stored), s.neededKeys()
+	s.status.update(func(f *status) {
 		f.Surveyed = true
 		f.isSurveyed = f.lastBreak == before.lastBreak
-		f.notePromise(promise)
+		f.setCoverage(coverage)
 		f.Keys = keys
 		f.Rival = s.rival
 		f.Unlisted = ""
@@ -97,27 +98,27 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 	return nil
 }
 
-// judgeAgain applies a changed Reader, such as a removed key, to the cached listing while the store is unreachable.
-func (s *surveyor) judgeAgain(reader task.Reader) {
+// reevaluate applies a changed Reader, such as a removed key, to the cached listing while the store is unreachable.
+func (s *surveyor) reevaluate(reader task.Reader) {
 	if s.stored == 0 || !s.own.ChangeReader(reader) {
 		return
 	}
-	promise := s.own.Coverage(s.stored)
-	s.board.change(func(f *facts) { f.notePromise(promise) })
+	coverage := s.own.Coverage(s.stored)
+	s.status.update(func(f *status) { f.setCoverage(coverage) })
 }
 
-func (f *facts) notePromise(p archive.Coverage) {
+func (f *status) setCoverage(p archive.Coverage) {
 	f.Since = p.Since
 	f.Gaps = gapsOf(p)
 	f.NeedsSnapshot = p.Needs
 }
 
-// forgetStale makes the next listing cover the segments that may have changed.
-func (s *surveyor) forgetStale(f facts) {
+// invalidateStale makes the next listing cover the segments that may have changed.
+func (s *surveyor) invalidateStale(f status) {
 	switch now := s.Now(); {
-	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.wholeAt) >= wholeInterval:
+	case f.orders.Pruned != s.orders.Pruned, now.Sub(s.fullListAt) >= fullListInterval:
 		s.own.InvalidateAll()
-		s.wholeAt = now
+		s.fullListAt = now
 		s.recentAt = now
 	case !f.isSurveyed, f.orders.Newest != s.orders.Newest, now.Sub(s.recentAt) >= recentInterval:
 		s.own.InvalidateRecent()

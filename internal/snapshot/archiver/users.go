@@ -19,7 +19,7 @@ type users struct {
 	readAt     time.Time // when the last snapshot for them began
 }
 
-// sampleUsers archives users and roles if they have changed, and reports whether the archive has the present ones.
+// sampleUsers archives users and roles if they have changed, and reports whether the archive has the current ones.
 func (s *session) sampleUsers(ctx context.Context, isUrgent bool) (bool, error) {
 	if isSame, err := s.hasSameUsers(ctx); isSame || err != nil {
 		return isSame, err
@@ -40,8 +40,8 @@ func (s *session) sampleUsers(ctx context.Context, isUrgent bool) (bool, error) 
 // hasSameUsers queries the auth version only if the Raft log has grown, because the query itself adds an entry. So an idle cluster stays
 // idle.
 func (s *session) hasSameUsers(ctx context.Context) (bool, error) {
-	ctx, end := context.WithTimeout(ctx, s.Limits.RequestTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, s.Limits.RequestTimeout)
+	defer cancel()
 	before, err := s.feed.Status(ctx)
 	if err != nil || before.RaftIndex == s.users.quietIndex {
 		return err == nil, err

@@ -94,28 +94,28 @@ func TestHashKV(t *testing.T) {
 	a2, b3, a5 := entry{2, "a", false}, entry{3, "b", false}, entry{5, "a", false}
 	delB6, delC4 := entry{6, "b", true}, entry{4, "c", true}
 	for _, tc := range []struct {
-		pvc                 string
+		claim               string
 		scheduled, finished int64 // revisions of the last compaction that has begun, and of the last that has ended
 		entries, hashed     []entry
 		revision            int64 // expected revision of the database
 		unknown             bool  // Inspect cannot compute the hash
 	}{
-		{pvc: "nothing was compacted", entries: []entry{a2, b3, a5}, hashed: []entry{a2, b3, a5}, revision: 5},
-		{pvc: "a key has changed since the compaction", scheduled: 4, finished: 4,
+		{claim: "nothing was compacted", entries: []entry{a2, b3, a5}, hashed: []entry{a2, b3, a5}, revision: 5},
+		{claim: "a key has changed since the compaction", scheduled: 4, finished: 4,
 			entries: []entry{a2, b3, a5}, hashed: []entry{b3, a5}, revision: 5},
-		{pvc: "a key was deleted since the compaction", scheduled: 4, finished: 4,
+		{claim: "a key was deleted since the compaction", scheduled: 4, finished: 4,
 			entries: []entry{a2, b3, delB6}, hashed: []entry{a2, delB6}, revision: 6},
-		{pvc: "all keys were deleted since the compaction", scheduled: 4, finished: 4,
+		{claim: "all keys were deleted since the compaction", scheduled: 4, finished: 4,
 			entries: []entry{b3, delB6}, hashed: []entry{b3, delB6}, revision: 6},
-		{pvc: "the tombstone of the compacted revision still exists", scheduled: 4, finished: 4,
+		{claim: "the tombstone of the compacted revision still exists", scheduled: 4, finished: 4,
 			entries: []entry{a2, delC4}, hashed: []entry{a2}, revision: 4},
-		{pvc: "a restore has raised the revision", scheduled: 9, finished: 9,
+		{claim: "a restore has raised the revision", scheduled: 9, finished: 9,
 			entries: []entry{a2, b3, {revision: 9}, {11, "a", false}}, hashed: []entry{b3, {revision: 9}, {11, "a", false}}, revision: 11},
-		{pvc: "everything was compacted", scheduled: 9, finished: 9, revision: 9},
-		{pvc: "a compaction is in progress", scheduled: 5, finished: 2, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
-		{pvc: "the first compaction is in progress", scheduled: 5, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
+		{claim: "everything was compacted", scheduled: 9, finished: 9, revision: 9},
+		{claim: "a compaction is in progress", scheduled: 5, finished: 2, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
+		{claim: "the first compaction is in progress", scheduled: 5, entries: []entry{a2, b3, a5}, unknown: true, revision: 5},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			path := writeDatabase(t, tc.scheduled, tc.finished, tc.entries...)
 			facts, err := Inspect(path)
 			if err != nil {
@@ -149,14 +149,14 @@ func TestDamagedDatabasesAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := os.Getpagesize()
-	for pvc, data := range map[string][]byte{
+	for claim, data := range map[string][]byte{
 		"empty":          {},
 		"text":           bytes.Repeat([]byte("no database"), 4096),
 		"the first half": whole[:len(whole)/2/page*page],
 		"empty pages":    append(append(bytes.Clone(whole[:2*page]), make([]byte, len(whole)-4*page)...), whole[len(whole)-2*page:]...),
 		"pages of 0xff":  append(bytes.Clone(whole[:2*page]), bytes.Repeat([]byte{0xff}, len(whole)-2*page)...),
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "db")
 			if err := os.WriteFile(path, data, 0o600); err != nil {
 				t.Fatal(err)

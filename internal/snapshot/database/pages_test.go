@@ -6,7 +6,7 @@ import "testing"
 // aligned to spans.
 func TestMappedSpansAreCounted(t *testing.T) {
 	memory := make([]byte, 40*span)
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		length, distance, reads int // bytes of a key with its value, bytes from one key to the next, number of keys
 		least, most             int // in spans
 	}{
@@ -20,7 +20,7 @@ func TestMappedSpansAreCounted(t *testing.T) {
 			p.countRead(key[:tc.length/2], key[tc.length/2:tc.length])
 		}
 		if got := p.unreleased / span; got < tc.least || got > tc.most {
-			t.Errorf("%s: %d spans, want %d to %d", pvc, got, tc.least, tc.most)
+			t.Errorf("%s: %d spans, want %d to %d", claim, got, tc.least, tc.most)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // Copy copies a data directory, like Pack and Unpack.
 func Copy(ctx context.Context, from, to string) error {
-	if _, err := readLog(from); err != nil {
+	if _, err := readWAL(from); err != nil {
 		return err
 	}
 	data := Pack(from)
@@ -97,7 +97,7 @@ func Unpack(data io.Reader, dir string) error {
 
 // prepareReplay commits the whole WAL. If the database already has every WAL entry, it leaves a marker for the launcher instead.
 func prepareReplay(dir string) error {
-	end, err := readLog(dir)
+	end, err := readWAL(dir)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func prepareReplay(dir string) error {
 	if err == nil && facts.AppliedIndex >= end.index { // a damaged database is left for etcd to report
 		return os.WriteFile(filepath.Join(dir, launcher.DatabaseAheadFile), nil, 0o600)
 	}
-	return commitWholeLog(dir, end)
+	return commitWholeWAL(dir, end)
 }
 
 func unpackFile(content io.Reader, dir, name string) error {

@@ -16,7 +16,7 @@ func DatabasePath(dir string) string { return filepath.Join(dir, "member", "snap
 // Inspect reads the WAL and the database in a data directory, and changes nothing. A running etcd locks the database;
 // then Inspect reads only the WAL, and Revision stays 0.
 func Inspect(dir string) (task.MemberData, error) {
-	end, err := readLog(dir)
+	end, err := readWAL(dir)
 	if err != nil {
 		return task.MemberData{}, err
 	}

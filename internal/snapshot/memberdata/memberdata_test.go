@@ -30,7 +30,7 @@ func writeLog(t *testing.T, terms ...uint64) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := wal.Create(zap.NewNop(), logDir(dir), owner)
+	w, err := wal.Create(zap.NewNop(), walDir(dir), owner)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func writeLog(t *testing.T, terms ...uint64) string {
 // changeLog changes the used part of the only log file.
 func changeLog(t *testing.T, dir string, change func([]byte) []byte) {
 	t.Helper()
-	path := filepath.Join(logDir(dir), "0000000000000000-0000000000000000.wal")
+	path := filepath.Join(walDir(dir), "0000000000000000-0000000000000000.wal")
 	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 	tornAt := func(bytes int) func([]byte) []byte {
 		return func(log []byte) []byte { return log[:len(log)-bytes] }
 	}
-	for pvc, c := range map[string]struct {
+	for claim, c := range map[string]struct {
 		change      func([]byte) []byte
 		term, index uint64 // of the last complete entry
 		err         error
@@ -76,10 +76,10 @@ func TestReadLogFindsTheLastCompleteEntry(t *testing.T) {
 		"a flipped bit is an error":            {func(log []byte) []byte { log[len(log)/2] ^= 1; return log }, 0, 0, ErrDamaged},
 		"a file without an entry is an error":  {func([]byte) []byte { return []byte("text") }, 0, 0, ErrDamaged},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			dir := writeLog(t, 2, 2, 2, 3, 3)
 			changeLog(t, dir, c.change)
-			end, err := readLog(dir)
+			end, err := readWAL(dir)
 			if !errors.Is(err, c.err) || err == nil && (end.term != c.term || end.index != c.index) {
 				t.Errorf("the last entry is %d of term %d, with error %v", end.index, end.term, err)
 			}
@@ -94,7 +94,7 @@ func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
 	defer func(size int64) { wal.SegmentSizeBytes = size }(wal.SegmentSizeBytes)
 	wal.SegmentSizeBytes = 4096
 	dir := t.TempDir()
-	w, err := wal.Create(zap.NewNop(), logDir(dir), nil)
+	w, err := wal.Create(zap.NewNop(), walDir(dir), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
 		entry := &raftpb.Entry{Term: new(uint64(2)), Index: new(i + 1), Data: make([]byte, 100)}
 		err = errors.Join(err, w.Save(&raftpb.HardState{Term: entry.Term, Commit: entry.Index}, []*raftpb.Entry{entry}))
 	}
-	names, _ := filepath.Glob(filepath.Join(logDir(dir), "*.wal"))
+	names, _ := filepath.Glob(filepath.Join(walDir(dir), "*.wal"))
 	if err := errors.Join(err, w.Close()); err != nil || len(names) != 3 {
 		t.Fatalf("want a log of 3 files, got %v: %v", names, err)
 	}
@@ -119,29 +119,29 @@ func TestALogWithADamagedLengthDoesNotCountAsAShorterOne(t *testing.T) {
 		if err := os.WriteFile(name, damaged, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if end, err := readLog(dir); !errors.Is(err, ErrDamaged) {
+		if end, err := readWAL(dir); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: the last entry is %d, with error %v; want ErrDamaged", filepath.Base(name), end.index, err)
 		}
 		if err := os.WriteFile(name, intact, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if end, err := readLog(dir); err != nil || end.index != 70 {
+	if end, err := readWAL(dir); err != nil || end.index != 70 {
 		t.Errorf("the intact log ends with entry %d, with error %v", end.index, err)
 	}
 }
 
 func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
-	for pvc, change := range map[string]func([]byte) []byte{
+	for claim, change := range map[string]func([]byte) []byte{
 		"of a whole log":             func(log []byte) []byte { return log },
 		"of a log with a torn write": func(log []byte) []byte { return log[:len(log)-100] },
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			dir, to := writeLog(t, 2, 2, 2, 3, 3), filepath.Join(t.TempDir(), "copy")
 			changeLog(t, dir, change)
 			var before []byte
 			changeLog(t, dir, func(log []byte) []byte { before = slices.Clone(log); return log })
-			end, err := readLog(dir)
+			end, err := readWAL(dir)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -162,12 +162,12 @@ func TestCopyMarksTheWholeLogAsCommitted(t *testing.T) {
 // wantCommitted reads a log as etcd does at its start. The entries up to last have to be committed, and then the promotion.
 func wantCommitted(t *testing.T, dir string, last uint64) {
 	t.Helper()
-	snapshots, err := wal.ValidSnapshotEntries(zap.NewNop(), logDir(dir))
+	snapshots, err := wal.ValidSnapshotEntries(zap.NewNop(), walDir(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
 	start := snapshots[len(snapshots)-1]
-	w, err := wal.OpenForRead(zap.NewNop(), logDir(dir), start)
+	w, err := wal.OpenForRead(zap.NewNop(), walDir(dir), start)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +192,7 @@ func TestACopyGoesOnWhereEtcdWould(t *testing.T) {
 		return err
 	}
 	snapshot := &walpb.Snapshot{Term: new(uint64(2)), Index: new(uint64(500)), ConfState: &raftpb.ConfState{}}
-	for pvc, c := range map[string]struct {
+	for claim, c := range map[string]struct {
 		then func(*wal.WAL) error
 		last uint64
 	}{
@@ -207,9 +207,9 @@ func TestACopyGoesOnWhereEtcdWould(t *testing.T) {
 		},
 		"before a snapshot that no state commits": {func(w *wal.WAL) error { return w.SaveSnapshot(snapshot) }, 70},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			dir, to := t.TempDir(), filepath.Join(t.TempDir(), "copy")
-			w, err := wal.Create(zap.NewNop(), logDir(dir), nil)
+			w, err := wal.Create(zap.NewNop(), walDir(dir), nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,7 +14,7 @@ import (
 func TestOnlyWritesInTheLogCountAsRevisions(t *testing.T) {
 	put := &etcdserverpb.InternalRaftRequest{Put: &etcdserverpb.PutRequest{}}
 	alarms := &etcdserverpb.InternalRaftRequest{Alarm: &etcdserverpb.AlarmRequest{}}
-	var end logEnd
+	var end walSummary
 	for _, c := range []struct {
 		index   uint64
 		request *etcdserverpb.InternalRaftRequest

@@ -34,7 +34,7 @@ var azureClouds = map[string]azcloud.Configuration{
 	"blob.core.usgovcloudapi.net": azcloud.AzureGovernment, "blob.core.chinacloudapi.cn": azcloud.AzureChina,
 }
 
-func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error) {
+func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access, httpClient *http.Client) (cloudClient, error) {
 	endpoint, err := url.Parse(at.Azure.Endpoint)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
@@ -44,21 +44,21 @@ func connectAzure(_ context.Context, at v1alpha2.SnapshotLocation, access Access
 	}
 	address := endpoint.JoinPath(at.Azure.Container).String()
 	options := &container.ClientOptions{ClientOptions: azcore.ClientOptions{
-		Transport: web, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1},
+		Transport: httpClient, Retry: policy.RetryOptions{MaxRetries: cloudAttempts - 1},
 	}}
 	var a azure
 	switch key, sas := access.value(task.AzureKey), access.value(task.AzureSASToken); {
 	case at.Azure.WorkloadIdentity != nil:
-		var login azcore.TokenCredential
-		if login, err = azureIdentity(at.Azure, access, options.ClientOptions); err == nil {
-			a.container, err = container.NewClient(address, login, options)
+		var creds azcore.TokenCredential
+		if creds, err = azureIdentity(at.Azure, access, options.ClientOptions); err == nil {
+			a.container, err = container.NewClient(address, creds, options)
 		}
 	case key != "":
-		login, invalid := container.NewSharedKeyCredential(accountOf(endpoint), key)
+		creds, invalid := container.NewSharedKeyCredential(accountOf(endpoint), key)
 		if invalid != nil {
 			return nil, fmt.Errorf("%w: %s must be the key alone, in base64, and not a connection string", ErrDenied, task.AzureKey)
 		}
-		a.container, err = container.NewClientWithSharedKeyCredential(address, login, options)
+		a.container, err = container.NewClientWithSharedKeyCredential(address, creds, options)
 	case sas != "":
 		a.container, err = azureWithToken(address, sas, options)
 	default:
@@ -96,7 +96,7 @@ func azureIdentity(at *v1alpha2.AzureLocation, access Access, options azcore.Cli
 		return nil, err
 	}
 	for domain, cloud := range azureClouds {
-		if isBelow(at.Endpoint, domain) {
+		if isHTTPSInDomain(at.Endpoint, domain) {
 			options.Cloud = cloud
 			return azidentity.NewClientAssertionCredential(at.WorkloadIdentity.TenantID, at.WorkloadIdentity.ClientID,
 				func(context.Context) (string, error) { return access.identityToken() },
@@ -109,12 +109,12 @@ func azureIdentity(at *v1alpha2.AzureLocation, access Access, options azcore.Cli
 // entraCode matches the error code of a failed Entra ID authentication.
 var entraCode = regexp.MustCompile(`AADSTS\d+`)
 
-func (azure) answerOf(err error) (int, string) {
-	if answer := new(azcore.ResponseError); errors.As(err, &answer) {
-		return answer.StatusCode, answer.ErrorCode
+func (azure) statusOf(err error) (int, string) {
+	if response := new(azcore.ResponseError); errors.As(err, &response) {
+		return response.StatusCode, response.ErrorCode
 	}
-	if login := new(azidentity.AuthenticationFailedError); errors.As(err, &login) && login.RawResponse != nil {
-		return http.StatusUnauthorized, entraCode.FindString(login.Error())
+	if creds := new(azidentity.AuthenticationFailedError); errors.As(err, &creds) && creds.RawResponse != nil {
+		return http.StatusUnauthorized, entraCode.FindString(creds.Error())
 	}
 	return 0, ""
 }
@@ -129,23 +129,24 @@ func (a azure) stat(ctx context.Context, key string) (*ObjectInfo, error) {
 		found[strings.ReplaceAll(name, "_", "-")] = valueOf(value)
 	}
 	return &ObjectInfo{
-		OwnerMetadata: markOf(found), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified), version: string(valueOf(info.ETag)),
+		OwnerMetadata: parseOwner(found), Bytes: valueOf(info.ContentLength), Modified: valueOf(info.LastModified),
+		version: string(valueOf(info.ETag)),
 	}, nil
 }
 
 func (a azure) write(ctx context.Context, o newObject) error {
 	options := &blockblob.UploadStreamOptions{
-		BlockSize: int64(o.partBytes), Concurrency: uploads + 1, Metadata: map[string]*string{}, AccessConditions: ifStill(o.over),
+		BlockSize: int64(o.partBytes), Concurrency: uploads + 1, Metadata: map[string]*string{}, AccessConditions: ifUnchanged(o.over),
 	}
-	for name, value := range metadata(o.mark) {
+	for name, value := range metadata(o.owner) {
 		options.Metadata[strings.ReplaceAll(name, "-", "_")] = &value // Azure allows no hyphens
 	}
 	_, err := a.container.NewBlockBlobClient(o.key).UploadStream(ctx, o.data, options)
 	return err
 }
 
-// ifStill returns the precondition that the blob still has this ETag, or for nil that it does not exist.
-func ifStill(stored *ObjectInfo) *blob.AccessConditions {
+// ifUnchanged returns the precondition that the blob still has this ETag, or for nil that it does not exist.
+func ifUnchanged(stored *ObjectInfo) *blob.AccessConditions {
 	condition := &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}
 	if stored != nil {
 		condition = &blob.ModifiedAccessConditions{IfMatch: new(azcore.ETag(stored.version))}
@@ -160,17 +161,17 @@ func (a azure) read(ctx context.Context, key, hiddenVersion string) (_ io.ReadCl
 			return nil, err
 		}
 	}
-	answer, err := object.DownloadStream(ctx, nil)
+	response, err := object.DownloadStream(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	return answer.NewRetryReader(ctx, &blob.RetryReaderOptions{MaxRetries: reconnects}), nil
+	return response.NewRetryReader(ctx, &blob.RetryReaderOptions{MaxRetries: reconnects}), nil
 }
 
 func (a azure) remove(ctx context.Context, key string, only *ObjectInfo) error {
 	var options blob.DeleteOptions
 	if only != nil {
-		options.AccessConditions = ifStill(only)
+		options.AccessConditions = ifUnchanged(only)
 	}
 	_, err := a.container.NewBlobClient(key).Delete(ctx, &options)
 	return err
@@ -180,7 +181,7 @@ func (a azure) scan(ctx context.Context, l Listing, found func(Object) bool) err
 	var marker *string
 	for {
 		page, next, err := a.listPage(ctx, l, marker)
-		if status, _ := a.answerOf(err); l.Hidden && marker == nil && (status == http.StatusBadRequest || status == http.StatusConflict) {
+		if status, _ := a.statusOf(err); l.Hidden && marker == nil && (status == http.StatusBadRequest || status == http.StatusConflict) {
 			l.Hidden = false // some kinds of accounts have no versions
 			continue
 		}
@@ -201,14 +202,14 @@ func (a azure) listPage(ctx context.Context, l Listing, marker *string) (page []
 		if l.After > l.Prefix && marker == nil {
 			options.StartFrom = &l.After
 		}
-		answer, err := a.container.NewListBlobsFlatPager(&options).NextPage(ctx)
-		return objectsOf(valueOf(answer.Segment).BlobItems, l), answer.NextMarker, err
+		response, err := a.container.NewListBlobsFlatPager(&options).NextPage(ctx)
+		return objectsOf(valueOf(response.Segment).BlobItems, l), response.NextMarker, err
 	}
-	answer, err := a.container.NewListBlobsHierarchyPager("/", new(container.ListBlobsHierarchyOptions(options))).NextPage(ctx)
-	for _, folder := range valueOf(answer.Segment).BlobPrefixes {
+	response, err := a.container.NewListBlobsHierarchyPager("/", new(container.ListBlobsHierarchyOptions(options))).NextPage(ctx)
+	for _, folder := range valueOf(response.Segment).BlobPrefixes {
 		page = append(page, Object{Name: valueOf(folder.Name)})
 	}
-	return append(page, objectsOf(valueOf(answer.Segment).BlobItems, l)...), answer.NextMarker, err
+	return append(page, objectsOf(valueOf(response.Segment).BlobItems, l)...), response.NextMarker, err
 }
 
 func objectsOf(blobs []*container.BlobItem, l Listing) (all []Object) {

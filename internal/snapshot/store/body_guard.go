@@ -17,49 +17,49 @@ func (g bodyGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return g.RoundTripper.RoundTrip(r)
 	}
-	body := &lentBody{ReadCloser: r.Body}
+	body := &revocableBody{ReadCloser: r.Body}
 	guarded := *r
 	guarded.Body = body
-	answer, err := g.RoundTripper.RoundTrip(&guarded)
+	response, err := g.RoundTripper.RoundTrip(&guarded)
 	if err != nil {
-		body.takeBack()
+		body.revoke()
 		return nil, err
 	}
-	answer.Body = answerBody{answer.Body, body}
-	return answer, nil
+	response.Body = responseBody{response.Body, body}
+	return response, nil
 }
 
-// lentBody is a request body that can be read until it is revoked.
-type lentBody struct {
+// revocableBody is a request body that can be read until it is revoked.
+type revocableBody struct {
 	io.ReadCloser
-	mu        sync.Mutex
-	takenBack bool
+	mu      sync.Mutex
+	revoked bool
 }
 
 // Read implements io.Reader.
-func (b *lentBody) Read(p []byte) (int, error) {
+func (b *revocableBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.takenBack {
+	if b.revoked {
 		return 0, http.ErrBodyReadAfterClose
 	}
 	return b.ReadCloser.Read(p)
 }
 
-func (b *lentBody) takeBack() {
+func (b *revocableBody) revoke() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.takenBack = true
+	b.revoked = true
 }
 
-// answerBody revokes the request body on Close. Revoking it earlier would break the connection while the response is being read.
-type answerBody struct {
+// responseBody revokes the request body on Close. Revoking it earlier would break the connection while the response is being read.
+type responseBody struct {
 	io.ReadCloser
-	request *lentBody
+	request *revocableBody
 }
 
 // Close implements io.Closer.
-func (b answerBody) Close() error {
-	defer b.request.takeBack()
+func (b responseBody) Close() error {
+	defer b.request.revoke()
 	return b.ReadCloser.Close()
 }

@@ -24,13 +24,13 @@ func TestAnEndedRequestReadsNoMoreOfItsBody(t *testing.T) {
 	for _, failure := range []error{nil, io.ErrUnexpectedEOF} {
 		next := &hastyTransport{err: failure}
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/part", strings.NewReader("data"))
-		answer, err := bodyGuard{next}.RoundTrip(request)
+		response, err := bodyGuard{next}.RoundTrip(request)
 		if !errors.Is(err, failure) {
 			t.Fatalf("got %v, want %v", err, failure)
 		}
 		if err == nil {
 			_, err = next.body.Read(make([]byte, 1))
-			if err = errors.Join(err, answer.Body.Close()); err != nil {
+			if err = errors.Join(err, response.Body.Close()); err != nil {
 				t.Errorf("while the answer is open: %v", err)
 			}
 		}

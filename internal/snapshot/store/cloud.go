@@ -25,14 +25,14 @@ type cloudClient interface {
 	// remove deletes an object. If only is set, the object must still have that content.
 	remove(ctx context.Context, key string, only *ObjectInfo) error
 	scan(ctx context.Context, l Listing, found func(Object) bool) error
-	// answerOf returns the HTTP status and the code in an error, or 0 if the store has not answered.
-	answerOf(err error) (status int, code string)
+	// statusOf returns the HTTP status and the code in an error, or 0 if the store has not responded.
+	statusOf(err error) (status int, code string)
 }
 
 // newObject is an upload. It may only replace the object over. If over is nil, the key must not exist.
 type newObject struct {
 	key       string
-	mark      OwnerMetadata
+	owner     OwnerMetadata
 	over      *ObjectInfo
 	data      io.Reader
 	partBytes int
@@ -45,7 +45,7 @@ const cloudAttempts = 7
 type cloud struct {
 	location v1alpha2.SnapshotLocation
 	access   Access
-	connect  func(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error)
+	connect  func(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, httpClient *http.Client) (cloudClient, error)
 
 	mu          sync.Mutex
 	client      cloudClient
@@ -68,8 +68,9 @@ func (c *cloud) currentClient(ctx context.Context) (cloudClient, error) {
 		return nil, err
 	}
 	// A redirect would take the credentials to another host.
-	web := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	client, err := c.connect(context.WithoutCancel(ctx), c.location, c.access, web)
+	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	httpClient := &http.Client{Transport: transport, CheckRedirect: noRedirects}
+	client, err := c.connect(context.WithoutCancel(ctx), c.location, c.access, httpClient)
 	if err == nil {
 		c.client = client
 		c.credentials = credentials
@@ -100,15 +101,15 @@ func explain(client cloudClient, err error) error {
 	if err == nil || errors.Is(err, ErrDenied) {
 		return err
 	}
-	status, code := client.answerOf(err)
+	status, code := client.statusOf(err)
 	if status == 0 {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	answer := fmt.Errorf("the store responded with %d %.64s", status, cmp.Or(code, http.StatusText(status)))
+	response := fmt.Errorf("the store responded with %d %.64s", status, cmp.Or(code, http.StatusText(status)))
 	if kind := cmp.Or(cloudCodes[code], cloudStatuses[status]); kind != nil {
-		return fmt.Errorf("%w: %w", kind, answer)
+		return fmt.Errorf("%w: %w", kind, response)
 	}
-	return answer
+	return response
 }
 
 var (
@@ -119,7 +120,7 @@ var (
 	cloudStatuses = map[int]error{http.StatusUnauthorized: ErrDenied, http.StatusForbidden: ErrDenied, http.StatusNotFound: ErrNotFound}
 )
 
-func (c *cloud) place(key, hiddenVersion string) ObjectHandle {
+func (c *cloud) object(key, hiddenVersion string) ObjectHandle {
 	return cloudObject{c, key, hiddenVersion}
 }
 
@@ -136,7 +137,7 @@ func (c *cloud) scan(ctx context.Context, l Listing, found func(Object) bool) er
 	return c.do(ctx, "list", l.Prefix, func(client cloudClient) error { return client.scan(ctx, l, found) })
 }
 
-// cloudObject implements Place.
+// cloudObject implements ObjectHandle.
 type cloudObject struct {
 	*cloud
 	key, hiddenVersion string
@@ -160,15 +161,15 @@ func (o cloudObject) confirmBucket(ctx context.Context) error {
 	return o.scan(ctx, Listing{Prefix: o.key, PageSize: 1}, func(Object) bool { return false })
 }
 
-func (o cloudObject) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
+func (o cloudObject) Write(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, data Data) error {
 	source := &dataReader{Reader: contextReader{ctx, data}}
-	object := newObject{key: o.key, mark: mark, over: over, data: source, partBytes: partSize(data)}
+	object := newObject{key: o.key, owner: owner, over: over, data: source, partBytes: partSize(data)}
 	err := o.do(ctx, "write", o.key, func(client cloudClient) error { return client.write(ctx, object) })
 	if !errors.Is(err, ErrExists) {
 		return cmp.Or(source.err, err)
 	}
 	now, err := o.Stat(ctx)
-	return cmp.Or(err, conflict(o, now, mark))
+	return cmp.Or(err, conflict(o, now, owner))
 }
 
 func (o cloudObject) Read(ctx context.Context) (io.ReadCloser, error) {
@@ -231,8 +232,8 @@ func (a Access) identityToken() (string, error) {
 // errForeignEndpoint stops the author of a manifest from sending an identity's access token to their own server.
 var errForeignEndpoint = fmt.Errorf("%w: a workload identity needs an https:// endpoint of its own cloud", ErrBadLocation)
 
-// isBelow reports whether an endpoint uses TLS, and has a host in the domain.
-func isBelow(endpoint, domain string) bool {
+// isHTTPSInDomain reports whether an endpoint uses TLS, and has a host in the domain.
+func isHTTPSInDomain(endpoint, domain string) bool {
 	u, err := url.Parse(endpoint)
 	return err == nil && u.Scheme == "https" && strings.HasSuffix(u.Hostname(), "."+domain)
 }

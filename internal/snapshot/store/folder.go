@@ -50,7 +50,7 @@ type Listing struct {
 	EachVersion bool
 	// NeedsHidden makes a listing with Hidden fail if the credentials may not list versions.
 	NeedsHidden bool
-	// PageSize limits the objects in each answer of the store. 0 leaves that to the store.
+	// PageSize limits the objects in each response of the store. 0 leaves that to the store.
 	PageSize int
 }
 

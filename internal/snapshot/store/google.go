@@ -26,20 +26,20 @@ import (
 // google is the cloudClient for a bucket of Google Cloud Storage.
 type google struct{ bucket *storage.BucketHandle }
 
-func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, web *http.Client) (cloudClient, error) {
+func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Access, httpClient *http.Client) (cloudClient, error) {
 	endpoint := strings.TrimSuffix(task.EndpointOf(at), "/")
-	login, toLogin := &googleLogin{next: web.Transport}, *web
-	toLogin.Transport = login
-	toLogin.Timeout = loginTimeout
-	tokens, err := googleTokens(context.WithValue(ctx, oauth2.HTTPClient, &toLogin), endpoint, at.GCS.WorkloadIdentity, access)
+	creds, tokenClient := &googleTokenSource{next: httpClient.Transport}, *httpClient
+	tokenClient.Transport = creds
+	tokenClient.Timeout = tokenTimeout
+	tokens, err := googleTokens(context.WithValue(ctx, oauth2.HTTPClient, &tokenClient), endpoint, at.GCS.WorkloadIdentity, access)
 	if err != nil {
 		return nil, err
 	}
-	login.tokens = tokens
-	loggedIn := *web
-	loggedIn.Transport = &oauth2.Transport{Base: web.Transport, Source: login}
+	creds.tokens = tokens
+	authenticated := *httpClient
+	authenticated.Transport = &oauth2.Transport{Base: httpClient.Transport, Source: creds}
 	// WithoutAuthentication keeps the library from looking for credentials of the machine.
-	client, err := storage.NewClient(ctx, option.WithEndpoint(endpoint+"/storage/v1/"), option.WithHTTPClient(&loggedIn),
+	client, err := storage.NewClient(ctx, option.WithEndpoint(endpoint+"/storage/v1/"), option.WithHTTPClient(&authenticated),
 		option.WithoutAuthentication(), storage.WithJSONReads())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
@@ -52,7 +52,7 @@ func connectGoogle(ctx context.Context, at v1alpha2.SnapshotLocation, access Acc
 // googleTokens authenticates at Google's fixed token URL, never at a URL from the key file. A non-Google endpoint gets a self-signed JWT
 // that is valid only there.
 func googleTokens(ctx context.Context, endpoint string, id *v1alpha2.GoogleIdentity, access Access) (oauth2.TokenSource, error) {
-	isGoogle := isBelow(endpoint, "googleapis.com")
+	isGoogle := isHTTPSInDomain(endpoint, "googleapis.com")
 	if id != nil && !isGoogle {
 		return nil, errForeignEndpoint
 	}
@@ -81,51 +81,51 @@ func (p podToken) SubjectToken(context.Context, externalaccount.SupplierOptions)
 	return p.identityToken()
 }
 
-// loginTimeout limits a token request, because the SDK sends it without the caller's context.
-const loginTimeout = 15 * time.Second
+// tokenTimeout limits a token request, because the SDK sends it without the caller's context.
+const tokenTimeout = 15 * time.Second
 
-// googleLogin distinguishes rejected credentials from an unreachable token service. The SDK's errors do not, so googleLogin is also the
-// transport of the token requests.
-type googleLogin struct {
-	tokens oauth2.TokenSource
-	next   http.RoundTripper
-	isAway atomic.Bool
+// googleTokenSource distinguishes rejected credentials from an unreachable token service. The SDK's errors do not, so googleTokenSource is
+// also the transport of the token requests.
+type googleTokenSource struct {
+	tokens        oauth2.TokenSource
+	next          http.RoundTripper
+	isUnavailable atomic.Bool
 }
 
 // RoundTrip implements http.RoundTripper.
-func (l *googleLogin) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := l.next.RoundTrip(r)
-	l.isAway.Store(passingFailure(answer, err) != "")
-	return answer, err
+func (l *googleTokenSource) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := l.next.RoundTrip(r)
+	l.isUnavailable.Store(transientFailure(response, err) != "")
+	return response, err
 }
 
 // Token implements oauth2.TokenSource.
-func (l *googleLogin) Token() (*oauth2.Token, error) {
+func (l *googleTokenSource) Token() (*oauth2.Token, error) {
 	switch token, err := l.tokens.Token(); {
 	case err == nil || errors.Is(err, ErrDenied):
 		return token, err
-	case l.isAway.Load():
+	case l.isUnavailable.Load():
 		return nil, fmt.Errorf("authenticate with Google: %w", err)
 	default:
 		return nil, fmt.Errorf("%w: authenticate with Google: %w", ErrDenied, err)
 	}
 }
 
-func (google) answerOf(err error) (int, string) {
-	answer := new(googleapi.Error)
+func (google) statusOf(err error) (int, string) {
+	response := new(googleapi.Error)
 	switch {
 	case errors.Is(err, storage.ErrBucketNotExist):
 		return http.StatusNotFound, "BucketNotFound"
 	case errors.Is(err, storage.ErrObjectNotExist):
 		return http.StatusNotFound, ""
-	case !errors.As(err, &answer):
+	case !errors.As(err, &response):
 		return 0, ""
-	case answer.Code == http.StatusPreconditionFailed:
-		return answer.Code, "ConditionNotMet"
-	case len(answer.Errors) > 0:
-		return answer.Code, answer.Errors[0].Reason
+	case response.Code == http.StatusPreconditionFailed:
+		return response.Code, "ConditionNotMet"
+	case len(response.Errors) > 0:
+		return response.Code, response.Errors[0].Reason
 	}
-	return answer.Code, ""
+	return response.Code, ""
 }
 
 func (g google) stat(ctx context.Context, key string) (*ObjectInfo, error) {
@@ -133,7 +133,8 @@ func (g google) stat(ctx context.Context, key string) (*ObjectInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ObjectInfo{OwnerMetadata: markOf(info.Metadata), Bytes: info.Size, Modified: info.Created, version: strconv.FormatInt(info.Generation, 10)}, nil
+	version := strconv.FormatInt(info.Generation, 10)
+	return &ObjectInfo{OwnerMetadata: parseOwner(info.Metadata), Bytes: info.Size, Modified: info.Created, version: version}, nil
 }
 
 // generation is the reverse of the conversion in stat and scan.
@@ -150,7 +151,7 @@ func (g google) write(ctx context.Context, o newObject) error {
 	to.ChunkSize = o.partBytes
 	to.ChunkRetryDeadline = retryTimeout
 	to.ContentType = "application/octet-stream"
-	to.Metadata = metadata(o.mark)
+	to.Metadata = metadata(o.owner)
 	if _, err := io.Copy(to, o.data); err != nil {
 		return err // Close would store the part that was sent
 	}

@@ -14,8 +14,8 @@ type lastFailure struct{ text atomic.Value }
 
 type lastFailureKey struct{}
 
-// noteFailures returns a context whose requests record their failures.
-func noteFailures(ctx context.Context) (context.Context, *lastFailure) {
+// recordFailures returns a context whose requests record their failures.
+func recordFailures(ctx context.Context) (context.Context, *lastFailure) {
 	last := &lastFailure{}
 	return context.WithValue(ctx, lastFailureKey{}, last), last
 }
@@ -28,25 +28,25 @@ func (l *lastFailure) explain(err error) error {
 	return err
 }
 
-// notingTransport updates the lastFailure in each request's context.
-type notingTransport struct{ http.RoundTripper }
+// recordingTransport updates the lastFailure in each request's context.
+type recordingTransport struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
-func (t notingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := t.RoundTripper.RoundTrip(r)
+func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := t.RoundTripper.RoundTrip(r)
 	if last, wanted := r.Context().Value(lastFailureKey{}).(*lastFailure); wanted && r.Context().Err() == nil {
-		last.text.Store(passingFailure(answer, err))
+		last.text.Store(transientFailure(response, err))
 	}
-	return answer, err
+	return response, err
 }
 
-// passingFailure describes a failure that a retry may fix: a connection error, 5xx or 429. Otherwise it returns "".
-func passingFailure(answer *http.Response, err error) string {
+// transientFailure describes a failure that a retry may fix: a connection error, 5xx or 429. Otherwise it returns "".
+func transientFailure(response *http.Response, err error) string {
 	switch {
 	case err != nil:
 		return err.Error()
-	case answer.StatusCode >= http.StatusInternalServerError, answer.StatusCode == http.StatusTooManyRequests:
-		return fmt.Sprintf("the response was %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
+	case response.StatusCode >= http.StatusInternalServerError, response.StatusCode == http.StatusTooManyRequests:
+		return fmt.Sprintf("the response was %d %s", response.StatusCode, http.StatusText(response.StatusCode))
 	}
 	return ""
 }

@@ -20,22 +20,22 @@ type listingGuard struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
 func (g listingGuard) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := g.RoundTripper.RoundTrip(r)
+	response, err := g.RoundTripper.RoundTrip(r)
 	query := r.URL.Query()
 	isListing := r.Method == http.MethodGet && (query.Has("prefix") || query.Get("comp") == "list")
-	if err != nil || !isListing || answer.StatusCode != http.StatusOK {
-		return answer, err
+	if err != nil || !isListing || response.StatusCode != http.StatusOK {
+		return response, err
 	}
-	body := bufio.NewReader(answer.Body)
+	body := bufio.NewReader(response.Body)
 	if start, err := body.Peek(1024); !listingStart.Match(start) {
-		_ = answer.Body.Close()
+		_ = response.Body.Close()
 		if err == nil || errors.Is(err, io.EOF) {
 			err = errNoListing
 		}
 		return nil, err
 	}
-	answer.Body = &listingPage{Closer: answer.Body, rest: io.LimitedReader{R: body, N: maxPageBytes}}
-	return answer, nil
+	response.Body = &listingPage{Closer: response.Body, rest: io.LimitedReader{R: body, N: maxPageBytes}}
+	return response, nil
 }
 
 // maxPageBytes is enough for the 5,000 names in a page of Azure, each of the greatest length.

@@ -14,8 +14,8 @@ import (
 
 // objectStore is a bucket of any cloud. All names are whole keys.
 type objectStore interface {
-	// place returns an object, or a hidden version of it, which can only be read.
-	place(key, hiddenVersion string) ObjectHandle
+	// object returns an object, or a hidden version of it, which can only be read.
+	object(key, hiddenVersion string) ObjectHandle
 	put(ctx context.Context, key string, data []byte) error
 	remove(ctx context.Context, key string) error
 	// scan calls found with each version of the objects until that returns false. It may ignore Listing.After.
@@ -43,7 +43,7 @@ func OpenObject(at v1alpha2.SnapshotLocation, access Access) (ObjectHandle, erro
 	if err != nil {
 		return nil, err
 	}
-	return bucket.place(task.KeyOf(at), ""), nil
+	return bucket.object(task.KeyOf(at), ""), nil
 }
 
 // OpenFolder returns the folder that holds the snapshots of a destination. It sends nothing yet.
@@ -70,26 +70,26 @@ type folder struct {
 	prefix string // empty, or with a slash at its end
 }
 
-func (f folder) URI() string { return strings.TrimSuffix(f.bucket.place(f.prefix, "").URI(), "/") }
+func (f folder) URI() string { return strings.TrimSuffix(f.bucket.object(f.prefix, "").URI(), "/") }
 
 // Put checks whether the object exists after a rejected upload, because error codes are unreliable. Some stores report a conflict for a
 // free name. Under Object Lock, others deny the retry of an upload whose response was lost.
 func (f folder) Put(ctx context.Context, name string, data []byte) error {
-	ctx, last := noteFailures(ctx)
-	refusal := f.bucket.put(ctx, f.prefix+name, data)
-	if refusal == nil || ctx.Err() != nil || errors.Is(refusal, ErrUnreachable) {
-		return last.explain(refusal)
+	ctx, last := recordFailures(ctx)
+	writeErr := f.bucket.put(ctx, f.prefix+name, data)
+	if writeErr == nil || ctx.Err() != nil || errors.Is(writeErr, ErrUnreachable) {
+		return last.explain(writeErr)
 	}
-	place := f.bucket.place(f.prefix+name, "")
-	switch stored, err := place.Stat(ctx); {
+	object := f.bucket.object(f.prefix+name, "")
+	switch stored, err := object.Stat(ctx); {
 	case stored != nil:
-		return fmt.Errorf("write %s: %w", place.URI(), ErrExists)
-	case !errors.Is(refusal, ErrExists) && !errors.Is(refusal, ErrNotFound):
-		return refusal
+		return fmt.Errorf("write %s: %w", object.URI(), ErrExists)
+	case !errors.Is(writeErr, ErrExists) && !errors.Is(writeErr, ErrNotFound):
+		return writeErr
 	case err != nil:
 		return last.explain(err)
 	}
-	return errors.New(refusal.Error() + "; but nothing is stored there: check the policies of the bucket")
+	return errors.New(writeErr.Error() + "; but nothing is stored there: check the policies of the bucket")
 }
 
 func (f folder) Delete(ctx context.Context, name string) error {
@@ -100,8 +100,8 @@ func (f folder) Delete(ctx context.Context, name string) error {
 }
 
 func (f folder) Get(ctx context.Context, o Object) (io.ReadCloser, error) {
-	ctx, last := noteFailures(ctx)
-	body, failure := f.bucket.place(f.prefix+o.Name, o.HiddenVersion).Read(ctx)
+	ctx, last := recordFailures(ctx)
+	body, failure := f.bucket.object(f.prefix+o.Name, o.HiddenVersion).Read(ctx)
 	if !errors.Is(failure, ErrNotFound) || o.HiddenVersion != "" {
 		return body, last.explain(failure)
 	}
@@ -122,7 +122,7 @@ func (f folder) List(ctx context.Context, l Listing) iter.Seq2[Object, error] {
 		l.After = f.prefix + l.After
 	}
 	return func(yield func(Object, error) bool) {
-		ctx, last := noteFailures(ctx)
+		ctx, last := recordFailures(ctx)
 		var best Object // newest version of the current key so far
 		more := true
 		parent := l.Prefix[:strings.LastIndex(l.Prefix, "/")+1] // skipped: web consoles store a folder as an empty object

@@ -51,34 +51,34 @@ func (w *podIdentity) credentials(l v1alpha2.S3Location, access Access) (*creden
 	if access.InPod && l.CredentialsSecretRef == nil && access.value(task.S3AccessKey) == "" {
 		return credentials.New(w), nil
 	}
-	_, err := secretLogin{access}.Retrieve()
-	return credentials.New(secretLogin{access}), err
+	_, err := secretProvider{access}.Retrieve()
+	return credentials.New(secretProvider{access}), err
 }
 
-// secretLogin is a credentials.Provider that reads the Secret for each request, so that a Pod can outlive its first credentials.
-type secretLogin struct{ Access }
+// secretProvider is a credentials.Provider that reads the Secret for each request, so that a Pod can outlive its first credentials.
+type secretProvider struct{ Access }
 
-func (secretLogin) IsExpired() bool { return true }
+func (secretProvider) IsExpired() bool { return true }
 
-func (s secretLogin) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
+func (s secretProvider) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
 	return s.Retrieve()
 }
 
-func (s secretLogin) Retrieve() (credentials.Value, error) {
-	login := credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureV4}}
+func (s secretProvider) Retrieve() (credentials.Value, error) {
+	creds := credentials.Static{Value: credentials.Value{SignerType: credentials.SignatureV4}}
 	for key, value := range map[string]*string{
-		task.S3AccessKey: &login.AccessKeyID, task.S3SecretKey: &login.SecretAccessKey, task.S3SessionToken: &login.SessionToken,
+		task.S3AccessKey: &creds.AccessKeyID, task.S3SecretKey: &creds.SecretAccessKey, task.S3SessionToken: &creds.SessionToken,
 	} {
 		*value = s.value(key)
 		if strings.ContainsFunc(*value, unicode.IsControl) {
 			return credentials.Value{}, fmt.Errorf("%w: the value of %s has a line break or another control character in the middle", ErrDenied, key)
 		}
 	}
-	return login.RetrieveWithCredContext(nil)
+	return creds.RetrieveWithCredContext(nil)
 }
 
 // RetrieveWithCredContext implements credentials.Provider. It is called long before the last credentials expire. So if
-// the cloud does not answer, the last credentials are used until it does.
+// the cloud does not respond, the last credentials are used until it does.
 func (w *podIdentity) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -39,21 +39,21 @@ func (c *fakeCloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.asked.Add(1)
 	switch is := r.Method + " " + r.URL.Path; {
 	case c.down.Load():
-		answer(w, http.StatusForbidden, `<ErrorResponse %s><Error><Message>no such role</Message></Error></ErrorResponse>`, sts)
+		response(w, http.StatusForbidden, `<ErrorResponse %s><Error><Message>no such role</Message></Error></ErrorResponse>`, sts)
 	case is == "POST /" && r.FormValue("WebIdentityToken") == proof && r.FormValue("RoleArn") == role:
-		answer(w, 200, `<%[1]sResponse %[2]s><%[1]sResult><Credentials><AccessKeyId>pod</AccessKeyId><SecretAccessKey>x</SecretAccessKey>`+
+		response(w, 200, `<%[1]sResponse %[2]s><%[1]sResult><Credentials><AccessKeyId>pod</AccessKeyId><SecretAccessKey>x</SecretAccessKey>`+
 			`<SessionToken>session</SessionToken><Expiration>%[3]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`,
 			r.FormValue("Action"), sts, ends)
 	case is == "GET /v1/credentials" && r.Header.Get("Authorization") == proof:
-		answer(w, 200, "%s", given)
+		response(w, 200, "%s", given)
 	case is == "PUT /latest/api/token" && r.Header.Get("X-aws-ec2-metadata-token-ttl-seconds") != "":
-		answer(w, 200, proof)
+		response(w, 200, proof)
 	case is == "GET "+roles && r.Header.Get("X-aws-ec2-metadata-token") == proof:
-		answer(w, 200, "node")
+		response(w, 200, "node")
 	case is == "GET "+roles+"node" && r.Header.Get("X-aws-ec2-metadata-token") == proof:
-		answer(w, 200, "%s", given)
+		response(w, 200, "%s", given)
 	default:
-		answer(w, http.StatusNotFound, "")
+		response(w, http.StatusNotFound, "")
 	}
 }
 
@@ -85,7 +85,7 @@ func answerEmpty(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 		return
 	}
-	answer(w, http.StatusOK, "<ListBucketResult></ListBucketResult>")
+	response(w, http.StatusOK, "<ListBucketResult></ListBucketResult>")
 }
 
 // newIdentityStore returns a store with a certificate of its own CA. It accepts only the credentials that fakeCloud provides.
@@ -113,7 +113,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 	server := httptest.NewServer(c)
 	t.Cleanup(server.Close)
 	token := tokenFile(t)
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		variables map[string]string
 		asks      int32 // expected requests to the cloud
 	}{
@@ -126,7 +126,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 		}, 1},
 		"from the node": {nil, 3}, // one request each for a token, the name of the role, and its credentials
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			setVariables(t, tc.variables)
 			b, before := newIdentityStore(t), c.asked.Load()
 			b.identity.Endpoint = server.URL
@@ -143,7 +143,7 @@ func TestTheStoreGetsThePodsCredentials(t *testing.T) {
 }
 
 func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		serve  func(http.Handler) *httptest.Server
 		reason string
 	}{
@@ -151,7 +151,7 @@ func TestMissingCredentialsAreExplainedAndRequestedOnce(t *testing.T) {
 		// All TLS servers of httptest have the same certificate, so the CA of the store would verify this server too.
 		"the store's CA is not trusted for the cloud": {httptest.NewTLSServer, "certificate"},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			c := &fakeCloud{}
 			c.down.Store(true)
 			server := tc.serve(c)
@@ -180,14 +180,14 @@ func TestTheCloudIsAskedAgainAfterAFailedFirstLogin(t *testing.T) {
 	b := newIdentityStore(t)
 	b.identity.Endpoint, b.identity.pause = server.URL, time.Second
 	c.down.Store(true)
-	look := func() error {
+	stat := func() error {
 		_, err := b.Stat(t.Context())
 		return err
 	}
 	g := gomega.NewWithT(t)
-	g.Expect(look()).To(gomega.MatchError(ErrDenied))
+	g.Expect(stat()).To(gomega.MatchError(ErrDenied))
 	c.down.Store(false)
-	g.Eventually(look, time.Minute, 100*time.Millisecond).Should(gomega.Succeed())
+	g.Eventually(stat, time.Minute, 100*time.Millisecond).Should(gomega.Succeed())
 }
 
 func TestOldCredentialsAreUsedUntilTheCloudAnswers(t *testing.T) {

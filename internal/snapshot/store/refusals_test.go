@@ -22,7 +22,7 @@ import (
 
 func folderOn(t *testing.T, kind string, server *httptest.Server) store.Folder {
 	t.Cleanup(server.Close)
-	login := map[string]string{task.S3AccessKey: "a", task.S3SecretKey: "b", task.AzureKey: storetest.AzureKey}
+	creds := map[string]string{task.S3AccessKey: "a", task.S3SecretKey: "b", task.AzureKey: storetest.AzureKey}
 	var at v1alpha2.SnapshotLocation
 	switch kind {
 	case "s3":
@@ -31,9 +31,9 @@ func folderOn(t *testing.T, kind string, server *httptest.Server) store.Folder {
 		at.Azure = &v1alpha2.AzureLocation{Endpoint: server.URL + "/account", Container: "etcd"}
 	default:
 		at.GCS = &v1alpha2.GCSLocation{Endpoint: server.URL, Bucket: "etcd"}
-		login[task.GoogleKey], _ = storetest.GoogleKey(t)
+		creds[task.GoogleKey], _ = storetest.GoogleKey(t)
 	}
-	folder, err := store.OpenFolder(at, store.Access{Secret: func(name string) string { return login[name] }})
+	folder, err := store.OpenFolder(at, store.Access{Secret: func(name string) string { return creds[name] }})
 	NewWithT(t).Expect(err).To(Succeed())
 	return folder
 }

@@ -25,7 +25,7 @@ type S3Object struct {
 	bucket, key   string
 	hiddenVersion string       // of a deleted object that is to be read
 	pauses        wait.Backoff // between retries while the store is overloaded or unreachable
-	lacks         *lacks
+	unsupported   *unsupported
 }
 
 var _ ObjectHandle = (*S3Object)(nil)
@@ -38,8 +38,8 @@ const (
 	metaMember   = metaPrefix + "member"
 	metaVersion  = metaPrefix + "etcd-version"
 	metaCluster  = metaPrefix + "cluster-id"
-	// metaInheritedUID is the name with which version 0.5 of the operator stored the UID.
-	metaInheritedUID = "etcd-snapshot-uid"
+	// metaLegacyUID is the name with which version 0.5 of the operator stored the UID.
+	metaLegacyUID = "etcd-snapshot-uid"
 )
 
 func metadata(m OwnerMetadata) map[string]string {
@@ -54,25 +54,25 @@ func metadata(m OwnerMetadata) map[string]string {
 	return all
 }
 
-func markOf(metadata map[string]string) OwnerMetadata {
+func parseOwner(metadata map[string]string) OwnerMetadata {
 	found := map[string]string{}
 	for name, value := range metadata {
 		found[strings.ToLower(name)] = value
 	}
 	return OwnerMetadata{
-		UID: cmp.Or(found[metaUID], found[metaInheritedUID]), Snapshot: found[metaSnapshot], Member: found[metaMember],
+		UID: cmp.Or(found[metaUID], found[metaLegacyUID]), Snapshot: found[metaSnapshot], Member: found[metaMember],
 		EtcdVersion: found[metaVersion], ClusterID: found[metaCluster],
 	}
 }
 
-// URI implements Place.
+// URI implements ObjectHandle.
 func (b *S3Object) URI() string { return "s3://" + b.bucket + "/" + b.key }
 
-// Stat implements Place.
+// Stat implements ObjectHandle.
 func (b *S3Object) Stat(ctx context.Context) (*ObjectInfo, error) {
 	info, err := b.core.StatObject(ctx, b.bucket, b.key, minio.StatObjectOptions{})
 	if err == nil {
-		return &ObjectInfo{OwnerMetadata: markOf(info.UserMetadata), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
+		return &ObjectInfo{OwnerMetadata: parseOwner(info.UserMetadata), Bytes: info.Size, Modified: info.LastModified, version: info.ETag}, nil
 	}
 	failure := b.storeError(ctx, "read the metadata of", err)
 	switch {
@@ -114,7 +114,7 @@ func (b *S3Object) list(ctx context.Context) (bool, error) {
 
 var errListed = errors.New("the store lists the object, but returns \"not found\" for it: check for a proxy in front of it")
 
-// Delete implements Place.
+// Delete implements ObjectHandle.
 func (b *S3Object) Delete(ctx context.Context, stored *ObjectInfo) error {
 	now, err := b.Stat(ctx)
 	if err != nil || now == nil {
@@ -130,7 +130,8 @@ func (b *S3Object) Delete(ctx context.Context, stored *ObjectInfo) error {
 	return err
 }
 
-// Clean implements Place. S3 does not reveal who began an incomplete upload, so Clean aborts the uploads to this key, whoever began them.
+// Clean implements ObjectHandle. S3 does not reveal who began an incomplete upload, so Clean aborts the uploads to this key, whoever began
+// them.
 func (b *S3Object) Clean(ctx context.Context, _ string) error {
 	const most = 100
 	found, err := b.core.ListMultipartUploads(ctx, b.bucket, b.key, "", "", "", most)
@@ -149,8 +150,8 @@ func (b *S3Object) Clean(ctx context.Context, _ string) error {
 	return nil
 }
 
-// Write implements Place.
-func (b *S3Object) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
+// Write implements ObjectHandle.
+func (b *S3Object) Write(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, data Data) error {
 	source := &dataReader{Reader: contextReader{ctx, data}}
 	first := make([]byte, partSize(data))
 	n, err := io.ReadFull(source, first)
@@ -158,18 +159,18 @@ func (b *S3Object) Write(ctx context.Context, mark OwnerMetadata, over *ObjectIn
 	case source.err != nil:
 		return source.err
 	case err != nil:
-		return b.writeSmall(ctx, mark, over, first[:n])
+		return b.writeSmall(ctx, owner, over, first[:n])
 	}
-	return b.writeParts(ctx, mark, over, first, source)
+	return b.writeParts(ctx, owner, over, first, source)
 }
 
-func (b *S3Object) writeSmall(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data []byte) error {
-	return b.conditionally(ctx, mark, over, func(options minio.PutObjectOptions) error { return b.putObject(ctx, mark, data, options) })
+func (b *S3Object) writeSmall(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, data []byte) error {
+	return b.writeIfUnchanged(ctx, owner, over, func(options minio.PutObjectOptions) error { return b.putObject(ctx, owner, data, options) })
 }
 
-func (b *S3Object) putObject(ctx context.Context, mark OwnerMetadata, data []byte, options minio.PutObjectOptions) error {
+func (b *S3Object) putObject(ctx context.Context, owner OwnerMetadata, data []byte, options minio.PutObjectOptions) error {
 	return withCRC(func(crc bool) error {
-		options.UserMetadata = metadata(mark)
+		options.UserMetadata = metadata(owner)
 		if crc {
 			options.UserMetadata[minio.ChecksumCRC32C.Key()] = minio.ChecksumCRC32C.EncodeToString(data)
 		}
@@ -190,17 +191,19 @@ func withCRC(write func(crc bool) error) error {
 
 // mayRefuseCRC reports whether a store may have refused a request for having a checksum. Stores use many codes for that.
 func mayRefuseCRC(err error) bool {
-	answer := minio.ToErrorResponse(err)
-	isBadRequest := answer.StatusCode == http.StatusBadRequest && answer.Code != "BadDigest"
-	return answer.Code == "NotImplemented" || isBadRequest
+	response := minio.ToErrorResponse(err)
+	isBadRequest := response.StatusCode == http.StatusBadRequest && response.Code != "BadDigest"
+	return response.Code == "NotImplemented" || isBadRequest
 }
 
-// conditionally calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
+// writeIfUnchanged calls write only if the store still holds the object to replace (over), or no object if over is nil. It checks that just
 // before the write, and also sends a condition, so that the store refuses the write if the object changes in between. Some stores
 // reject or silently ignore such conditions. Then only the check protects other objects.
-func (b *S3Object) conditionally(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, write func(minio.PutObjectOptions) error) error {
+func (b *S3Object) writeIfUnchanged(
+	ctx context.Context, owner OwnerMetadata, over *ObjectInfo, write func(minio.PutObjectOptions) error,
+) error {
 	var now *ObjectInfo
-	err := b.retryWhileAway(ctx, func() (err error) {
+	err := b.retryWhileUnavailable(ctx, func() (err error) {
 		now, err = b.Stat(ctx)
 		return err
 	})
@@ -208,11 +211,11 @@ func (b *S3Object) conditionally(ctx context.Context, mark OwnerMetadata, over *
 		return err
 	}
 	if !sameContent(now, over) {
-		return conflict(b, now, mark)
+		return conflict(b, now, owner)
 	}
-	err = b.retryWhileAway(ctx, func() error { return write(b.matchCondition(over)) })
+	err = b.retryWhileUnavailable(ctx, func() error { return write(b.matchCondition(over)) })
 	if b.lacksConditions(ctx, over, err) {
-		err = b.retryWhileAway(ctx, func() error { return write(b.options()) })
+		err = b.retryWhileUnavailable(ctx, func() error { return write(b.options()) })
 	}
 	switch errorCode(err) {
 	case "PreconditionFailed", "ConditionalRequestConflict", codeNoUpload:
@@ -220,31 +223,31 @@ func (b *S3Object) conditionally(ctx context.Context, mark OwnerMetadata, over *
 		if failed != nil {
 			return failed
 		}
-		return conflict(b, now, mark)
+		return conflict(b, now, owner)
 	}
 	return b.storeError(ctx, "write", err)
 }
 
 // lacksConditions reports whether a write failed only because the store does not support preconditions. Some stores always fail
 // If-Match, even for an unchanged object.
-func (b *S3Object) lacksConditions(ctx context.Context, over *ObjectInfo, refusal error) bool {
-	if over != nil && errorCode(refusal) == "PreconditionFailed" {
+func (b *S3Object) lacksConditions(ctx context.Context, over *ObjectInfo, writeErr error) bool {
+	if over != nil && errorCode(writeErr) == "PreconditionFailed" {
 		now, err := b.Stat(ctx)
 		return err == nil && sameContent(now, over)
 	}
-	return errorCode(refusal) == "NotImplemented"
+	return errorCode(writeErr) == "NotImplemented"
 }
 
 // codeNoUpload is the error code for an upload that was completed or aborted.
 const codeNoUpload = "NoSuchUpload"
 
-// errConcurrentWrite: an answer of the store was lost, or another process writes the same snapshot. The next attempt
+// errConcurrentWrite: a response of the store was lost, or another process writes the same snapshot. The next attempt
 // finds out what is stored.
 var errConcurrentWrite = errors.New("the object was written or deleted at the same time")
 
 // conflict returns the error for a write that found another object than expected.
-func conflict(b ObjectHandle, now *ObjectInfo, mark OwnerMetadata) error {
-	if now != nil && now.UID != mark.UID {
+func conflict(b ObjectHandle, now *ObjectInfo, owner OwnerMetadata) error {
+	if now != nil && now.UID != owner.UID {
 		return fmt.Errorf("write %s: %w", b.URI(), ErrForeign)
 	}
 	return fmt.Errorf("write %s: %w", b.URI(), errConcurrentWrite)
@@ -286,8 +289,8 @@ const (
 
 // abort aborts a multipart upload to free its space, even after the context has ended. If that fails, the next attempt removes the parts.
 func (b *S3Object) abort(ctx context.Context, upload string) {
-	ctx, end := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-	defer end()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	defer cancel()
 	_ = b.core.AbortMultipartUpload(ctx, b.bucket, b.key, upload)
 	<-time.After(abortSettle)
 	_ = b.core.AbortMultipartUpload(ctx, b.bucket, b.key, upload)
@@ -308,32 +311,32 @@ func (b *S3Object) storeError(ctx context.Context, action string, err error) err
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	answer := minio.ToErrorResponse(err)
-	if status := strconv.Itoa(answer.StatusCode) + " "; strings.HasPrefix(answer.Code, status) {
-		// The answer is not from an S3 store. Its text may be confidential, and would end up in a Kubernetes status that others can read.
-		answer.Message = "the response is not in the format of S3"
-		err = answer
+	response := minio.ToErrorResponse(err)
+	if status := strconv.Itoa(response.StatusCode) + " "; strings.HasPrefix(response.Code, status) {
+		// The response is not from an S3 store. Its text may be confidential, and would end up in a Kubernetes status that others can read.
+		response.Message = "the response is not in the format of S3"
+		err = response
 	}
-	place := fmt.Sprintf("%s %s at %s", action, b.URI(), b.core.EndpointURL().Host)
-	kind := errorKind(answer)
+	object := fmt.Sprintf("%s %s at %s", action, b.URI(), b.core.EndpointURL().Host)
+	kind := errorKind(response)
 	if failure := b.identity.identityError(); failure != nil && errors.Is(kind, ErrDenied) {
-		return fmt.Errorf("%s: %w: %w; the cloud provides no credentials for this Pod: %w", place, kind, err, failure)
+		return fmt.Errorf("%s: %w: %w; the cloud provides no credentials for this Pod: %w", object, kind, err, failure)
 	}
 	if kind != nil {
-		return fmt.Errorf("%s: %w: %w", place, kind, err)
+		return fmt.Errorf("%s: %w: %w", object, kind, err)
 	}
-	if answer.Code == "" && answer.StatusCode == 0 {
-		return fmt.Errorf("%s: %w: %w", place, ErrUnreachable, err)
+	if response.Code == "" && response.StatusCode == 0 {
+		return fmt.Errorf("%s: %w: %w", object, ErrUnreachable, err)
 	}
-	return fmt.Errorf("%s: the store responded with %s: %w", place, answer.Code, err)
+	return fmt.Errorf("%s: the store responded with %s: %w", object, response.Code, err)
 }
 
 // errClock: the store rejects the time in a request.
 var errClock = errors.New("the clocks of the node and of the store differ")
 
-// errorKind returns the sentinel for an answer of the store, or nil.
-func errorKind(answer minio.ErrorResponse) error {
-	switch answer.Code {
+// errorKind returns the sentinel for a response of the store, or nil.
+func errorKind(response minio.ErrorResponse) error {
+	switch response.Code {
 	case "RequestTimeTooSkewed":
 		return errClock
 	case "NoSuchBucket":
@@ -347,7 +350,7 @@ func errorKind(answer minio.ErrorResponse) error {
 		"TokenRefreshRequired":
 		return ErrDenied
 	}
-	switch answer.StatusCode {
+	switch response.StatusCode {
 	case http.StatusInsufficientStorage:
 		return ErrFull
 	case http.StatusForbidden, http.StatusUnauthorized:

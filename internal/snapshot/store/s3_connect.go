@@ -23,8 +23,8 @@ const (
 	connectTimeout = 10 * time.Second
 	// stallTimeout is how long a write may be blocked, and how long an unused connection stays open.
 	stallTimeout = 60 * time.Second
-	// answerTimeout is how long the store may take to answer. After the last part it needs time to assemble the object.
-	answerTimeout = 2 * time.Minute
+	// responseTimeout is how long the store may take to respond. After the last part it needs time to assemble the object.
+	responseTimeout = 2 * time.Minute
 	// attempts is the number of attempts for each request, with pauses of up to a second.
 	attempts = 5
 	// idleConnections is enough for the segments that a restore fetches at the same time.
@@ -52,7 +52,7 @@ func connect(l v1alpha2.S3Location, access Access) (*S3Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := newBucket(l, u, transport, access)
+	b, err := newS3Object(l, u, transport, access)
 	if own, _ := net.InterfaceAddrs(); err == nil && hasOnlyIPv6(own) { // only AWS's dual-stack hosts have IPv6 addresses
 		b.core.SetS3EnableDualstack(true)
 	}
@@ -72,22 +72,22 @@ func hasOnlyIPv6(own []net.Addr) (only bool) {
 	return only
 }
 
-// newBucket returns the handle for a valid location with the endpoint u.
-func newBucket(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*S3Object, error) {
+// newS3Object returns the handle for a valid location with the endpoint u.
+func newS3Object(l v1alpha2.S3Location, u *url.URL, transport http.RoundTripper, access Access) (*S3Object, error) {
 	pod := newPodIdentity(l.Region)
-	login, err := pod.credentials(l, access)
+	creds, err := pod.credentials(l, access)
 	if err != nil {
 		return nil, err
 	}
 	core, err := minio.NewCore(u.Host, &minio.Options{
-		Creds: login, Secure: u.Scheme == "https", Region: l.Region, BucketLookup: lookup(l, u), MaxRetries: attempts,
-		Transport: keepRegion(transport, u, l.Region, login),
+		Creds: creds, Secure: u.Scheme == "https", Region: l.Region, BucketLookup: lookup(l, u), MaxRetries: attempts,
+		Transport: keepRegion(transport, u, l.Region, creds),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadLocation, err)
 	}
 	core.SetS3EnableDualstack(strings.Contains(u.Host, "dualstack.")) // the SDK defaults to a host that firewalls may not allow
-	return &S3Object{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, lacks: &lacks{}}, nil
+	return &S3Object{core: core, identity: pod, bucket: l.Bucket, key: l.Key, pauses: overloadPauses, unsupported: &unsupported{}}, nil
 }
 
 // lookup returns whether requests name the bucket in the path or in the host name. The path is used with forcePathStyle, if the endpoint
@@ -116,7 +116,7 @@ func transport(access Access) (http.RoundTripper, error) {
 			return &stallGuard{conn}, nil
 		},
 		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: stallTimeout, TLSHandshakeTimeout: connectTimeout,
-		ResponseHeaderTimeout: answerTimeout, DisableCompression: true,
+		ResponseHeaderTimeout: responseTimeout, DisableCompression: true,
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 		WriteBufferSize: 64 << 10, ReadBufferSize: 64 << 10,
 	}
@@ -126,21 +126,21 @@ func transport(access Access) (http.RoundTripper, error) {
 			return nil, fmt.Errorf("%w: ca.crt of the store contains no certificate", ErrBadLocation)
 		}
 	}
-	return notingTransport{listingGuard{bodyGuard{t}}}, nil
+	return recordingTransport{listingGuard{bodyGuard{t}}}, nil
 }
 
-// stallGuard is a connection that fails if it stalls: after stallTimeout in a write, and after answerTimeout without an answer.
+// stallGuard is a connection that fails if it stalls: after stallTimeout in a write, and after responseTimeout without a response.
 type stallGuard struct{ net.Conn }
 
 func (w *stallGuard) Write(p []byte) (int, error) {
-	if err := errors.Join(w.SetWriteDeadline(deadlineAfter(stallTimeout)), w.SetReadDeadline(deadlineAfter(answerTimeout))); err != nil {
+	if err := errors.Join(w.SetWriteDeadline(deadlineAfter(stallTimeout)), w.SetReadDeadline(deadlineAfter(responseTimeout))); err != nil {
 		return 0, err
 	}
 	return w.Conn.Write(p)
 }
 
 func (w *stallGuard) Read(p []byte) (int, error) {
-	if err := w.SetReadDeadline(deadlineAfter(answerTimeout)); err != nil {
+	if err := w.SetReadDeadline(deadlineAfter(responseTimeout)); err != nil {
 		return 0, err
 	}
 	return w.Conn.Read(p)

@@ -40,9 +40,9 @@ func (d *download) connect() error {
 	}
 	var body io.ReadCloser
 	var info minio.ObjectInfo
-	var answer http.Header
+	var response http.Header
 	err = d.from.retryWhileOverloaded(d.ctx, func() (err error) {
-		body, info, answer, err = d.from.core.GetObject(d.ctx, d.from.bucket, d.from.key, options)
+		body, info, response, err = d.from.core.GetObject(d.ctx, d.from.bucket, d.from.key, options)
 		return err
 	})
 	switch {
@@ -56,16 +56,16 @@ func (d *download) connect() error {
 		return d.from.explainReadError(d.ctx, err)
 	}
 	d.body = body
-	if err := d.readHeader(info, answer); err != nil {
+	if err := d.readHeader(info, response); err != nil {
 		return errors.Join(fmt.Errorf("read %s: %w", d.from.URI(), err), body.Close())
 	}
 	return nil
 }
 
-// readHeader records the version (ETag) and the size of the object from the first answer. It rejects a later answer that ignores the
+// readHeader records the version (ETag) and the size of the object from the first response. It rejects a later response that ignores the
 // requested range.
-func (d *download) readHeader(info minio.ObjectInfo, answer http.Header) error {
-	whole, ranged := objectSize(answer.Get("Content-Range"))
+func (d *download) readHeader(info minio.ObjectInfo, response http.Header) error {
+	whole, ranged := objectSize(response.Get("Content-Range"))
 	switch {
 	case d.version == "" && ranged:
 		d.version = info.ETag
@@ -89,7 +89,7 @@ var errNoRange = errors.New("the store, or a proxy in front of it, sends the who
 // errNoLength: without the length, a broken download would look complete.
 var errNoLength = errors.New("the store, or a proxy in front of it, does not say how long the object is")
 
-// objectSize returns the size of the whole object from the header of a partial answer, such as "bytes 0-7/1234".
+// objectSize returns the size of the whole object from the header of a partial response, such as "bytes 0-7/1234".
 func objectSize(header string) (int64, bool) {
 	_, text, found := strings.Cut(header, "/")
 	if !found {

@@ -19,19 +19,19 @@ func (b *S3Object) at(key, hiddenVersion string) *S3Object {
 	return &other
 }
 
-func (b *S3Object) place(key, hiddenVersion string) ObjectHandle { return b.at(key, hiddenVersion) }
+func (b *S3Object) object(key, hiddenVersion string) ObjectHandle { return b.at(key, hiddenVersion) }
 
-// lacks caches the features for which the store returned NotImplemented, so that each is tried only once.
-type lacks struct{ conditions, versions atomic.Bool }
+// unsupported caches the features for which the store returned NotImplemented, so that each is tried only once.
+type unsupported struct{ conditions, versions atomic.Bool }
 
 func (b *S3Object) put(ctx context.Context, key string, data []byte) error {
 	b = b.at(key, "")
 	err := b.retryWhileOverloaded(ctx, func() error {
-		if !b.lacks.conditions.Load() {
+		if !b.unsupported.conditions.Load() {
 			if err := b.putObject(ctx, OwnerMetadata{}, data, b.matchCondition(nil)); !b.lacksConditions(ctx, nil, err) {
 				return err
 			}
-			b.lacks.conditions.Store(true)
+			b.unsupported.conditions.Store(true)
 		}
 		return b.putObject(ctx, OwnerMetadata{}, data, b.options())
 	})
@@ -48,17 +48,17 @@ func (b *S3Object) remove(ctx context.Context, key string) error {
 
 func (b *S3Object) scan(ctx context.Context, l Listing, found func(Object) bool) error {
 	began := false
-	l.Hidden = l.Hidden && !b.lacks.versions.Load()
+	l.Hidden = l.Hidden && !b.unsupported.versions.Load()
 	err := b.scanOnce(ctx, l, func(o Object) bool {
 		began = true
 		return found(o)
 	})
 	// Stores without versioning reject the request with various codes. Never fall back after a transient error: the archive would look
 	// shorter than it is.
-	isRefused := err != nil && !began && !isOverloaded(err) && !isAway(err)
+	isRefused := err != nil && !began && !isOverloaded(err) && !isUnavailable(err)
 	isDenied := errors.Is(errorKind(minio.ToErrorResponse(err)), ErrDenied)
 	if l.Hidden && isRefused && (!l.NeedsHidden || !isDenied) {
-		b.lacks.versions.Store(errorCode(err) == "NotImplemented") // a permission may still be granted
+		b.unsupported.versions.Store(errorCode(err) == "NotImplemented") // a permission may still be granted
 		l.Hidden = false
 		err = b.scanOnce(ctx, l, found)
 	}

@@ -26,15 +26,15 @@ func (b *S3Object) retryWhileOverloaded(ctx context.Context, request func() erro
 	return b.retryWhile(ctx, isOverloaded, request)
 }
 
-// retryWhileAway also repeats a request while the store cannot be reached or has an internal error. It is for requests whose failure would
-// discard an upload.
-func (b *S3Object) retryWhileAway(ctx context.Context, request func() error) error {
-	return b.retryWhile(ctx, func(err error) bool { return isOverloaded(err) || isAway(err) }, request)
+// retryWhileUnavailable also repeats a request while the store cannot be reached or has an internal error. It is for requests whose failure
+// would discard an upload.
+func (b *S3Object) retryWhileUnavailable(ctx context.Context, request func() error) error {
+	return b.retryWhile(ctx, func(err error) bool { return isOverloaded(err) || isUnavailable(err) }, request)
 }
 
 func (b *S3Object) retryWhile(ctx context.Context, isTemporary func(error) bool, request func() error) error {
-	repeating, end := context.WithTimeout(ctx, retryTimeout)
-	defer end()
+	repeating, cancel := context.WithTimeout(ctx, retryTimeout)
+	defer cancel()
 	var err error
 	stopped := wait.ExponentialBackoffWithContext(repeating, b.pauses, func(context.Context) (bool, error) {
 		err = request()
@@ -45,17 +45,17 @@ func (b *S3Object) retryWhile(ctx context.Context, isTemporary func(error) bool,
 
 // isOverloaded reports whether the store, or a proxy in front of it, asks for a later request.
 func isOverloaded(err error) bool {
-	var answer minio.ErrorResponse
-	return errors.As(err, &answer) && slices.Contains(
-		[]int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, answer.StatusCode)
+	var response minio.ErrorResponse
+	return errors.As(err, &response) && slices.Contains(
+		[]int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, response.StatusCode)
 }
 
-// isAway reports whether the connection to the store failed, or the store had an internal error. A store may send an
+// isUnavailable reports whether the connection to the store failed, or the store had an internal error. A store may send an
 // internal error with the HTTP status 200, if it has already begun to assemble an object.
-func isAway(err error) bool {
-	var answer minio.ErrorResponse
-	if errors.As(err, &answer) {
-		return answer.StatusCode == http.StatusInternalServerError || answer.Code == "InternalError"
+func isUnavailable(err error) bool {
+	var response minio.ErrorResponse
+	if errors.As(err, &response) {
+		return response.StatusCode == http.StatusInternalServerError || response.Code == "InternalError"
 	}
 	var connection net.Error
 	return errors.As(err, &connection) || errors.Is(err, io.ErrUnexpectedEOF)

@@ -14,8 +14,8 @@ const (
 	downloads = 4
 )
 
-// Read implements Place. It downloads several ranges at the same time. If a connection breaks, the download continues at the same position,
-// unless the object has changed.
+// Read implements ObjectHandle. It downloads several ranges at the same time. If a connection breaks, the download continues at the same
+// position, unless the object has changed.
 func (b *S3Object) Read(ctx context.Context) (io.ReadCloser, error) {
 	ctx, stop := context.WithCancel(ctx)
 	first := &download{ctx: ctx, stop: stop, from: b, end: rangeBytes}
@@ -66,9 +66,9 @@ func (r *rangeReader) fetch(d *download, buffer []byte) {
 	if buffer == nil {
 		buffer = make([]byte, rangeBytes)
 	}
-	came := make(chan rangeResult, 1)
-	r.requested = append(r.requested, came)
-	go func() { came <- d.readAll(buffer) }()
+	result := make(chan rangeResult, 1)
+	r.requested = append(r.requested, result)
+	go func() { result <- d.readAll(buffer) }()
 }
 
 // readAll reads the whole range.
@@ -110,18 +110,18 @@ func (r *rangeReader) nextRange() error {
 	if len(r.requested) == 0 {
 		return io.EOF
 	}
-	came := <-r.requested[0]
+	result := <-r.requested[0]
 	r.requested = r.requested[1:]
-	r.left = came.data
-	r.buffer = came.data
-	return came.err
+	r.left = result.data
+	r.buffer = result.data
+	return result.err
 }
 
 // Close implements io.Closer.
 func (r *rangeReader) Close() error {
 	r.first.stop()
-	for _, coming := range r.requested {
-		<-coming
+	for _, pending := range r.requested {
+		<-pending
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func randomData(n int) []byte {
 func TestAnObjectIsReadCompletelyAndInOrder(t *testing.T) {
 	for _, size := range []int{0, 1, rangeBytes - 1, rangeBytes, rangeBytes + 1, (downloads+2)*rangeBytes + 7} {
 		data := randomData(size)
-		for pvc, ranged := range map[string]bool{"in ranges": true, "without support for ranges": false} {
+		for claim, ranged := range map[string]bool{"in ranges": true, "without support for ranges": false} {
 			b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set("ETag", `"one"`)
 				if !ranged {
@@ -58,7 +58,7 @@ func TestAnObjectIsReadCompletelyAndInOrder(t *testing.T) {
 				http.ServeContent(w, r, "", time.Unix(1, 0), bytes.NewReader(data))
 			})
 			if got, err := readAll(t, b); err != nil || !bytes.Equal(got, data) {
-				t.Errorf("%d bytes %s: got %d, equal %t: %v", size, pvc, len(got), bytes.Equal(got, data), err)
+				t.Errorf("%d bytes %s: got %d, equal %t: %v", size, claim, len(got), bytes.Equal(got, data), err)
 			}
 		}
 	}

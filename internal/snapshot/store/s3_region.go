@@ -17,29 +17,29 @@ const fallbackRegion = "us-east-1"
 func regionDomain(name string) string { return "." + name + ".amazonaws.com" }
 
 // keepRegion keeps requests in the region of an AWS endpoint, unless the location sets a different region.
-func keepRegion(next http.RoundTripper, endpoint *url.URL, chosen string, login *credentials.Credentials) http.RoundTripper {
+func keepRegion(next http.RoundTripper, endpoint *url.URL, chosen string, creds *credentials.Credentials) http.RoundTripper {
 	named := s3utils.GetRegionFromURL(*endpoint)
 	isOverridden := chosen != "" && chosen != named
 	if named == fallbackRegion || isOverridden || !strings.HasSuffix(endpoint.Hostname(), regionDomain(named)) {
 		return next
 	}
-	return regionTransport{next, named, login}
+	return regionTransport{next, named, creds}
 }
 
 // regionTransport redirects requests from fallbackRegion to region.
 type regionTransport struct {
 	next   http.RoundTripper
 	region string
-	login  *credentials.Credentials
+	creds  *credentials.Credentials
 }
 
 // RoundTrip implements http.RoundTripper. It signs a changed request again, because the signature covers the host.
 func (t regionTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	prefix, astray := strings.CutSuffix(r.URL.Host, regionDomain(fallbackRegion))
-	if !astray {
+	prefix, isMisrouted := strings.CutSuffix(r.URL.Host, regionDomain(fallbackRegion))
+	if !isMisrouted {
 		return t.next.RoundTrip(r)
 	}
-	keys, err := t.login.GetWithContext(nil)
+	keys, err := t.creds.GetWithContext(nil)
 	if err != nil {
 		return nil, fmt.Errorf("sign a request for the region %s: %w", t.region, err)
 	}

@@ -27,7 +27,8 @@ func TestRequestsNameTheConfiguredEndpointOfAWS(t *testing.T) {
 	for _, region := range []string{"us-east-1", "eu-west-1", "xx-new-9"} {
 		for _, prefix := range []string{"s3.", "s3.dualstack."} {
 			host, sent := prefix+region+".amazonaws.com", &requestRecorder{}
-			b, err := newBucket(v1alpha2.S3Location{Bucket: "bucket", Key: "key"}, &url.URL{Scheme: "https", Host: host}, sent, Access{InPod: true})
+			b, err := newS3Object(v1alpha2.S3Location{Bucket: "bucket", Key: "key"}, &url.URL{Scheme: "https", Host: host},
+				sent, Access{InPod: true})
 			if err == nil {
 				_, err = b.Stat(t.Context())
 			}

@@ -57,12 +57,12 @@ type upload struct {
 }
 
 // writeParts stores first and then the rest of source with a multipart upload. The object appears only after all parts were sent.
-func (b *S3Object) writeParts(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, first []byte, source *dataReader) error {
+func (b *S3Object) writeParts(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, first []byte, source *dataReader) error {
 	// The channel can hold all buffers, so returning one never blocks.
 	u := &upload{S3Object: b, partBytes: len(first), free: make(chan []byte, uploads+1)}
 	err := withCRC(func(crc bool) error {
 		options := b.options()
-		options.UserMetadata = metadata(mark)
+		options.UserMetadata = metadata(owner)
 		if crc {
 			options.UserMetadata[headerAlgorithm] = minio.ChecksumCRC32C.String()
 		}
@@ -79,7 +79,7 @@ func (b *S3Object) writeParts(ctx context.Context, mark OwnerMetadata, over *Obj
 		u.free <- nil // allocated when needed
 	}
 	if err = u.sendAll(ctx, first, source); err == nil {
-		err = b.conditionally(ctx, mark, over, func(options minio.PutObjectOptions) error {
+		err = b.writeIfUnchanged(ctx, owner, over, func(options minio.PutObjectOptions) error {
 			_, err := b.core.CompleteMultipartUpload(ctx, b.bucket, b.key, u.id, u.parts, options)
 			return err
 		})
@@ -141,7 +141,7 @@ func (u *upload) putPart(ctx context.Context, number int, part []byte, crc bool)
 	} else {
 		options.Sha256Hex = digest(part)
 	}
-	err = u.retryWhileAway(ctx, func() (err error) {
+	err = u.retryWhileUnavailable(ctx, func() (err error) {
 		sent, err = u.core.PutObjectPart(ctx, u.bucket, u.key, u.id, number, bytes.NewReader(part), int64(len(part)), options)
 		return err
 	})

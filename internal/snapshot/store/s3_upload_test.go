@@ -33,16 +33,16 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	summed := sum != "" || r.Header.Get(headerAlgorithm) != "" && !v.late
 	switch {
 	case summed && v.refuses != "":
-		answer(w, map[string]int{"NotImplemented": 501}[v.refuses], "<Error><Code>%s</Code></Error>", v.refuses)
+		response(w, map[string]int{"NotImplemented": 501}[v.refuses], "<Error><Code>%s</Code></Error>", v.refuses)
 	case r.Method == http.MethodPut && sum == "" && (v.locked || sha != digest(body)):
-		answer(w, 0, "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message></Error>")
+		response(w, 0, "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message></Error>")
 	case sum != "" && sum != minio.ChecksumCRC32C.EncodeToString(body):
-		answer(w, 0, "<Error><Code>BadDigest</Code></Error>")
+		response(w, 0, "<Error><Code>BadDigest</Code></Error>")
 	case r.Method == http.MethodHead, r.Method == http.MethodGet:
 		answerEmpty(w, r)
 	case begins:
 		v.parts = map[string][]byte{}
-		answer(w, 200, "<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>")
+		response(w, 200, "<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>")
 	case part != "":
 		v.parts[part] = body
 		w.Header().Set("ETag", part)
@@ -51,24 +51,24 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		v.object = body
 	// The completion must list a checksum for each part if the store supports checksums, and none otherwise.
 	case r.Method == http.MethodPost && strings.Count(string(body), "<ChecksumCRC32C>") != map[bool]int{true: len(v.parts)}[v.refuses == ""]:
-		answer(w, 0, "<Error><Code>InvalidPart</Code></Error>")
+		response(w, 0, "<Error><Code>InvalidPart</Code></Error>")
 	case r.Method == http.MethodPost:
 		for i := range len(v.parts) {
 			v.object = append(v.object, v.parts[fmt.Sprint(i+1)]...)
 		}
-		answer(w, 200, "<CompleteMultipartUploadResult><Bucket>bucket</Bucket></CompleteMultipartUploadResult>")
+		response(w, 200, "<CompleteMultipartUploadResult><Bucket>bucket</Bucket></CompleteMultipartUploadResult>")
 	}
 }
 
-// answer writes a response. The code 0 stands for 400 Bad Request.
-func answer(w http.ResponseWriter, code int, format string, args ...any) {
+// response writes a response. The code 0 stands for 400 Bad Request.
+func response(w http.ResponseWriter, code int, format string, args ...any) {
 	w.WriteHeader(cmp.Or(code, http.StatusBadRequest))
 	_, _ = fmt.Fprintf(w, format, args...)
 }
 
 // TestAStoreGetsAChecksumThatItSupports: AWS requires CRC32C for buckets with Object Lock, but other stores reject it.
 func TestAStoreGetsAChecksumThatItSupports(t *testing.T) {
-	for pvc, v := range map[string]*checksumStore{
+	for claim, v := range map[string]*checksumStore{
 		"a bucket with Object Lock":              {locked: true},
 		"a store that finds the header invalid":  {refuses: "InvalidArgument"},
 		"a store without support for the header": {refuses: "NotImplemented"},
@@ -78,10 +78,10 @@ func TestAStoreGetsAChecksumThatItSupports(t *testing.T) {
 		for _, size := range []int{100, 2*partBytes + 7} {
 			data := string(randomData(size))
 			if err := newTestStore(t, v.ServeHTTP).Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData(data)); err != nil {
-				t.Errorf("%s, %d bytes: %v", pvc, size, err)
+				t.Errorf("%s, %d bytes: %v", claim, size, err)
 			}
 			if !bytes.Equal(v.object, []byte(data)) {
-				t.Errorf("%s has %d bytes of %d", pvc, len(v.object), size)
+				t.Errorf("%s has %d bytes of %d", claim, len(v.object), size)
 			}
 			v.object = nil
 		}

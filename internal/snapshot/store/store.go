@@ -20,7 +20,7 @@ var (
 	ErrNoBucket = errors.New("the bucket does not exist")
 	// ErrDenied: the credentials are rejected, or lack a permission.
 	ErrDenied = errors.New("access is denied")
-	// ErrUnreachable: the store does not answer, or the connection broke.
+	// ErrUnreachable: the store does not respond, or the connection broke.
 	ErrUnreachable = errors.New("the store cannot be reached")
 	// ErrFull: there is no space left.
 	ErrFull = errors.New("no space is left")
@@ -62,19 +62,19 @@ type ObjectHandle interface {
 	URI() string
 	// Stat returns what is stored, or nil if there is nothing.
 	Stat(ctx context.Context) (*ObjectInfo, error)
-	// Write stores the data completely or not at all. over is the result of an earlier Look, and the only object that Write may replace;
+	// Write stores the data completely or not at all. over is the result of an earlier Stat, and the only object that Write may replace;
 	// with nil it replaces nothing. If data returns an error, Write returns the same error and stores nothing.
-	Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error
+	Write(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, data Data) error
 	// Read reads the stored data.
 	Read(ctx context.Context) (io.ReadCloser, error)
-	// Delete deletes what Look has found.
+	// Delete deletes what Stat has found.
 	Delete(ctx context.Context, stored *ObjectInfo) error
 	// Clean removes the incomplete data of interrupted writes of this snapshot. In a bucket it also aborts the uploads of others to the same
 	// name. So call it only after this snapshot was stored or deleted.
 	Clean(ctx context.Context, uid string) error
 }
 
-// Local is a Place whose data is a local file.
+// Local is a ObjectHandle whose data is a local file.
 type Local interface {
 	ObjectHandle
 	// Open opens the file.

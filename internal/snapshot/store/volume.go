@@ -31,7 +31,7 @@ const (
 	directoryMode = 0o750
 )
 
-// URI implements Place.
+// URI implements ObjectHandle.
 func (v Volume) URI() string { return "pvc://" + v.PVC + "/" + v.Path }
 
 // open returns the root of the volume. Paths cannot lead out of it, not even through symbolic links.
@@ -43,17 +43,17 @@ func (v Volume) open() (*os.Root, error) {
 	return root, nil
 }
 
-// Stat implements Place.
+// Stat implements ObjectHandle.
 func (v Volume) Stat(ctx context.Context) (*ObjectInfo, error) {
 	root, err := v.open()
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
-	return v.look(ctx, root)
+	return v.stat(ctx, root)
 }
 
-func (v Volume) look(ctx context.Context, root *os.Root) (*ObjectInfo, error) {
+func (v Volume) stat(ctx context.Context, root *os.Root) (*ObjectInfo, error) {
 	info, err := root.Lstat(v.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // nil means that nothing is stored
@@ -85,7 +85,7 @@ func (v Volume) owner(ctx context.Context, root *os.Root) (OwnerMetadata, error)
 			return r.OwnerMetadata, err
 		}
 	}
-	uid, err := root.ReadFile(v.inheritedRecordPath())
+	uid, err := root.ReadFile(v.legacyRecordPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return OwnerMetadata{}, fmt.Errorf("read the owner record %s.uid: %w", v.URI(), v.volumeError(err))
 	}
@@ -110,19 +110,19 @@ func (v Volume) matches(ctx context.Context, root *os.Root, r record) (bool, err
 	return n == r.Bytes && hex.EncodeToString(hash.Sum(nil)) == r.Checksum, nil
 }
 
-// Write implements Place. If it fails, it removes its temporary files and its reservation of the name.
-func (v Volume) Write(ctx context.Context, mark OwnerMetadata, over *ObjectInfo, data Data) error {
+// Write implements ObjectHandle. If it fails, it removes its temporary files and its reservation of the name.
+func (v Volume) Write(ctx context.Context, owner OwnerMetadata, over *ObjectInfo, data Data) error {
 	writer := rand.Text()
-	err := v.write(ctx, mark, writer, over, data)
+	err := v.write(ctx, owner, writer, over, data)
 	if err != nil {
-		ctx, end := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-		defer end()
-		_ = v.removeLeftovers(ctx, mark.UID, writer)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+		defer cancel()
+		_ = v.removeLeftovers(ctx, owner.UID, writer)
 	}
 	return err
 }
 
-func (v Volume) write(ctx context.Context, mark OwnerMetadata, writer string, over *ObjectInfo, data Data) error {
+func (v Volume) write(ctx context.Context, owner OwnerMetadata, writer string, over *ObjectInfo, data Data) error {
 	root, err := v.open()
 	if err != nil {
 		return err
@@ -131,13 +131,13 @@ func (v Volume) write(ctx context.Context, mark OwnerMetadata, writer string, ov
 	if err := root.MkdirAll(path.Dir(v.Path), directoryMode); err != nil {
 		return fmt.Errorf("create the directory of %s: %w", v.URI(), v.volumeError(err))
 	}
-	r, err := v.reserveName(root, mark, writer, over)
+	r, err := v.reserveName(root, owner, writer, over)
 	if err != nil {
 		return err
 	}
-	temporary := v.temporary(mark.UID, writer, ".tmp")
+	temporary := v.temporary(owner.UID, writer, ".tmp")
 	defer func() { _ = root.Remove(temporary) }()
-	r.OwnerMetadata = mark
+	r.OwnerMetadata = owner
 	if r.Bytes, err = v.writeData(ctx, root, temporary, data); err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (v Volume) writeData(ctx context.Context, root *os.Root, name string, data 
 		return 0, fmt.Errorf("create a temporary file for %s: %w", v.URI(), v.volumeError(err))
 	}
 	source := &dataReader{Reader: contextReader{ctx, data}}
-	written, err = Copy(&behindWriter{file: file}, source)
+	written, err = Copy(&writeBehindFile{file: file}, source)
 	if err == nil {
 		err = file.Sync()
 	}
@@ -174,7 +174,7 @@ func (v Volume) writeData(ctx context.Context, root *os.Root, name string, data 
 	return written, nil
 }
 
-// publishFile moves the written file to its final name. It replaces an existing file only if Look has found that the file belongs to this
+// publishFile moves the written file to its final name. It replaces an existing file only if Stat has found that the file belongs to this
 // snapshot.
 func (v Volume) publishFile(root *os.Root, temporary string, over *ObjectInfo) error {
 	var err error
@@ -217,7 +217,7 @@ func (v Volume) syncDirectory(root *os.Root) error {
 	return errors.Join(err, directory.Close())
 }
 
-// Read implements Place. It reads from the disk, and not from the data that is still in memory after the write.
+// Read implements ObjectHandle. It reads from the disk, and not from the data that is still in memory after the write.
 func (v Volume) Read(context.Context) (io.ReadCloser, error) {
 	file, err := v.Open()
 	if err != nil {
@@ -241,21 +241,21 @@ func (v Volume) Open() (*os.File, error) {
 	return file, nil
 }
 
-// Delete implements Place.
+// Delete implements ObjectHandle.
 func (v Volume) Delete(ctx context.Context, stored *ObjectInfo) error {
 	root, err := v.open()
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	now, err := v.look(ctx, root)
+	now, err := v.stat(ctx, root)
 	if err != nil || now == nil {
 		return err
 	}
 	if now.UID == "" || now.UID != stored.UID {
 		return fmt.Errorf("%s: %w", v.URI(), ErrForeign)
 	}
-	for _, name := range []string{v.Path, v.recordPath(), v.inheritedRecordPath()} { // the records last: they prove the ownership
+	for _, name := range []string{v.Path, v.recordPath(), v.legacyRecordPath()} { // the records last: they prove the ownership
 		if err := root.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("delete %s: %w", v.URI(), v.volumeError(err))
 		}

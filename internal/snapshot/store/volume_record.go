@@ -25,8 +25,8 @@ type record struct {
 
 func (v Volume) recordPath() string { return v.Path + ".json" }
 
-// inheritedRecordPath returns the path of the file in which version 0.5 of the operator stored the UID of the EtcdSnapshot.
-func (v Volume) inheritedRecordPath() string { return v.Path + ".uid" }
+// legacyRecordPath returns the path of the file in which version 0.5 of the operator stored the UID of the EtcdSnapshot.
+func (v Volume) legacyRecordPath() string { return v.Path + ".uid" }
 
 // temporary returns the path of a temporary file. Each writer has its own files, because a node without connection to Kubernetes may
 // continue an attempt while another one is running.
@@ -66,7 +66,7 @@ func (v Volume) readRecord(root *os.Root) (*record, error) {
 	return r, nil
 }
 
-// errSuperseded: another attempt for the same snapshot is running or has finished. Once it has finished, Look finds its data.
+// errSuperseded: another attempt for the same snapshot is running or has finished. Once it has finished, Stat finds its data.
 var errSuperseded = errors.New("another Job of this EtcdSnapshot writes the same file, or has already written it")
 
 // checkOwner returns an error if the record does not belong to this writer any more.
@@ -79,20 +79,20 @@ func (v Volume) checkOwner(root *os.Root, r record) error {
 }
 
 // reserveName creates or updates the record, so that the name belongs to this snapshot and this writer.
-func (v Volume) reserveName(root *os.Root, mark OwnerMetadata, writer string, replaced *ObjectInfo) (record, error) {
+func (v Volume) reserveName(root *os.Root, owner OwnerMetadata, writer string, replaced *ObjectInfo) (record, error) {
 	found, err := v.readRecord(root)
 	if err != nil {
 		return record{}, err
 	}
-	r := record{OwnerMetadata: mark, Writer: writer}
-	if found != nil && found.UID == mark.UID {
+	r := record{OwnerMetadata: owner, Writer: writer}
+	if found != nil && found.UID == owner.UID {
 		if _, err := root.Lstat(v.Path); replaced == nil && !errors.Is(err, fs.ErrNotExist) {
 			return record{}, fmt.Errorf("%s: %w", v.URI(), errSuperseded)
 		}
 		r.Stored = found.Stored && replaced != nil
 		return r, v.writeRecord(root, r)
 	}
-	draft := v.temporary(mark.UID, writer, ".json")
+	draft := v.temporary(owner.UID, writer, ".json")
 	defer func() { _ = root.Remove(draft) }()
 	if err := writeFile(root, draft, r); err != nil {
 		return record{}, fmt.Errorf("write the owner record %s.json: %w", v.URI(), v.volumeError(err))
@@ -168,7 +168,7 @@ func writeFile(root *os.Root, name string, r record) error {
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// Clean implements Place. A writer that is still active for this snapshot will find its temporary file missing, and fail.
+// Clean implements ObjectHandle. A writer that is still active for this snapshot will find its temporary file missing, and fail.
 func (v Volume) Clean(ctx context.Context, uid string) error { return v.removeLeftovers(ctx, uid, "") }
 
 // removeLeftovers removes the temporary files of one writer, or of all writers if writer is empty. A record without data only reserves the
@@ -183,7 +183,7 @@ func (v Volume) removeLeftovers(ctx context.Context, uid, writer string) error {
 	if writer == "" {
 		left = v.leftovers(root, uid)
 	}
-	stored, err := v.look(ctx, root)
+	stored, err := v.stat(ctx, root)
 	if err != nil {
 		return err
 	}

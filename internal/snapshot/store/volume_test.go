@@ -104,16 +104,17 @@ func TestTheRecordNamesTheOwnerOfAFile(t *testing.T) {
 // TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner: the writer of a record may have died before or after it gave the data its
 // final name. So the checksum decides whether the file is that data, unless the record is finished (Stored).
 func TestTheChecksumOfAnUnfinishedRecordDecidesOnTheOwner(t *testing.T) {
+	owner := OwnerMetadata{UID: ownUID}
 	sum := "3a6eb0790f39ac87c94f3856b2dd2c5d110e6811602261a9a923d3bb23adc8b7" // of "data"
 	for _, tc := range []struct {
 		name  string
 		r     record
 		owner string // empty if the owner is unknown
 	}{
-		{"data that matches the record belongs to its owner", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: sum, Bytes: 4}, ownUID},
-		{"data with another checksum has no known owner", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
-		{"data has no known owner if the record has no checksum", record{OwnerMetadata: OwnerMetadata{UID: ownUID}}, ""},
-		{"a finished record names the owner even of damaged data", record{OwnerMetadata: OwnerMetadata{UID: ownUID}, Checksum: "x", Stored: true}, ownUID},
+		{"data that matches the record belongs to its owner", record{OwnerMetadata: owner, Checksum: sum, Bytes: 4}, ownUID},
+		{"data with another checksum has no known owner", record{OwnerMetadata: owner, Checksum: strings.Repeat("0", 64), Bytes: 4}, ""},
+		{"data has no known owner if the record has no checksum", record{OwnerMetadata: owner}, ""},
+		{"a finished record names the owner even of damaged data", record{OwnerMetadata: owner, Checksum: "x", Stored: true}, ownUID},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			v := newVolume(t)
@@ -292,7 +293,8 @@ func TestFilesOfVersion05HaveAnOwner(t *testing.T) {
 	if over.UID != ownUID {
 		t.Fatalf("found %+v", over)
 	}
-	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, over, dataWithSum{iotest.ErrReader(os.ErrDeadlineExceeded), sha256.New()}); err == nil {
+	broken := dataWithSum{iotest.ErrReader(os.ErrDeadlineExceeded), sha256.New()}
+	if err := v.Write(t.Context(), OwnerMetadata{UID: ownUID}, over, broken); err == nil {
 		t.Fatal("the write succeeded without data")
 	}
 	if over = v.mustLook(t); over.UID != ownUID || v.mustRead(t, v.Path) != "old" {

@@ -11,7 +11,7 @@ const (
 	// chunkBytes is the size of the pieces in which Copy moves data, and chunks is their number. While one is written, others are read.
 	chunkBytes = 1 << 20
 	chunks     = 4
-	// spanBytes is how much behindWriter flushes to the disk at a time. While one span is flushed, the next one is filled.
+	// spanBytes is how much writeBehindFile flushes to the disk at a time. While one span is flushed, the next one is filled.
 	spanBytes = 8 << 20
 )
 
@@ -92,9 +92,9 @@ func fillBuffer(from io.Reader, p []byte) (n int, err error) {
 	return n, err
 }
 
-// behindWriter writes a file and flushes it to the disk regularly, not only at the end. It also removes flushed data from the node's cache,
-// because members of etcd need that memory for their data.
-type behindWriter struct {
+// writeBehindFile writes a file and flushes it to the disk regularly, not only at the end. It also removes flushed data from the node's
+// cache, because members of etcd need that memory for their data.
+type writeBehindFile struct {
 	file     *os.File
 	flushed  int64 // up to here the data is on the disk
 	flushing int64 // up to here it is being flushed
@@ -102,7 +102,7 @@ type behindWriter struct {
 }
 
 // Write implements io.Writer.
-func (b *behindWriter) Write(p []byte) (int, error) {
+func (b *writeBehindFile) Write(p []byte) (int, error) {
 	n, err := b.file.Write(p)
 	b.written += int64(n)
 	if err == nil && b.written-b.flushing >= spanBytes {
@@ -112,7 +112,7 @@ func (b *behindWriter) Write(p []byte) (int, error) {
 }
 
 // startSpan begins to flush a span, and waits until the previous one is on the disk.
-func (b *behindWriter) startSpan() error {
+func (b *writeBehindFile) startSpan() error {
 	err := b.sync(b.flushing, b.written, beginFlush)
 	if err == nil && b.flushing > b.flushed {
 		err = b.sync(b.flushed, b.flushing, finishFlush)
@@ -125,7 +125,7 @@ func (b *behindWriter) startSpan() error {
 
 // sync flushes a part of the file. It must return write errors, because Linux reports each of them only once. If the file system does not
 // support the call, it does nothing.
-func (b *behindWriter) sync(from, to int64, how int) error {
+func (b *writeBehindFile) sync(from, to int64, how int) error {
 	err := flushRange(b.file, from, to-from, how)
 	for _, unknown := range []error{syscall.ENOSYS, syscall.EINVAL, syscall.ESPIPE, syscall.EOPNOTSUPP} {
 		if errors.Is(err, unknown) {

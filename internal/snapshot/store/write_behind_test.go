@@ -71,7 +71,7 @@ func (zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A behindWriter flushes a file to the disk while it is written, in ranges of spanBytes.
+// A writeBehindFile flushes a file to the disk while it is written, in ranges of spanBytes.
 func TestBehindWriterWritesTheWholeFile(t *testing.T) {
 	for _, size := range []int{1, spanBytes, 3*spanBytes + 5} {
 		name := filepath.Join(t.TempDir(), "file")
@@ -79,7 +79,7 @@ func TestBehindWriterWritesTheWholeFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		to, data := &behindWriter{file: file}, numberedData(size)
+		to, data := &writeBehindFile{file: file}, numberedData(size)
 		for piece := range slices.Chunk(data, chunkBytes) {
 			if _, err := to.Write(piece); err != nil {
 				t.Fatal(err)
@@ -105,7 +105,7 @@ func TestBehindWriterNeedsNoSupportForRanges(t *testing.T) {
 		n, _ := io.Copy(io.Discard, from)
 		read <- n
 	}()
-	b := &behindWriter{file: to}
+	b := &writeBehindFile{file: to}
 	for range 3 {
 		if _, err := b.Write(make([]byte, spanBytes)); err != nil {
 			t.Fatal(err)

@@ -92,8 +92,8 @@ type Task struct {
 
 // MaxBytesFor returns Task.MaxBytes for a cluster with a quota. The snapshot of an archive has history, so it may exceed the quota.
 func MaxBytesFor(quota int64) int64 {
-	const advised, most = 8 << 30, 1 << 50 // etcd advises against a larger database; the cap prevents an overflow
-	return 2 * min(max(quota, advised), most)
+	const advised, limit = 8 << 30, 1 << 50 // etcd advises against a larger database; the cap prevents an overflow
+	return 2 * min(max(quota, advised), limit)
 }
 
 // Encode returns the task as an argument. It escapes every $, because Kubernetes replaces $(NAME) in arguments with environment variables,
@@ -164,13 +164,13 @@ const (
 type Reason string
 
 const (
-	// NoHealthyMember: no member answered, or none could provide a snapshot.
+	// NoHealthyMember: no member responded, or none could provide a snapshot.
 	NoHealthyMember Reason = "NoHealthyMember"
 	// StreamBroken: the stream of the member ended early, or its checksum is wrong.
 	StreamBroken Reason = "StreamBroken"
 	// EtcdAccessDenied: etcd rejected the credentials.
 	EtcdAccessDenied Reason = "EtcdAccessDenied"
-	// StoreUnreachable: the store does not answer, or the connection broke.
+	// StoreUnreachable: the store does not respond, or the connection broke.
 	StoreUnreachable Reason = "StoreUnreachable"
 	// StoreAccessDenied: the store rejected the credentials, or they lack a permission.
 	StoreAccessDenied Reason = "StoreAccessDenied"
@@ -250,13 +250,13 @@ const (
 
 // Encode returns the termination message. It contains no secrets, because the errors in it name locations but no credentials.
 func (r Report) Encode() ([]byte, error) {
-	for most := maxMessage; ; most /= 2 {
-		r.Message = strings.ToValidUTF8(r.Message[:min(most, len(r.Message))], "")
+	for limit := maxMessage; ; limit /= 2 {
+		r.Message = strings.ToValidUTF8(r.Message[:min(limit, len(r.Message))], "")
 		text, err := json.Marshal(r)
 		if err != nil {
 			return nil, fmt.Errorf("encode the report: %w", err)
 		}
-		if len(text) <= maxReport || most == 0 { // JSON writes some characters with six bytes
+		if len(text) <= maxReport || limit == 0 { // JSON writes some characters with six bytes
 			return text, nil
 		}
 	}

@@ -7,7 +7,7 @@ type Until struct {
 	Target v1alpha2.ArchiveTarget `json:"target"`
 	// AtLeast is the revision that the user has confirmed. If the end of the archive cannot be restored, any point from there on is accepted.
 	AtLeast int64 `json:"atLeast,omitempty"`
-	// Own is the present timeline of a cluster that is restored in place.
+	// Own is the current timeline of a cluster that is restored in place.
 	Own string `json:"own,omitempty"`
 	// RevisionBump is added to the archive's highest revision to get the cluster's first revision. 0 keeps the revisions.
 	RevisionBump int64 `json:"revisionBump,omitempty"`
@@ -21,7 +21,7 @@ type Until struct {
 	Plain bool `json:"plain,omitempty"`
 }
 
-// FetchState is an agent's answer to GET /progress.
+// FetchState is an agent's response to GET /progress.
 type FetchState struct {
 	v1alpha2.SnapshotProgress
 	Standby            *StandbyState            `json:"standby,omitempty"`

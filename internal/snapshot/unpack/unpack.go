@@ -27,7 +27,7 @@ const (
 )
 
 // Limit returns a reader that fails with ErrTooLarge if from has more than limit bytes.
-func Limit(from io.Reader, most int64) io.Reader { return &limitedReader{from: from, left: most} }
+func Limit(from io.Reader, limit int64) io.Reader { return &limitedReader{from: from, left: limit} }
 
 type limitedReader struct {
 	from io.Reader
@@ -77,8 +77,8 @@ func IsPacked(from *bufio.Reader) bool {
 }
 
 // Snapshot calls use with the snapshot in packed. Its reader fails after limit bytes. It may leave the end of packed unread.
-func Snapshot(packed io.Reader, most int64, use func(snapshot io.Reader) error) error {
-	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, most)) }
+func Snapshot(packed io.Reader, limit int64, use func(snapshot io.Reader) error) error {
+	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, limit)) }
 	plain, err := decompress(bufio.NewReader(packed))
 	if err != nil {
 		return fmt.Errorf("decompress: %w", err)
@@ -86,7 +86,7 @@ func Snapshot(packed io.Reader, most int64, use func(snapshot io.Reader) error) 
 	defer plain.Close()
 	content := bufio.NewReader(plain)
 	if formatOf(content) == "tar" {
-		return useOnlyDatabase(tar.NewReader(Limit(content, most+maxOtherBytes)), useLimited)
+		return useOnlyDatabase(tar.NewReader(Limit(content, limit+maxOtherBytes)), useLimited)
 	}
 	return useLimited(content)
 }

@@ -152,7 +152,7 @@ func (s *Source) Generate(events, keys, valueBytes int) {
 	}
 }
 
-// Keys returns the present keys, sorted.
+// Keys returns the current keys, sorted.
 func (s *Source) Keys() (all []archive.KeyValue) {
 	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
 		all = append(all, s.keys[name].KeyValue)
@@ -172,7 +172,7 @@ func (s *Source) Compact() {
 	})
 }
 
-// Forget frees the memory of the present keys. They stay in the archive, but later snapshots would lack them.
+// Forget frees the memory of the current keys. They stay in the archive, but later snapshots would lack them.
 func (s *Source) Forget() {
 	s.keys = map[string]storedKey{}
 	s.history = nil
@@ -252,7 +252,7 @@ func (s *Source) Snapshot() (file string) {
 	return file
 }
 
-// Pack returns the record and the object for the present File.
+// Pack returns the record and the object for the current File.
 func (s *Source) Pack(file, name string) (archive.BaseRecord, []byte) {
 	plain, err := os.ReadFile(file)
 	s.check(err)

@@ -8,18 +8,18 @@ import (
 	"slices"
 )
 
-// rewind reads the segments of a plan from newest to oldest, and emits each revision once. Overlapping segments must agree: given 5-9 and
-// 3-7, it emits 9 to 5, compares the second copies of 7 to 5, then emits 4 and 3.
+// reverseReplay reads the segments of a plan from newest to oldest, and emits each revision once. Overlapping segments must agree: given
+// 5-9 and 3-7, it emits 9 to 5, compares the second copies of 7 to 5, then emits 4 and 3.
 //
 // After a fault it stops emitting, but scans on for older faults, so that the point suggested in its error is really restorable.
-type rewind struct {
+type reverseReplay struct {
 	base     Point
 	target   int64
 	onChange func(Change) error
 	onSample func(sample)
 
 	next     int64        // the next revision to emit
-	passed   []Change     // emitted changes that a remaining segment may repeat, newest first
+	emitted  []Change     // emitted changes that a remaining segment may repeat, newest first
 	unusable []loaded     // no fault yet, because another archiver may have stored the same revisions
 	fault    *TargetError // the oldest so far
 	good     Point        // the last point before it
@@ -30,14 +30,14 @@ func newestFirst(segments []Segment) []Segment {
 	return slices.SortedStableFunc(slices.Values(segments), func(x, y Segment) int { return compareSegments(y, x) })
 }
 
-func (r *rewind) run(ctx context.Context, a Archive, segments []Segment) error {
+func (r *reverseReplay) run(ctx context.Context, a Archive, segments []Segment) error {
 	r.next = r.target
 	for l, err := range a.load(ctx, newestFirst(segments)) {
 		switch {
 		case err != nil:
 			return err
 		case l.unusable != nil:
-			r.setAside(l)
+			r.addUnusable(l)
 		default:
 			if err := r.take(l); err != nil {
 				return err
@@ -54,7 +54,7 @@ func (r *rewind) run(ctx context.Context, a Archive, segments []Segment) error {
 	return a.addNearest(ctx, r.fault, r.good, r.lastBad)
 }
 
-func (r *rewind) setAside(l loaded) {
+func (r *reverseReplay) addUnusable(l loaded) {
 	r.unusable = append(r.unusable, l)
 	// Without this segment, a removed user could come back.
 	if l.HasAuth && l.After < r.target && comparePoints(l.Point(), r.base) > 0 {
@@ -62,7 +62,7 @@ func (r *rewind) setAside(l loaded) {
 	}
 }
 
-func (r *rewind) fail(fault *TargetError, good, lastBad int64) {
+func (r *reverseReplay) fail(fault *TargetError, good, lastBad int64) {
 	if r.fault == nil || good < r.good.Revision {
 		r.fault = fault
 		r.good = Point{Timeline: r.base.Timeline, Revision: good}
@@ -71,11 +71,11 @@ func (r *rewind) fail(fault *TargetError, good, lastBad int64) {
 }
 
 // skipTo moves down to revision. Skipping any revision is a fault, because no remaining segment contains it.
-func (r *rewind) skipTo(revision int64) {
+func (r *reverseReplay) skipTo(revision int64) {
 	if revision >= r.next {
 		return
 	}
-	fault, lastBad := refusal(ErrMissing, "no object has %s", revisions(revision, r.next)), r.next
+	fault, lastBad := targetErrorf(ErrMissing, "no object has %s", revisions(revision, r.next)), r.next
 	for _, l := range r.unusable {
 		if l.After < r.next && l.Last > revision {
 			fault = l.unusable
@@ -86,9 +86,9 @@ func (r *rewind) skipTo(revision int64) {
 	r.next = revision
 }
 
-func (r *rewind) take(l loaded) error {
+func (r *reverseReplay) take(l loaded) error {
 	r.skipTo(max(l.Last, r.base.Revision))
-	r.passed = slices.DeleteFunc(r.passed, func(c Change) bool { return c.Revision > l.Last })
+	r.emitted = slices.DeleteFunc(r.emitted, func(c Change) bool { return c.Revision > l.Last })
 	for _, c := range slices.Backward(l.changes) {
 		if c.Revision <= r.base.Revision || c.Revision > r.target {
 			continue
@@ -106,16 +106,16 @@ func (r *rewind) take(l loaded) error {
 	return nil
 }
 
-func (r *rewind) takeChange(c Change, segment string) error {
+func (r *reverseReplay) takeChange(c Change, segment string) error {
 	if c.Revision > r.next {
-		if first := r.passed[r.passed[0].Revision-c.Revision]; !c.hasRowsOf(first) {
-			r.fail(refusal(ErrDiverged, "revision %d in %s differs from its other copy, so the members disagree", c.Revision, segment),
+		if first := r.emitted[r.emitted[0].Revision-c.Revision]; !c.hasRowsOf(first) {
+			r.fail(targetErrorf(ErrDiverged, "revision %d in %s differs from its other copy, so the members disagree", c.Revision, segment),
 				c.Revision-1, c.Revision)
 		}
 		return nil
 	}
 	r.next--
-	r.passed = append(r.passed, c)
+	r.emitted = append(r.emitted, c)
 	if r.fault != nil {
 		return nil //nolint:nilerr // r.fault keeps it
 	}
@@ -124,7 +124,7 @@ func (r *rewind) takeChange(c Change, segment string) error {
 
 // Check reads all segments of a plan, and returns the error that Merge would find in them.
 func (a Archive) Check(ctx context.Context, p Plan) error {
-	r := rewind{base: p.Base.Point, target: p.Revision, onChange: func(Change) error { return nil }, onSample: func(sample) {}}
+	r := reverseReplay{base: p.Base.Point, target: p.Revision, onChange: func(Change) error { return nil }, onSample: func(sample) {}}
 	return r.run(ctx, a, p.Segments)
 }
 

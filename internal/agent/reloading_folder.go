@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// lastingFolder is a store.Folder that reconnects when the mounted CA bundle changes. Archivers and standbys run for months.
-type lastingFolder struct {
+// reloadingFolder is a store.Folder that reconnects when the mounted CA bundle changes. Archivers and standbys run for months.
+type reloadingFolder struct {
 	agent *Agent
 	at    v1alpha2.SnapshotLocation
 
@@ -23,16 +23,16 @@ type lastingFolder struct {
 	trusted []byte
 }
 
-func (a *Agent) openLasting(at v1alpha2.SnapshotLocation) (store.Folder, error) {
+func (a *Agent) openReloading(at v1alpha2.SnapshotLocation) (store.Folder, error) {
 	if a.Bucket != nil {
 		return a.Bucket, nil
 	}
-	f := &lastingFolder{agent: a, at: at}
+	f := &reloadingFolder{agent: a, at: at}
 	_, err := f.current()
 	return f, err
 }
 
-func (f *lastingFolder) current() (store.Folder, error) {
+func (f *reloadingFolder) current() (store.Folder, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	access, err := f.agent.storeAccess()
@@ -44,10 +44,10 @@ func (f *lastingFolder) current() (store.Folder, error) {
 }
 
 // URI implements store.Folder.
-func (f *lastingFolder) URI() string { return strings.TrimSuffix(task.URI(f.at), "/") }
+func (f *reloadingFolder) URI() string { return strings.TrimSuffix(task.URI(f.at), "/") }
 
 // Put implements store.Folder.
-func (f *lastingFolder) Put(ctx context.Context, name string, data []byte) error {
+func (f *reloadingFolder) Put(ctx context.Context, name string, data []byte) error {
 	folder, err := f.current()
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (f *lastingFolder) Put(ctx context.Context, name string, data []byte) error
 }
 
 // Get implements store.Folder.
-func (f *lastingFolder) Get(ctx context.Context, o store.Object) (io.ReadCloser, error) {
+func (f *reloadingFolder) Get(ctx context.Context, o store.Object) (io.ReadCloser, error) {
 	folder, err := f.current()
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func (f *lastingFolder) Get(ctx context.Context, o store.Object) (io.ReadCloser,
 }
 
 // List implements store.Folder.
-func (f *lastingFolder) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
+func (f *reloadingFolder) List(ctx context.Context, l store.Listing) iter.Seq2[store.Object, error] {
 	folder, err := f.current()
 	if err != nil {
 		return func(yield func(store.Object, error) bool) { yield(store.Object{}, err) }
@@ -74,7 +74,7 @@ func (f *lastingFolder) List(ctx context.Context, l store.Listing) iter.Seq2[sto
 }
 
 // Delete implements store.Folder.
-func (f *lastingFolder) Delete(ctx context.Context, name string) error {
+func (f *reloadingFolder) Delete(ctx context.Context, name string) error {
 	folder, err := f.current()
 	if err != nil {
 		return err

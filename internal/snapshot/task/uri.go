@@ -27,25 +27,25 @@ func StoredAt(name string, destination v1alpha2.SnapshotLocation, c v1alpha2.Sna
 
 // FolderOf returns a destination whose key is empty or ends in a slash.
 func FolderOf(destination v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
-	at := tidy(destination)
+	at := normalize(destination)
 	if key := fieldsOf(at).key; *key != "" {
 		*key = strings.TrimSuffix(*key, "/") + "/"
 	}
 	return at
 }
 
-// beforeBucket matches the prefixes that consoles and CLIs print before a bucket name.
-var beforeBucket = regexp.MustCompile(`(?i)^((s3a?|gs)://|arn:[a-z-]+:s3:::|/)`)
+// bucketPrefix matches the prefixes that consoles and CLIs print before a bucket name.
+var bucketPrefix = regexp.MustCompile(`(?i)^((s3a?|gs)://|arn:[a-z-]+:s3:::|/)`)
 
-// tidy normalizes an S3 location. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with a trailing newline.
+// normalize normalizes an S3 location. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with a trailing newline.
 // Stores reject such bucket names, so correcting them cannot change the location of an existing snapshot.
-func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
+func normalize(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at = *at.DeepCopy()
 	if at.S3 == nil {
 		return at
 	}
 	at.S3.Endpoint = strings.TrimSpace(at.S3.Endpoint)
-	bucket, prefix, _ := strings.Cut(beforeBucket.ReplaceAllString(strings.TrimSpace(at.S3.Bucket), ""), "/")
+	bucket, prefix, _ := strings.Cut(bucketPrefix.ReplaceAllString(strings.TrimSpace(at.S3.Bucket), ""), "/")
 	at.S3.Bucket = bucket
 	prefix = strings.Trim(prefix, "/")
 	if prefix != "" {
@@ -58,13 +58,13 @@ func tidy(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 // accepts the whole URI from the snapshot's status.
 func Source(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	typed := strings.TrimSpace(KeyOf(at))
-	at = tidy(at)
+	at = normalize(at)
 	key, isURI := strings.CutPrefix(typed, rootURI(at)) // the URI already includes any prefix that was entered with the bucket
 	if !isURI {
 		key = strings.TrimSpace(KeyOf(at))
 	}
 	if at.PVC != nil {
-		key = strings.TrimPrefix(key, inheritedVolume)
+		key = strings.TrimPrefix(key, legacyVolumePrefix)
 	}
 	return WithKey(at, key)
 }
@@ -86,12 +86,12 @@ func Exact(s *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	return StoredAt(s.Name, s.Spec.Destination, s.Spec.Compression)
 }
 
-// inheritedVolume is the URI prefix that operator 0.5 used for snapshots on a PVC.
-const inheritedVolume = "file:///snapshot/data/"
+// legacyVolumePrefix is the URI prefix that operator 0.5 used for snapshots on a PVC.
+const legacyVolumePrefix = "file:///snapshot/data/"
 
 // URI formats a location as <scheme>://<bucket>/<key>, for example s3://backups/prod/a.db.
 func URI(at v1alpha2.SnapshotLocation) string {
-	at = tidy(at)
+	at = normalize(at)
 	return rootURI(at) + KeyOf(at)
 }
 
@@ -111,7 +111,7 @@ func SameLocation(a, b v1alpha2.SnapshotLocation) bool {
 
 // HostOf returns the endpoint of a store without its scheme and default port. It is empty for a volume.
 func HostOf(at v1alpha2.SnapshotLocation) string {
-	scheme, rest, _ := strings.Cut(strings.ToLower(EndpointOf(tidy(at))), "://")
+	scheme, rest, _ := strings.Cut(strings.ToLower(EndpointOf(normalize(at))), "://")
 	defaultPort := map[string]string{"http": ":80", "https": ":443"}[scheme]
 	return strings.TrimSuffix(strings.TrimSuffix(rest, "/"), defaultPort)
 }

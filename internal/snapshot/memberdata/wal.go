@@ -24,11 +24,11 @@ import (
 // ErrDamaged: the WAL or the database cannot be read.
 var ErrDamaged = errors.New("the data is damaged")
 
-// errNoLog: the volume is empty, or holds something else.
-var errNoLog = fmt.Errorf("%w: the data directory has no etcd WAL", ErrDamaged)
+// errNoWAL: the volume is empty, or holds something else.
+var errNoWAL = fmt.Errorf("%w: the data directory has no etcd WAL", ErrDamaged)
 
-// logEnd summarizes a WAL: the member that wrote it, and its last entry.
-type logEnd struct {
+// walSummary summarizes a WAL: the member that wrote it, and its last entry.
+type walSummary struct {
 	clusterID, memberID, term, index uint64
 	writtenAt                        time.Time
 	bytes                            int64
@@ -41,58 +41,58 @@ type logEnd struct {
 	resumesAt uint64
 }
 
-func logDir(dir string) string { return filepath.Join(dir, "member", "wal") }
+func walDir(dir string) string { return filepath.Join(dir, "member", "wal") }
 
-// readLog reads the whole WAL without modifying it. A torn last record is not an error: its write was never acknowledged.
-func readLog(dir string) (end logEnd, err error) {
-	names, err := filepath.Glob(filepath.Join(logDir(dir), "*.wal"))
+// readWAL reads the whole WAL without modifying it. A torn last record is not an error: its write was never acknowledged.
+func readWAL(dir string) (summary walSummary, err error) {
+	names, err := filepath.Glob(filepath.Join(walDir(dir), "*.wal"))
 	if err != nil {
-		return logEnd{}, err
+		return walSummary{}, err
 	}
 	if len(names) == 0 {
-		return logEnd{}, whyNoLog(dir)
+		return walSummary{}, missingWALError(dir)
 	}
 	slices.Sort(names)
 	parts := make([]fileutil.FileReader, len(names))
 	for i, name := range names {
 		file, err := os.Open(name)
 		if err != nil {
-			return logEnd{}, err
+			return walSummary{}, err
 		}
 		defer file.Close()
 		info, err := file.Stat()
 		if err != nil {
-			return logEnd{}, err
+			return walSummary{}, err
 		}
 		parts[i] = fileutil.NewFileReader(file)
-		end.writtenAt = info.ModTime()
-		end.bytes += info.Size()
+		summary.writtenAt = info.ModTime()
+		summary.bytes += info.Size()
 	}
-	if err := checkLog(dir); err != nil {
-		return logEnd{}, err
+	if err := checkWAL(dir); err != nil {
+		return walSummary{}, err
 	}
-	if err := end.read(wal.NewDecoder(parts...)); err != nil {
-		return end, err
+	if err := summary.read(wal.NewDecoder(parts...)); err != nil {
+		return summary, err
 	}
-	if end.index == 0 { // a learner that has not received anything yet, or a truncated WAL
-		return end, fmt.Errorf("%w: the WAL has no entries", ErrDamaged)
+	if summary.index == 0 { // a learner that has not received anything yet, or a truncated WAL
+		return summary, fmt.Errorf("%w: the WAL has no entries", ErrDamaged)
 	}
-	if end.files < len(names) {
-		return end, fmt.Errorf("%w: the WAL is truncated in file %d of %d", ErrDamaged, end.files, len(names))
+	if summary.files < len(names) {
+		return summary, fmt.Errorf("%w: the WAL is truncated in file %d of %d", ErrDamaged, summary.files, len(names))
 	}
-	return end, nil
+	return summary, nil
 }
 
-// whyNoLog distinguishes a missing WAL from a permission error. filepath.Glob finds nothing in both cases.
-func whyNoLog(dir string) error {
-	if _, err := os.ReadDir(logDir(dir)); errors.Is(err, os.ErrPermission) {
+// missingWALError distinguishes a missing WAL from a permission error. filepath.Glob finds nothing in both cases.
+func missingWALError(dir string) error {
+	if _, err := os.ReadDir(walDir(dir)); errors.Is(err, os.ErrPermission) {
 		return err
 	}
-	return errNoLog
+	return errNoWAL
 }
 
-// checkLog detects corruption that etcd's decoder mistakes for the end of the WAL. A recovery would otherwise use a partial WAL.
-func checkLog(dir string) error {
+// checkWAL detects corruption that etcd's decoder mistakes for the end of the WAL. A recovery would otherwise use a partial WAL.
+func checkWAL(dir string) error {
 	err := launcher.Volume{DataDir: dir}.CheckWAL()
 	if refusal := (*launcher.Refusal)(nil); errors.As(err, &refusal) && refusal.Reason == launcher.CorruptLog {
 		return fmt.Errorf("%w: %s", ErrDamaged, refusal.Message)
@@ -100,15 +100,15 @@ func checkLog(dir string) error {
 	return err
 }
 
-func (e *logEnd) read(log wal.Decoder) (err error) {
+func (e *walSummary) read(decoder wal.Decoder) (err error) {
 	defer func() { // the library panics if a record has a valid checksum, but no valid content
 		if found := recover(); found != nil {
 			err = fmt.Errorf("%w: read the WAL: %v", ErrDamaged, found)
 		}
 	}()
 	record := &walpb.Record{}
-	for err = log.Decode(record); err == nil; err = log.Decode(record) {
-		if err := e.add(log, record); err != nil {
+	for err = decoder.Decode(record); err == nil; err = decoder.Decode(record) {
+		if err := e.add(decoder, record); err != nil {
 			return err
 		}
 	}
@@ -120,7 +120,7 @@ func (e *logEnd) read(log wal.Decoder) (err error) {
 
 // add updates e with the next record. If a new leader has overwritten entries, its entries come later in the file, so
 // the last entry that is read is always the valid one.
-func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
+func (e *walSummary) add(decoder wal.Decoder, record *walpb.Record) error {
 	switch record.GetType() {
 	case wal.MetadataType:
 		var owner etcdserverpb.Metadata
@@ -148,10 +148,10 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 		}
 	case wal.CrcType: // the first record of each file
 		e.files++
-		if sum := log.LastCRC(); sum != 0 && record.Validate(sum) != nil {
+		if sum := decoder.LastCRC(); sum != 0 && record.Validate(sum) != nil {
 			return fmt.Errorf("%w: a checksum in the WAL is wrong", ErrDamaged)
 		}
-		log.UpdateCRC(record.GetCrc())
+		decoder.UpdateCRC(record.GetCrc())
 	}
 	if e.index <= e.state.GetCommit() {
 		e.resumesAt = e.index
@@ -160,7 +160,7 @@ func (e *logEnd) add(log wal.Decoder, record *walpb.Record) error {
 }
 
 // addSnapshot moves the end if the member has received its data as a snapshot: the WAL continues there.
-func (e *logEnd) addSnapshot(record []byte) error {
+func (e *walSummary) addSnapshot(record []byte) error {
 	var at walpb.Snapshot
 	if err := proto.Unmarshal(record, &at); err != nil {
 		return fmt.Errorf("%w: read the WAL: %w", ErrDamaged, err)
@@ -185,22 +185,22 @@ func mayChangeKeys(entry *raftpb.Entry) bool {
 }
 
 // revisionsAfter returns an upper bound for the revisions that the entries after index create: one for each that may change keys.
-func (e *logEnd) revisionsAfter(index uint64) int64 {
+func (e *walSummary) revisionsAfter(index uint64) int64 {
 	entries := max(e.index, index) - index
 	firstAfter, _ := slices.BinarySearch(e.keyless, index+1)
 	keyless := len(e.keyless) - firstAfter
 	return int64(entries) - int64(keyless)
 }
 
-// commitWholeLog marks all entries of a WAL as committed.
+// commitWholeWAL marks all entries of a WAL as committed.
 //
 // A member learns with a delay which entries are committed, and stores that even later. A cluster that is formed from
 // this WAL would drop the last entries, although clients may have got an acknowledgement for them. Committing all
 // entries may also keep unacknowledged writes. That is safe, because their clients cannot know the outcome.
-func commitWholeLog(dir string, end logEnd) error {
+func commitWholeWAL(dir string, summary walSummary) error {
 	w, err := openAtEnd(dir)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		if !wal.Repair(zap.NewNop(), logDir(dir)) {
+		if !wal.Repair(zap.NewNop(), walDir(dir)) {
 			return fmt.Errorf("%w: the last record of the WAL is incomplete and cannot be repaired", ErrDamaged)
 		}
 		w, err = openAtEnd(dir)
@@ -208,14 +208,18 @@ func commitWholeLog(dir string, end logEnd) error {
 	if err != nil {
 		return err
 	}
-	state := &raftpb.HardState{Term: new(max(end.state.GetTerm(), end.term)), Vote: new(end.state.GetVote()), Commit: new(end.resumesAt + 1)}
-	return errors.Join(savePromotion(w, end.memberID, state), w.Close())
+	state := &raftpb.HardState{
+		Term:   new(max(summary.state.GetTerm(), summary.term)),
+		Vote:   new(summary.state.GetVote()),
+		Commit: new(summary.resumesAt + 1), // includes the entry that savePromotion appends
+	}
+	return errors.Join(savePromotion(w, summary.memberID, state), w.Close())
 }
 
 // openAtEnd opens a WAL for appending. wal.Open reads from a given snapshot on, and keeps all later entries in memory. A snapshot index
 // beyond every entry makes it read only the last file.
 func openAtEnd(dir string) (*wal.WAL, error) {
-	w, err := wal.Open(zap.NewNop(), logDir(dir), &walpb.Snapshot{Index: new(uint64(math.MaxUint64))})
+	w, err := wal.Open(zap.NewNop(), walDir(dir), &walpb.Snapshot{Index: new(uint64(math.MaxUint64))})
 	if err != nil {
 		return nil, fmt.Errorf("open the WAL: %w", err)
 	}

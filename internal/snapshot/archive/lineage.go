@@ -53,13 +53,13 @@ func (t Timeline) hasNameOf(other Timeline) bool {
 	return t.Namespace == other.Namespace && t.Name == other.Name
 }
 
-// goesOnFrom reports whether o supersedes an earlier timeline. A later timeline of the same EtcdCluster always does, whatever its restore
+// continues reports whether o supersedes an earlier timeline. A later timeline of the same EtcdCluster always does, whatever its restore
 // point. Another EtcdCluster must have started with all of the earlier data, after the earlier cluster stopped.
-func (o Outline) goesOnFrom(earlier Outline) bool {
+func (o Outline) continues(earlier Outline) bool {
 	if o.isSameCluster(earlier.Timeline) {
 		return !earlier.DescendsFrom(o.ID) // only a wrong clock puts a child first
 	}
-	hasStopped := earlier.Ended || !earlier.End.Time.After(o.Start.Add(handover))
+	hasStopped := earlier.Ended || !earlier.End.Time.After(o.Start.Add(overlapTolerance))
 	return hasStopped && o.HasAllOf(earlier)
 }
 
@@ -70,32 +70,32 @@ func (t Timeline) HasAllOf(earlier Outline) bool {
 	})
 }
 
-// lineOf returns a timeline and all timelines that it continues. all must be sorted oldest first.
-func lineOf(all []Outline, id string) (line []Outline) {
+// lineageOf returns a timeline and all timelines that it continues. all must be sorted oldest first.
+func lineageOf(all []Outline, id string) (lineage []Outline) {
 	for _, o := range slices.Backward(all) {
-		if o.ID == id || slices.ContainsFunc(line, func(heir Outline) bool { return heir.goesOnFrom(o) }) {
-			line = append(line, o)
+		if o.ID == id || slices.ContainsFunc(lineage, func(next Outline) bool { return next.continues(o) }) {
+			lineage = append(lineage, o)
 		}
 	}
-	return line
+	return lineage
 }
 
 func (o Outline) isAmong(all []Outline) bool {
 	return slices.ContainsFunc(all, func(other Outline) bool { return other.ID == o.ID })
 }
 
-// isNeighborOf reports whether two clusters have written to the prefix at the same time.
-func (o Outline) isNeighborOf(other Outline) bool {
+// ranConcurrentlyWith reports whether two clusters have written to the prefix at the same time.
+func (o Outline) ranConcurrentlyWith(other Outline) bool {
 	isOther := o.UID != other.UID || !o.hasNameOf(other.Timeline)
 	overlaps := o.Start.Before(other.End.Time) && other.Start.Before(o.End.Time)
-	return isOther && overlaps && !o.goesOnFrom(other) && !other.goesOnFrom(o)
+	return isOther && overlaps && !o.continues(other) && !other.continues(o)
 }
 
 // passedOver returns the ends of the restorable timelines outside the lineage of id. A restore from id ignores their data.
 func passedOver(all []Outline, id string) (ends []Point) {
-	line := lineOf(all, id)
+	lineage := lineageOf(all, id)
 	for _, o := range all {
-		if len(o.Bases) > 0 && !o.isAmong(line) {
+		if len(o.Bases) > 0 && !o.isAmong(lineage) {
 			ends = append(ends, o.End)
 		}
 	}
@@ -107,9 +107,9 @@ func passedOver(all []Outline, id string) (ends []Point) {
 func Newer(all []Outline, own Outline) (ends []Point) {
 	all = append(slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID == own.ID }), own)
 	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
-	line := lineOf(all, own.ID)
+	lineage := lineageOf(all, own.ID)
 	for _, o := range all {
-		hasDiverged := !o.isAmong(line) && o.End.Time.After(own.Start)
+		hasDiverged := !o.isAmong(lineage) && o.End.Time.After(own.Start)
 		if o.DescendsFrom(own.ID) || hasDiverged {
 			ends = append(ends, o.End)
 		}
@@ -130,7 +130,7 @@ func ConcurrentWriter(all []Outline, id string, now time.Time) (Outline, bool) {
 		return Outline{}, false
 	}
 	for _, o := range all {
-		isWriting := o.IsWriting(now) && o.End.Time.After(all[own].Start.Add(handover))
+		isWriting := o.IsWriting(now) && o.End.Time.After(all[own].Start.Add(overlapTolerance))
 		if isWriting && o.ID != id && !o.isSameCluster(all[own].Timeline) {
 			return o, true
 		}
@@ -157,7 +157,7 @@ func (w Owner) Among(all []Outline) func(Outline) bool {
 	var own []Outline
 	for _, o := range all {
 		if slices.Contains(uids, o.UID) {
-			own = append(own, lineOf(all, o.ID)...)
+			own = append(own, lineageOf(all, o.ID)...)
 		}
 	}
 	return func(o Outline) bool {
