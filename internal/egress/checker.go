@@ -53,8 +53,9 @@ func (s *checker) locate(ctx context.Context, url string) (Destination, error) {
 	case err != nil:
 		return Destination{}, fmt.Errorf("%s cannot be checked: %w", url, err)
 	case !allowed:
-		return Destination{}, fmt.Errorf("%[1]s %[2]w, because it is not a Pod in namespace %[3]s: use the name of a Pod, or ask an administrator to "+
-			"add %[3]s=NAMESPACE or %[3]s=CIDR to the operator's chart value join.allow", url, ErrNotAllowed, s.namespace)
+		return Destination{}, fmt.Errorf("%[1]s %[2]w, because it is not a Pod in namespace %[3]s: use the name of a Pod, "+
+			"or ask an administrator to add %[3]s=NAMESPACE or %[3]s=CIDR to the operator's chart value join.allow",
+			url, ErrNotAllowed, s.namespace)
 	default:
 		return Destination{Address: net.JoinHostPort(addresses[0].String(), port), Local: local}, nil
 	}

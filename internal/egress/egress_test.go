@@ -88,7 +88,8 @@ func TestAPlaceIsLocalIfItLeadsIntoTheOwnNamespace(t *testing.T) {
 	service.Spec.ClusterIPs, service.Spec.Ports = []string{"192.0.2.10"}, []corev1.ServicePort{{NodePort: 32380}}
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.11"}}
 	rules, _ := Parse([]string{"shop=192.0.2.0/24", "shop=bank"})
-	locate := (&Allowlist{Rules: rules, APIReader: apiWith(podAt("shop", "a", "192.0.2.1"), podAt("bank", "b", "198.51.100.2"), service)}).For("shop")
+	api := apiWith(podAt("shop", "a", "192.0.2.1"), podAt("bank", "b", "198.51.100.2"), service)
+	locate := (&Allowlist{Rules: rules, APIReader: api}).For("shop")
 	for address, local := range map[string]bool{
 		"192.0.2.1:2380": true, "192.0.2.10:2380": true, "192.0.2.11:2380": true, "192.0.2.5:32380": true,
 		"192.0.2.5:2380": false, "198.51.100.2:2380": false,

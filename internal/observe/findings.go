@@ -62,6 +62,9 @@ func accessProblem(p *plan.Member) string {
 	return "it rejects the operator's credentials"
 }
 
+// ProblemNoResponse is the problem of a member whose probe failed without a known cause. Released plugins compare this text.
+const ProblemNoResponse = "does not answer"
+
 func probeFailure(m *Member) string {
 	if errors.Is(m.Probe.Err, errForeignEtcd) {
 		return m.Probe.Err.Error()
@@ -69,7 +72,7 @@ func probeFailure(m *Member) string {
 	if m.Probe.Status != nil {
 		return "read request timed out"
 	}
-	return "does not answer"
+	return ProblemNoResponse
 }
 
 // isUnresponsive reports whether a member neither responded nor rejected the operator's credentials.

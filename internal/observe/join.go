@@ -145,7 +145,7 @@ func (jo *JoinObserver) problemOf(e *etcd.Member) string {
 			return jo.problemAt(c).Message
 		}
 	}
-	return "does not answer"
+	return ProblemNoResponse
 }
 
 // handshakeError finds the cause of a failed handshake. The rest of such an error has ports and times that change with each attempt.

@@ -22,7 +22,8 @@ const (
 	maxRecorded = 64 // members in the status, with those that were removed
 )
 
-var errRebootstrapped = errors.New("it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
+var errRebootstrapped = errors.New(
+	"it has the ID of this cluster, but not its history, as after a start on an empty volume: keep clients away")
 
 // joinState is what one observation has read about the external members.
 type joinState struct {

@@ -32,7 +32,9 @@ func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 	if !s.isLegacyAdoptionOpen {
 		return plan.LegacyAdoption{}
 	}
-	t := plan.LegacyAdoption{Open: true, Unstarted: s.isLegacyUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.adoptionConflict()}
+	t := plan.LegacyAdoption{
+		Open: true, Unstarted: s.isLegacyUnstarted(), Secured: resource.CanSecure(s.Cluster), Conflict: s.adoptionConflict(),
+	}
 	if record := s.Cluster.Status.TakeOver; record != nil {
 		t.Phase = plan.LegacyAdoptionPhase(record.Phase)
 		t.PhaseFor = timeSince(record.Since.Time, now)
