@@ -10,12 +10,15 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// AddedKeys returns the keys that o has from the spec. record is the annotation that lists them, such as AnnotationAddedLabels.
+// An object lists the keys that it got from spec.additionalMetadata in two tracking annotations. When a key is removed from the spec, the
+// operator can then remove it from the object, and leave the keys of other controllers alone.
+
+// AddedKeys returns the keys that o got from the spec. record is the tracking annotation, such as AnnotationAddedLabels.
 func AddedKeys(o metav1.Object, record string) []string {
 	return strings.Fields(o.GetAnnotations()[record])
 }
 
-// RecordAdded sets what AddedKeys returns.
+// RecordAdded writes keys into the tracking annotation record.
 func RecordAdded(o metav1.Object, record string, keys []string) {
 	if len(keys) == 0 {
 		o.SetAnnotations(withoutKeys(o.GetAnnotations(), record))
@@ -25,8 +28,7 @@ func RecordAdded(o metav1.Object, record string, keys []string) {
 	o.SetAnnotations(mergeMaps(o.GetAnnotations(), map[string]string{record: strings.Join(sorted, " ")}))
 }
 
-// AddMetadata gives an existing object of c the labels and annotations of spec.additionalMetadata, and removes those that have left it. It
-// reports whether that changed o.
+// AddMetadata syncs the labels and annotations of an existing object with spec.additionalMetadata. It reports whether o changed.
 func AddMetadata(c *v1alpha2.EtcdCluster, o metav1.Object) bool {
 	labels, annotations := o.GetLabels(), o.GetAnnotations()
 	setAdded(o, c.Spec.AdditionalMetadata)
@@ -50,7 +52,7 @@ func addAnnotations(o metav1.Object, more map[string]string) {
 	RecordAdded(o, record, slices.AppendSeq(AddedKeys(o, record), maps.Keys(more)))
 }
 
-// removeAdded removes the labels and annotations that o has from the spec, and the lists of them.
+// removeAdded removes the labels and annotations that o has from the spec, and the tracking annotations.
 func removeAdded(o metav1.Object) {
 	const labels, annotations = v1alpha2.AnnotationAddedLabels, v1alpha2.AnnotationAddedAnnotations
 	o.SetLabels(withoutKeys(o.GetLabels(), AddedKeys(o, labels)...))

@@ -26,8 +26,7 @@ func IsCurrent(desired, actual Object) bool {
 	return isUnchanged(ApplyDesired(desired, actual), actual)
 }
 
-// isUnchanged compares a value with an edited copy of it. Every reconcile does so, and mostly finds them identical, which is quicker to
-// see.
+// isUnchanged compares a value with an edited copy. It tries the faster DeepEqual first, because the two are usually identical.
 func isUnchanged(edited, original any) bool {
 	return reflect.DeepEqual(edited, original) || equality.Semantic.DeepEqual(edited, original)
 }
@@ -58,8 +57,8 @@ func ApplyDesired(desired, actual Object) Object {
 	return corrected
 }
 
-// RefreshPod copies the labels and annotations of desired to a member's Pod, except for annotations that describe how
-// the Pod was created. Those follow only the spec: if users set one, and when they remove it again.
+// RefreshPod copies the labels and annotations of desired to a member Pod. It skips creationAnnotations, unless users set or remove one in
+// spec.additionalMetadata.
 func RefreshPod(desired, pod metav1.Object) {
 	fromSpec := append(AddedKeys(desired, v1alpha2.AnnotationAddedAnnotations), AddedKeys(pod, v1alpha2.AnnotationAddedAnnotations)...)
 	annotations := maps.Clone(desired.GetAnnotations())

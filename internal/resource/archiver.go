@@ -17,8 +17,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// This file has the Pods of a continuous backup. An archiver stores changes, a pruner deletes old ones, and an end reader finds the last
-// revision on the volume of a paused member. The schedule owns them, and the cluster's NetworkPolicy for snapshots covers them.
+// This file builds the helper Pods of a continuous backup. The archiver uploads changes, the pruner deletes old segments, and the
+// final-revision Pod reads the last revision from a paused member's volume. The schedule owns them, and the cluster's snapshot
+// NetworkPolicy selects them.
 
 const (
 	componentArchiver      = "archiver"
@@ -36,19 +37,19 @@ const (
 	maxRecordedSpec = 64 << 10
 )
 
-// archiverMemory is the least limit for an archiver, because one answer of etcd may have 64 MiB.
+// archiverMemory is the minimum memory limit of an archiver, because one etcd response can have 64 MiB.
 var archiverMemory = resource.MustParse("384Mi")
 
-// ArchiveNotes are what the operator records on a Pod of an archive.
+// ArchiveNotes are the operator's own bookkeeping in a Pod annotation. Unlike task.Orders, the agent does not read them.
 type ArchiveNotes struct {
-	// Digest identifies the settings of an archiver, or the work of a pruner.
+	// Digest is a hash of the archiver's configuration, or of the pruner's task.
 	Digest   string `json:"digest,omitempty"`
 	Timeline string `json:"timeline,omitempty"`
-	// Synced is the last SyncRequest that an archiver has met.
+	// Synced is the last SyncRequest that an archiver has completed.
 	Synced string `json:"synced,omitempty"`
-	// Sealed is true from the order for an end record until the archiver has withdrawn the record.
+	// Sealed is true while the archive may have an end record: from the order to write one until the archiver has deleted it again.
 	Sealed bool `json:"sealed,omitempty"`
-	// WithdrawnAt is when that order was taken back.
+	// WithdrawnAt is when the order to write the end record was canceled.
 	WithdrawnAt time.Time `json:"withdrawnAt,omitzero"`
 }
 
@@ -63,13 +64,14 @@ func IsFinalRevisionPod(pod *corev1.Pod) bool {
 	return pod.Labels[labelComponent] == componentFinalRevision
 }
 
-// ArchivePodLabels select the Pods of all archives of c. The cache needs the label, and no cluster can have its value as a name. With the
-// empty value of short-lived helpers, each cluster would read the archivers of all its neighbors in every reconcile.
+// ArchivePodLabels select all archive Pods of c. The cache only holds Pods with LabelCluster. The value is not a valid cluster name, so no
+// member selector matches it. Nor is it empty, as on other helper Pods: PodSelector would then list all archivers of the namespace in every
+// reconcile.
 func ArchivePodLabels(c *v1alpha2.EtcdCluster) map[string]string {
 	return map[string]string{v1alpha2.LabelCluster: "archive_" + digest(string(c.UID), 16)}
 }
 
-// NotesOf returns the notes on a Pod. They are empty if they are unreadable, so the Pod counts as outdated.
+// NotesOf returns a Pod's notes. An invalid annotation yields empty notes, so the Pod counts as outdated.
 func NotesOf(pod *corev1.Pod) (notes ArchiveNotes) {
 	_ = json.Unmarshal([]byte(pod.Annotations[annotationNotes]), &notes)
 	return notes
@@ -80,18 +82,18 @@ func SetNotes(pod *corev1.Pod, notes ArchiveNotes) {
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationNotes, encodeJSON(notes))
 }
 
-// OrdersOf returns the orders of an archiver. They are empty if they are unreadable, so they are given again.
+// OrdersOf returns an archiver's orders. An invalid annotation yields empty orders, so the operator writes them again.
 func OrdersOf(pod *corev1.Pod) (orders task.Orders) {
 	_ = json.Unmarshal([]byte(pod.Annotations[annotationOrders]), &orders)
 	return orders
 }
 
-// SetOrders gives orders to an archiver.
+// SetOrders writes the orders into the annotation that the archiver reads through the downward API.
 func SetOrders(pod *corev1.Pod, orders task.Orders) {
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationOrders, encodeJSON(orders))
 }
 
-// SyncRequest names the occasion for which archivers have to store the present data of c now. It is empty if there is none.
+// SyncRequest identifies the pause, recovery or compaction before which archivers must upload all changes. It is empty if none is pending.
 func SyncRequest(c *v1alpha2.EtcdCluster) string {
 	switch planned := c.Status.Compaction; {
 	case ptr.Deref(c.Spec.Replicas, 1) == 0:
@@ -104,7 +106,7 @@ func SyncRequest(c *v1alpha2.EtcdCluster) string {
 	return ""
 }
 
-// timelineSettings describes the present timeline of a cluster.
+// timelineSettings describes the current timeline of a cluster.
 func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := &task.ArchiveSettings{Namespace: c.Namespace, Cluster: c.Name, ClusterUID: string(c.UID), Parent: c.Status.RestoredFrom}
 	settings.Ancestors = c.Status.Ancestors
@@ -122,15 +124,15 @@ func IsBase(s *v1alpha2.EtcdSnapshot) bool {
 	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true"
 }
 
-// BaseSettings returns what an agent needs to enter a snapshot of c into an archive.
+// BaseSettings returns what an agent needs to register a snapshot of c as a base snapshot of the archive.
 func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := timelineSettings(c)
 	settings.Spec = ArchivedSpec(c)
 	return settings
 }
 
-// ArchivedSpec returns the spec for a cluster that can hold the data of c, or nil if it is too large. It has the size to which the
-// volumes have grown, and lacks the requests that were made once.
+// ArchivedSpec returns the spec that is stored with a backup of c, or nil if it is too large. It has the current volume size, and omits
+// one-time requests such as bootstrap and recovery.
 func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	spec := c.Spec
 	spec.Bootstrap = nil
@@ -145,7 +147,7 @@ func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	return nil
 }
 
-// Archiver returns the Pod that archives the present timeline of c, still without orders. Kubernetes chooses its name.
+// Archiver returns the Pod that archives the current timeline of c, still without orders. Kubernetes chooses its name.
 func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in AgentIntent) *corev1.Pod {
 	t := task.Task{Location: s.Spec.Destination, ClusterID: c.Status.ClusterID, Archive: timelineSettings(c)}
 	t.Archive.Period = ArchivePeriod(s)
@@ -175,7 +177,7 @@ func ArchivePeriod(s *v1alpha2.EtcdSnapshotSchedule) time.Duration {
 	return s.Spec.Continuous.Period.Duration
 }
 
-// addReloadableEtcdAccess is like addEtcdAccess, but mounts the password, because a variable would not follow its Secret.
+// addReloadableEtcdAccess is like addEtcdAccess, but mounts the password: an environment variable would miss a rotation.
 func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	if in.Source.Root != "" {
 		pod.Containers[0].Env = append(pod.Containers[0].Env, corev1.EnvVar{Name: task.EnvEtcdUser, Value: RootUser})
@@ -188,8 +190,7 @@ func addReloadableEtcdAccess(pod *corev1.PodSpec, in AgentIntent) {
 	addEtcdAccess(pod, in)
 }
 
-// addArchiverAntiAffinity prefers a node without another archiver of c, which may be the node that has failed, and then one without a
-// member.
+// addArchiverAntiAffinity avoids the node of another archiver of c, which may have failed. With less weight, it avoids the members' nodes.
 func addArchiverAntiAffinity(pod *corev1.PodSpec, c *v1alpha2.EtcdCluster) {
 	avoid := func(component string, weight int32) corev1.WeightedPodAffinityTerm {
 		pods := map[string]string{labelComponent: component, v1alpha2.LabelClusterUID: string(c.UID)}
@@ -218,12 +219,12 @@ func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings 
 	return pod
 }
 
-// FinalRevisionPodName returns the name of the Pod that reads the volume of a member during the present pause of c.
+// FinalRevisionPodName returns the name of the Pod that reads the volume of a member during the current pause of c.
 func FinalRevisionPodName(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, member string) string {
 	return s.Name + "-end-" + digest(fmt.Sprintln(c.UID, SyncRequest(c), member), 10)
 }
 
-// FinalRevisionPod returns that Pod. It changes nothing on the volume.
+// FinalRevisionPod returns the Pod that reads the last revision from the volume of a paused member, read-only.
 func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in AgentIntent) *corev1.Pod {
 	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
 	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
@@ -256,7 +257,8 @@ func setScheduleOwner(pod *corev1.Pod, s *v1alpha2.EtcdSnapshotSchedule, c *v1al
 	owner.BlockOwnerDeletion = new(false)
 	pod.Namespace = s.Namespace
 	pod.OwnerReferences = []metav1.OwnerReference{*owner}
-	pod.Labels[v1alpha2.LabelSchedule], pod.Labels[v1alpha2.LabelSnapshotOf] = s.Name, SnapshotLabel(s.Spec.ClusterRef.Name)
+	pod.Labels[v1alpha2.LabelSchedule] = s.Name
+	pod.Labels[v1alpha2.LabelSnapshotOf] = SnapshotLabel(s.Spec.ClusterRef.Name)
 	maps.Copy(pod.Labels, ArchivePodLabels(c))
 	excludeFromBackups(&pod.ObjectMeta)
 }

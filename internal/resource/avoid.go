@@ -8,18 +8,18 @@ import (
 )
 
 // avoidTopology extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
-// places.Strict that is required, otherwise preferred. The affinity that users set stays.
-func avoidTopology(places *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
-	if places == nil || len(places.Nodes)+len(places.Zones) == 0 {
+// avoided.Strict that is required, otherwise preferred. The affinity that users set stays.
+func avoidTopology(avoided *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
+	if avoided == nil || len(avoided.Nodes)+len(avoided.Zones) == 0 {
 		return
 	}
 	affinity := cloneAffinity(pod)
-	if places.Strict {
-		requireElsewhere(places, affinity.NodeAffinity)
+	if avoided.Strict {
+		requireElsewhere(avoided, affinity.NodeAffinity)
 	} else {
-		preferElsewhere(places.Nodes, places.Zones, affinity.NodeAffinity)
+		preferElsewhere(avoided.Nodes, avoided.Zones, affinity.NodeAffinity)
 	}
-	preferElsewhere(nil, places.CrowdedZones, affinity.NodeAffinity)
+	preferElsewhere(nil, avoided.CrowdedZones, affinity.NodeAffinity)
 }
 
 func preferElsewhere(nodes, zones []string, affinity *corev1.NodeAffinity) {
@@ -36,8 +36,8 @@ func preferElsewhere(nodes, zones []string, affinity *corev1.NodeAffinity) {
 	}
 }
 
-// requireElsewhere excludes the places in every required term, because a node has to match only one of the terms.
-func requireElsewhere(places *v1alpha2.AvoidedPlaces, affinity *corev1.NodeAffinity) {
+// requireElsewhere excludes the nodes and zones in every required term, because a node has to match only one of the terms.
+func requireElsewhere(avoided *v1alpha2.AvoidedPlaces, affinity *corev1.NodeAffinity) {
 	required := affinity.RequiredDuringSchedulingIgnoredDuringExecution
 	if required == nil {
 		required = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{}}}
@@ -45,9 +45,9 @@ func requireElsewhere(places *v1alpha2.AvoidedPlaces, affinity *corev1.NodeAffin
 	}
 	for i := range required.NodeSelectorTerms {
 		term := &required.NodeSelectorTerms[i]
-		term.MatchFields = append(term.MatchFields, notOnNodes(places.Nodes)...)
-		if len(places.Zones) > 0 {
-			term.MatchExpressions = append(term.MatchExpressions, notInZones(places.Zones))
+		term.MatchFields = append(term.MatchFields, notOnNodes(avoided.Nodes)...)
+		if len(avoided.Zones) > 0 {
+			term.MatchExpressions = append(term.MatchExpressions, notInZones(avoided.Zones))
 		}
 	}
 }
@@ -66,7 +66,7 @@ func notInZones(zones []string) corev1.NodeSelectorRequirement {
 	return corev1.NodeSelectorRequirement{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpNotIn, Values: zones}
 }
 
-// cloneAffinity gives a Pod a copy of its affinity, with a part for nodes, and returns it.
+// cloneAffinity reavoided a Pod's affinity with a copy that is safe to modify, and returns it. Its NodeAffinity is never nil.
 func cloneAffinity(pod *corev1.Pod) *corev1.Affinity {
 	affinity := pod.Spec.Affinity.DeepCopy()
 	if affinity == nil {
@@ -79,10 +79,10 @@ func cloneAffinity(pod *corev1.Pod) *corev1.Affinity {
 	return affinity
 }
 
-// annotationPreferredNode tells the term of PreferNode from those of users and webhooks.
+// annotationPreferredNode distinguishes the affinity term of PreferNode from those of users and webhooks.
 const annotationPreferredNode = "etcd-operator.cozystack.io/preferred-node"
 
-// PreferNode draws a Pod to a node. The term has the lowest weight, so that the nodes that users prefer come first.
+// PreferNode adds a preferred affinity for a node. The term has the lowest weight, so that the nodes that users prefer come first.
 func PreferNode(pod *corev1.Pod, node string) {
 	on := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
 	preferred := &cloneAffinity(pod).NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution

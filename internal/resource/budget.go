@@ -9,18 +9,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// DisruptionBudget returns the PodDisruptionBudget that keeps a quorum of max(voters, want) members available. want is the wanted
-// number of members, 0 while the cluster is paused. idle is the number of ready Pods that do not help the quorum, although Kubernetes
-// counts them as available: learners before etcd 3.5.19, and a member that is defragmented.
-func DisruptionBudget(c *v1alpha2.EtcdCluster, voters, want, idle int32) *policyv1.PodDisruptionBudget {
+// DisruptionBudget returns the PDB that keeps a quorum of max(voters, desired) members available. desired is 0 while the cluster is paused.
+// idle counts the Pods that are Ready but do not help the quorum: learners before etcd 3.5.19, and a member during defragmentation.
+func DisruptionBudget(c *v1alpha2.EtcdCluster, voters, desired, idle int32) *policyv1.PodDisruptionBudget {
 	selector := MemberPodLabels(c.UID)
 	if c.Status.TakeOver != nil { // users may go back to version 0.5 of the operator, which never corrects the selector
 		selector = map[string]string{v1alpha2.LabelCluster: c.Name, v1alpha2.LabelRole: v1alpha2.RoleVoter}
 		idle = 0
 	}
-	need := intstr.FromInt32(int32(quorum.Size(int(max(voters, want)))) + idle)
+	need := intstr.FromInt32(int32(quorum.Size(int(max(voters, desired)))) + idle)
 	// Without a quorum no member is Ready, although each is needed to restore the quorum. With AlwaysAllow a drain could
-	// then turn an outage into a loss of data. IfHealthyBudget lets a broken member go as long as the others are a quorum.
+	// then turn an outage into a loss of data. IfHealthyBudget allows evicting a broken member while the others form a quorum.
 	policy := policyv1.IfHealthyBudget
 	b := &policyv1.PodDisruptionBudget{
 		ObjectMeta: objectMeta(c.Namespace, DisruptionBudgetName(c.Name), Labels(c.Name, c.UID, componentCluster), c.Spec.AdditionalMetadata),

@@ -66,8 +66,8 @@ func TrustOf(cluster string, m *corev1.ConfigMap) (p Plane, hash, text string, o
 	return "", "", "", false
 }
 
-// MemberTrust returns how a member should be started on a plane. secured says whether it uses TLS. hash identifies the CA bundle that
-// it trusts, and is empty if the member does not require certificates from the other side.
+// MemberTrust returns the desired TLS configuration of a member on a plane. secured says whether it uses TLS. hash identifies the trusted
+// CA bundle, and is empty if the member does not require client certificates.
 func MemberTrust(m *v1alpha2.EtcdMember, p Plane) (hash string, secured bool) {
 	if m == nil || m.Spec.TLS == nil {
 		return "", false
@@ -86,12 +86,12 @@ func MemberTrust(m *v1alpha2.EtcdMember, p Plane) (hash string, secured bool) {
 // IsSecure reports whether a URL uses TLS.
 func IsSecure(url string) bool { return schemeOf(url) == "https" }
 
-// RequiresTLSFromPeers reports whether the etcd of a Pod accepts only TLS connections from other members.
+// RequiresTLSFromPeers reports whether etcd in this Pod accepts only TLS connections from other members.
 func RequiresTLSFromPeers(pod *corev1.Pod) bool {
 	return pod != nil && strings.HasPrefix(flagOf(pod, listenPeersFlag), "https:")
 }
 
-// AcceptsPlainClients reports whether the etcd of a Pod accepts connections without TLS from clients.
+// AcceptsPlainClients reports whether etcd in this Pod accepts connections without TLS from clients.
 func AcceptsPlainClients(pod *corev1.Pod) bool {
 	return pod != nil && strings.Contains(flagOf(pod, listenForClientsFlag), "http:")
 }

@@ -47,7 +47,7 @@ func MarkPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	}
 	if in := m.Status.Incarnation; in != nil && in.VolumeUID == string(pvc.UID) { // etcd has run on this PVC
 		metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationPeerScheme, schemeOf(PeerURLOf(m)))
-		if !IsSpare(m) { // without its EtcdMember, a volume with an ID passes for that of a voter
+		if !IsSpare(m) { // an orphaned PVC with a member ID would be mistaken for a voter's
 			metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationMemberID, in.MemberID)
 		}
 		if !IsCopy(pvc) {

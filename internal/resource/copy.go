@@ -13,8 +13,7 @@ import (
 // This file recognizes copies of the operator's objects. Backup tools, and users who apply the output of "kubectl get -o yaml", create
 // such copies. A copy has the original labels and annotations, but another UID, no status, and usually no owners.
 
-// RecordUID records the UID of an object in an annotation of that object. A copy keeps the annotation but gets a new UID, which reveals
-// it.
+// RecordUID writes an object's UID into its own annotation. A copy keeps the annotation but gets a new UID, so the mismatch identifies it.
 func RecordUID(o metav1.Object, uid types.UID) {
 	o.SetAnnotations(mergeMaps(o.GetAnnotations(), map[string]string{v1alpha2.AnnotationUID: string(uid)}))
 }
@@ -45,7 +44,7 @@ func IsCopiedMember(m *v1alpha2.EtcdMember) bool {
 		m.Status.MemberID == "" && m.Status.Incarnation == nil && m.Status.Grant == nil
 }
 
-// IsLeftBehind reports whether o belonged to a previous cluster of this name, and has no owner with which Kubernetes would delete it.
+// IsLeftBehind reports whether o belonged to a previous cluster of this name, and has no owner, so it is never garbage-collected.
 func IsLeftBehind(o metav1.Object, cluster string, uid types.UID) bool {
 	previous := o.GetLabels()[v1alpha2.LabelClusterUID]
 	return previous != "" && previous != string(uid) && o.GetLabels()[v1alpha2.LabelCluster] == cluster &&

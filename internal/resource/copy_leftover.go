@@ -8,19 +8,21 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// excludeFromBackups is for objects that name their cluster's address or prefix. Velero restores ConfigMaps and Pods before the
-// EtcdCluster, so they would be in use before the operator could delete them.
+// A namespace that is restored from a backup can contain objects that still point to the original cluster. This file identifies them.
+
+// excludeFromBackups hides an object that contains its cluster's address or backup prefix from Velero. Velero restores ConfigMaps and Pods
+// before the EtcdCluster, so they would be in use before the operator could delete them.
 func excludeFromBackups(o *metav1.ObjectMeta) {
 	metav1.SetMetaDataLabel(o, "velero.io/exclude-from-backup", "true")
 }
 
-// RefersToOriginal reports whether o has the address or a key of the cluster that c was copied from, or is one of its agents.
-// Keys and agents count only beside a copy: without a backup, they may hold something that exists nowhere else.
+// RefersToOriginal reports whether o has the address or a key of the cluster that c was copied from, or is one of its agents. Keys and
+// agents count only if c is a copy. Otherwise no backup exists, and deleting them could destroy the only instance.
 func RefersToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	switch o := o.(type) {
 	case *corev1.ConfigMap:
-		isTakenOver := c.Status.ClusterID != ""
-		return o.Name == ConnectionName(c.Name) && IsLeftBehind(o, c.Name, c.UID) && !isTakenOver
+		hasFormed := c.Status.ClusterID != ""
+		return o.Name == ConnectionName(c.Name) && IsLeftBehind(o, c.Name, c.UID) && !hasFormed
 	case *corev1.Secret:
 		isKey := IsTokenKeySecret(o) || o.Labels[v1alpha2.LabelMember] != "" || o.Name == OperatorRootName(c.Name)
 		return isKey && IsLeftBehind(o, c.Name, c.UID) && IsCopiedCluster(c)
@@ -37,7 +39,7 @@ func isStrayAgent(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	return isAgent && !isOwned && o.GetDeletionTimestamp() == nil
 }
 
-// IsPreviousMember reports whether o is the EtcdMember or Pod of a previous cluster with the name of c, and no copy. It may still serve.
+// IsPreviousMember reports whether o is an original EtcdMember or Pod of a previous cluster with the same name. It may still be serving.
 func IsPreviousMember(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	labels := o.GetLabels()
 	isPrevious := labels[v1alpha2.LabelMember] != "" && labels[v1alpha2.LabelClusterUID] != string(c.UID)

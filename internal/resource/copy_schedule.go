@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// scheduleOrigin is AnnotationOrigin on an EtcdSnapshotSchedule. It has no UID: after a disaster, a copy in the same namespace takes the
-// place of the original. It has no endpoint, because a store may have two names.
+// scheduleOrigin is the content of AnnotationOrigin on an EtcdSnapshotSchedule. It omits the UID, because after a disaster a copy in the
+// same namespace replaces the original. It omits the endpoint, because an object store can have several host names.
 type scheduleOrigin struct {
 	Namespace string `json:"namespace"`
 	URI       string `json:"uri"`
@@ -21,7 +21,8 @@ func ownOrigin(s *v1alpha2.EtcdSnapshotSchedule) scheduleOrigin {
 	return scheduleOrigin{Namespace: s.Namespace, URI: task.URI(task.FolderOf(s.Spec.Destination))}
 }
 
-// PrefixOfOriginal returns why nothing may be written to the destination of a copied schedule, and what to do. It is empty for all others.
+// PrefixOfOriginal returns a message if s was copied from another namespace and still points to the original's prefix. Nothing may be
+// written there. Otherwise the result is empty.
 func PrefixOfOriginal(s *v1alpha2.EtcdSnapshotSchedule) string {
 	var origin scheduleOrigin
 	if !task.InBucket(s.Spec.Destination) || json.Unmarshal([]byte(s.Annotations[v1alpha2.AnnotationOrigin]), &origin) != nil {
@@ -35,7 +36,8 @@ func PrefixOfOriginal(s *v1alpha2.EtcdSnapshotSchedule) string {
 		s.Name, origin.Namespace, origin.URI, s.Namespace, s.Name, v1alpha2.AnnotationOrigin)
 }
 
-// RecordScheduleOrigin updates AnnotationOrigin, unless the prefix is that of the original. A PVC needs none: it belongs to one namespace.
+// RecordScheduleOrigin updates AnnotationOrigin, unless s still points to the original's prefix. A PVC destination needs no annotation,
+// because other namespaces cannot write to it.
 func RecordScheduleOrigin(s *v1alpha2.EtcdSnapshotSchedule) {
 	if task.InBucket(s.Spec.Destination) && PrefixOfOriginal(s) == "" {
 		metav1.SetMetaDataAnnotation(&s.ObjectMeta, v1alpha2.AnnotationOrigin, encodeJSON(ownOrigin(s)))

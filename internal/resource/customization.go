@@ -25,35 +25,35 @@ func RecordedCustomization(c *v1alpha2.EtcdCluster) v1alpha2.Customization {
 	return *c.Status.Template.Customization.DeepCopy()
 }
 
-// CustomizationObstacle returns why no member of c may get asked, or empty strings. Without the administrator's permission,
-// members may keep or lose what they have, so that its withdrawal restarts none.
-func CustomizationObstacle(c *v1alpha2.EtcdCluster, asked v1alpha2.Customization, allowed bool) (reason, message string) {
-	added := addedFields(RecordedCustomization(c), asked)
+// CustomizationObstacle returns why the members of c must not get the desired customization, or empty strings. If customization is not
+// allowed, members may still keep or drop what they have, so revoking the permission restarts none of them.
+func CustomizationObstacle(c *v1alpha2.EtcdCluster, desired v1alpha2.Customization, allowed bool) (reason, message string) {
+	added := addedFields(RecordedCustomization(c), desired)
 	if len(added) == 0 {
 		return "", ""
 	}
-	ignored := "no member gets the new " + strings.Join(added, ", ") + ": "
+	ignored := "the change to " + strings.Join(added, ", ") + " is not rolled out: "
 	if !allowed {
 		return v1alpha2.ReasonCustomizationNotAllowed, ignored + "the operator was installed without the chart value allowCustomization"
 	}
-	if why := firstRefusal(asked); why != "" {
+	if why := firstRefusal(desired); why != "" {
 		return v1alpha2.ReasonCustomizationRefused, ignored + why
 	}
 	return "", ""
 }
 
-// addedFields names the fields in which asked has something that has lacks.
-func addedFields(has, asked v1alpha2.Customization) (fields []string) {
-	newFlags := maps.Clone(asked.ExtraArgs)
+// addedFields names the fields in which desired adds or changes a value.
+func addedFields(current, desired v1alpha2.Customization) (fields []string) {
+	newFlags := maps.Clone(desired.ExtraArgs)
 	maps.DeleteFunc(newFlags, func(name, value string) bool {
-		old, ok := has.ExtraArgs[name]
+		old, ok := current.ExtraArgs[name]
 		return ok && old == value
 	})
 	for name, isAdded := range map[string]bool{
-		"imageRepository": asked.ImageRepository != "" && asked.ImageRepository != has.ImageRepository,
-		"imageTagSuffix":  asked.ImageTagSuffix != "" && asked.ImageTagSuffix != has.ImageTagSuffix,
+		"imageRepository": desired.ImageRepository != "" && desired.ImageRepository != current.ImageRepository,
+		"imageTagSuffix":  desired.ImageTagSuffix != "" && desired.ImageTagSuffix != current.ImageTagSuffix,
 		"extraArgs":       len(newFlags) > 0,
-		"env":             slices.ContainsFunc(asked.Env, func(v v1alpha2.EnvVar) bool { return !slices.Contains(has.Env, v) }),
+		"env":             slices.ContainsFunc(desired.Env, func(v v1alpha2.EnvVar) bool { return !slices.Contains(current.Env, v) }),
 	} {
 		if isAdded {
 			fields = append(fields, name)
@@ -88,10 +88,11 @@ func etcdImage(repository, version string, own v1alpha2.Customization) string {
 	return cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
 }
 
-// isVersion reports whether a text is a version, as in spec.version. Other text from outside could choose the tag or digest of an image.
+// isVersion reports whether a string has the form of spec.version. Any other untrusted string could select an arbitrary image tag or
+// digest.
 var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString
 
-// withExtraArgs adds the users' flags to those of the operator. Their feature gates join the operator's in one flag.
+// withExtraArgs adds the users' flags to those of the operator. Feature gates are merged into one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {
 	for _, name := range slices.Sorted(maps.Keys(extra)) {
 		flag, value := "--"+name+"=", escapeVariables(extra[name])

@@ -6,12 +6,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// AsksForNoClientCertificate reports whether the etcd of a Pod listens for clients without a CA to check their certificates.
+// AsksForNoClientCertificate reports whether etcd in this Pod accepts clients without verifying a certificate.
 func AsksForNoClientCertificate(pod *corev1.Pod) bool {
 	return flagOf(pod, listenForClientsFlag) != "" && flagOf(pod, "--trusted-ca-file=") == ""
 }
 
-// AcceptsAnyPeer reports whether the etcd of a Pod takes connections of members without checking who they are.
+// AcceptsAnyPeer reports whether etcd in this Pod accepts unauthenticated peer connections.
 func AcceptsAnyPeer(pod *corev1.Pod) bool {
 	return strings.HasPrefix(flagOf(pod, listenPeersFlag), "http:") || IsSelfSigned(pod)
 }

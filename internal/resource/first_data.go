@@ -9,15 +9,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// AuthContainer is the init container that creates the first data of an initial member, with authentication on.
+// AuthContainer is the init container that creates an initial member's database with authentication already enabled.
 const AuthContainer = "enable-auth"
 
-// IsFormingFirst reports whether the initial members of a new cluster have their names, and have not formed it yet.
+// IsFormingFirst reports whether a new cluster is bootstrapping: its initial members are recorded, but it has no cluster ID yet.
 func IsFormingFirst(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.ClusterID == "" && len(c.Status.InitialMembers) > 0 && !IsFormingAgain(c)
 }
 
-// RootLoginOf returns how root logs in according to the spec. It is empty if the spec does not enable authentication.
+// RootLoginOf returns how root authenticates according to the spec. It is empty if the spec does not enable authentication.
 func RootLoginOf(c *v1alpha2.EtcdCluster) v1alpha2.RootLogin {
 	switch auth := c.Spec.Auth; {
 	case auth == nil || !auth.Enabled:
@@ -28,22 +28,28 @@ func RootLoginOf(c *v1alpha2.EtcdCluster) v1alpha2.RootLogin {
 	return v1alpha2.RootWithPassword
 }
 
-// addInitialAuth lets an initial member start with authentication on. A member that starts after the cluster has formed gets that from
-// the leader. The password is only in an init container, so that "kubectl exec" does not reveal it.
+// addInitialAuth makes an initial member start with authentication enabled, so the cluster is never open. An init container writes a
+// database with the root user into an emptyDir, and the launcher starts etcd from it. Later members replicate it from the leader. Only the
+// init container gets the password, so "kubectl exec" does not reveal it.
 func addInitialAuth(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod) {
 	if m.Spec.InitialAuth == "" || m.Spec.Restore != nil || !in.MayFormCluster {
 		return
 	}
 	const fileArg = "--first-data=" + task.ScratchRoot + "/first.db"
-	etcd, scratch := &pod.Spec.Containers[0], corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot}
-	etcd.Args, etcd.VolumeMounts = slices.Insert(etcd.Args, 0, fileArg), append(etcd.VolumeMounts, scratch)
+	scratch := corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot}
+	etcd := &pod.Spec.Containers[0]
+	etcd.Args = slices.Insert(etcd.Args, 0, fileArg)
+	etcd.VolumeMounts = append(etcd.VolumeMounts, scratch)
 
 	c := installContainer(m, in)
 	c.Name = AuthContainer
 	c.Image = etcd.Image
 	c.Command = slices.Clone(etcd.Command)
 	c.Args = append(launcherArgs(m, in), fileArg, "--enable-auth="+string(m.Spec.InitialAuth), "--", etcdPath)
-	c.Env = append(launcherEnv(), secretKeyEnv("ROOT_PASSWORD", OperatorRootName(m.Spec.ClusterName), rootPassword, true))
+	const optional = true // root has no password if it authenticates with a certificate
+	password := secretKeyEnv("ROOT_PASSWORD", OperatorRootName(m.Spec.ClusterName), rootPassword, optional)
+	c.Env = append(launcherEnv(), password)
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volumeData, MountPath: DataRoot}, scratch)
-	pod.Spec.InitContainers, pod.Spec.Volumes = append(pod.Spec.InitContainers, c), append(pod.Spec.Volumes, emptyDir(volumeScratch))
+	pod.Spec.InitContainers = append(pod.Spec.InitContainers, c)
+	pod.Spec.Volumes = append(pod.Spec.Volumes, emptyDir(volumeScratch))
 }

@@ -11,13 +11,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// HasBootstrapStarted reports whether the first data of a cluster is settled.
+// Until a cluster bootstraps, users can override spec.bootstrap with the annotation start-with. Its values are:
+//
+//	nothing-UID   start empty
+//	snapshot-UID  confirm spec.bootstrap
+//	JSON          restore from another source; it has the fields of status.firstData
+
+// HasBootstrapStarted reports whether the cluster's initial data can no longer be changed.
 func HasBootstrapStarted(c *v1alpha2.EtcdCluster) bool {
 	return len(c.Status.InitialMembers) > 0 || c.Status.ClusterID != "" || c.Status.Recovery != nil
 }
 
-// InitialDataOf returns what a person has chosen in place of spec.bootstrap, or nil. Once the cluster has begun to form, only the status
-// counts: a tool that replaces the object removes the annotation.
+// InitialDataOf returns the user's override of spec.bootstrap, or nil. Once the bootstrap has started, only the status counts, because a
+// tool that replaces the object removes the annotation.
 func InitialDataOf(c *v1alpha2.EtcdCluster) *v1alpha2.FirstData {
 	if HasBootstrapStarted(c) {
 		return c.Status.FirstData
@@ -28,7 +34,7 @@ func InitialDataOf(c *v1alpha2.EtcdCluster) *v1alpha2.FirstData {
 	return nil
 }
 
-// ParseInitialData decodes the annotation start-with. The result is zero if it chooses nothing in place of spec.bootstrap.
+// ParseInitialData decodes the annotation start-with. The result is zero if it does not override spec.bootstrap.
 func ParseInitialData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err error) {
 	text := c.Annotations[v1alpha2.AnnotationStartWith]
 	if text == "" || strings.HasPrefix(text, "snapshot-") || c.Spec.Standby || c.Spec.Join != nil {
@@ -40,12 +46,12 @@ func ParseInitialData(c *v1alpha2.EtcdCluster) (chosen v1alpha2.FirstData, err e
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(&chosen) != nil || decoder.More() {
-		return chosen, errors.New("it is neither nothing-UID, snapshot-UID, nor JSON with the fields of status.firstData")
+		return chosen, errors.New("the value is neither nothing-UID, snapshot-UID, nor JSON with the fields of status.firstData")
 	}
 	return chosen, validateInitialData(chosen)
 }
 
-// validateInitialData checks what readers rely on. The API server checks the rest when the choice is recorded, before any member exists.
+// validateInitialData checks what callers rely on. The API server checks the rest when the choice is recorded, before any member exists.
 func validateInitialData(chosen v1alpha2.FirstData) error {
 	from := chosen.Restore
 	if from == nil || !isExactlyOne(from.Source != nil, from.SnapshotRef != nil, from.Upload != nil, from.Volumes != nil) {
@@ -78,7 +84,7 @@ func InitialDataRequest(c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec, ver
 	return encodeJSON(v1alpha2.FirstData{UID: string(c.UID), Restore: from, Version: version})
 }
 
-// chosenVersion returns the version that a person has chosen, until status.wantedVersion has recorded it.
+// chosenVersion returns the version that a user has chosen, until status.wantedVersion has recorded it.
 func chosenVersion(c *v1alpha2.EtcdCluster) string {
 	if chosen := InitialDataOf(c); chosen != nil && !HasBootstrapStarted(c) {
 		return chosen.Version

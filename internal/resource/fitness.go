@@ -2,7 +2,8 @@ package resource
 
 import corev1 "k8s.io/api/core/v1"
 
-// CPULimit returns the cores at which the etcd of a Pod is throttled, or 0. A LimitRange may have set them, and a resize may be pending.
+// CPULimit returns the effective CPU limit of etcd in cores, or 0. It prefers the container status, because a resize may be pending. The
+// EtcdMember would not show a limit from a LimitRange.
 func CPULimit(pod *corev1.Pod) float64 {
 	status := EtcdStatus(pod)
 	if status == nil {

@@ -10,11 +10,11 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// The API refuses the same flags and variables as this file. The operator checks again, because the installed definitions may be older.
+// The CRD rejects the same flags and variables as this file. The operator checks again, because the installed CRDs may be older.
 
 const featureGates = "feature-gates"
 
-// flagClass matches flags that members never get from users, and the variables that etcd reads in their place.
+// flagClass matches a group of flags that users must not set, and the equivalent ETCD_ environment variables.
 type flagClass struct {
 	why            string
 	flag, variable *regexp.Regexp
@@ -90,7 +90,7 @@ func VariableRefusal(name string) string {
 	return ""
 }
 
-// firstRefusal describes the first flag or variable of own that members never get, or returns an empty string.
+// firstRefusal describes the first forbidden flag or variable, or returns an empty string.
 func firstRefusal(own v1alpha2.Customization) string {
 	for _, name := range slices.Sorted(maps.Keys(own.ExtraArgs)) {
 		if why := FlagRefusal(name, own.ExtraArgs[name]); why != "" {

@@ -132,6 +132,7 @@ func TestGolden(t *testing.T) {
 	}}), restoredMember(full, v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups", SubPath: "db/now.db.zst"}})
 	fetching := first
 	fetching.StoreAccess = "s3=12,s3-ca=13"
+	agent := resource.AgentIntent{OperatorImage: "operator:dev"}
 	joining := member(plain)
 	joining.Spec.Bootstrap = false
 
@@ -158,7 +159,7 @@ func TestGolden(t *testing.T) {
 		"pod-3.7-later":     resource.Pod(member(minor37), later),
 		"rehearsal-plain":   resource.StartupCheck(plain, startupCheck),
 		"rehearsal-full":    resource.StartupCheck(placedCluster(), startupCheck),
-		"pod-reader":        resource.InspectionPod(recoveringCluster(), "db-read", memberData, resource.AgentIntent{OperatorImage: "operator:dev"}),
+		"pod-reader":        resource.InspectionPod(recoveringCluster(), "db-read", memberData, agent),
 		"pod-successor":     successorPod(recoveringCluster(), first),
 		"service-headless":  resource.HeadlessService(plain),
 		"service-client":    resource.ClientService(full),

@@ -30,12 +30,12 @@ func IsInheritedPVC(pvc *corev1.PersistentVolumeClaim) bool {
 		member != "" && IsPVCOf(member, pvc)
 }
 
-// HidesFailures reports whether the member needs a new Pod to show why etcd exits. An inherited Pod has no termination messages. It is
-// false for data in memory, which a new Pod would lose.
+// HidesFailures reports whether the Pod must be recreated to show why etcd exits, because an inherited Pod has no termination messages. It
+// is false for an in-memory member, which would lose its data.
 func HidesFailures(pod *corev1.Pod) bool { return IsInheritedPod(pod) && isOnVolume(pod) }
 
 // DataDirectoryOf returns the data directory of a member whose EtcdMember does not name it, relative to the root of the volume. pod
-// and PVC are nil if they do not exist.
+// and pvc are nil if they do not exist.
 //
 // Members that this operator created may need it too: after a rollback, version 0.5 drops the fields that it does not know.
 func DataDirectoryOf(pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {

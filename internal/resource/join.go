@@ -15,20 +15,20 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// IsJoining reports whether c joins a running cluster, and does not own it yet.
+// IsJoining reports whether c is joining an external etcd cluster, and has not reached the stage Own yet.
 func IsJoining(c *v1alpha2.EtcdCluster) bool { return c.Spec.Join != nil && !HasJoined(c) }
 
-// IsLearning reports whether c only follows a running cluster with a learner.
+// IsLearning reports whether c only replicates the external cluster through a learner.
 func IsLearning(c *v1alpha2.EtcdCluster) bool {
 	return IsJoining(c) && c.Spec.Join.Stage == v1alpha2.JoinLearn
 }
 
-// HasJoined reports whether c got its data by a join that is complete.
+// HasJoined reports whether c has completed a join.
 func HasJoined(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.Join != nil && c.Status.Join.Reached == v1alpha2.JoinOwn
 }
 
-// ListedExternalMembers returns the outside members that etcd listed when the status was written.
+// ListedExternalMembers returns the external members that etcd listed when the status was written.
 func ListedExternalMembers(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
 	if c.Status.Join == nil {
 		return nil
@@ -38,16 +38,17 @@ func ListedExternalMembers(c *v1alpha2.EtcdCluster) []v1alpha2.OutsideMember {
 	})
 }
 
-// IsJoinGivenUp reports whether a person has removed spec.join during a loss of quorum, and the outside members may still vote.
+// IsJoinGivenUp reports whether a user has removed spec.join during a loss of quorum, and the external members may still vote.
 func IsJoinGivenUp(c *v1alpha2.EtcdCluster) bool {
 	return c.Spec.Join == nil && !HasJoined(c) && len(ListedExternalMembers(c)) > 0
 }
 
-// LabelMovedTo is a label that no Pod has. The old headless Service selects it after a join, and so gets no endpoints from Kubernetes.
-// Without a selector, it would keep its last ones.
+// LabelMovedTo is a label that no Pod has. After a join, the old headless Service selects it, so Kubernetes clears its endpoints. Removing
+// the selector instead would keep the stale endpoints.
 const LabelMovedTo = "etcd-operator.cozystack.io/moved-to"
 
-// IsMisrouted reports whether a Service that a join has moved no longer leads to the members of c. Helm merges its labels into a selector.
+// IsMisrouted reports whether a Service that a join redirected no longer routes to the members of c. This happens when a Helm upgrade
+// merges its own labels back into the selector.
 func IsMisrouted(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
 	clients := ClientService(c)
 	selector := maps.Clone(moved.Spec.Selector)
@@ -61,8 +62,7 @@ func IsMisrouted(c *v1alpha2.EtcdCluster, moved *corev1.Service) bool {
 	return moved.Namespace != c.Namespace || !maps.Equal(selector, clients.Spec.Selector)
 }
 
-// JoinBudget returns the PodDisruptionBudget of a cluster with this many members during a join. No voter may be evicted, because the
-// budget of the outside members allows evictions of its own.
+// JoinBudget returns the PDB during a join. It allows no voter eviction, because the external members' own PDB already allows some.
 func JoinBudget(c *v1alpha2.EtcdCluster, members int32) *policyv1.PodDisruptionBudget {
 	b := DisruptionBudget(c, 0, 0, 0)
 	if IsLearning(c) {
@@ -73,7 +73,7 @@ func JoinBudget(c *v1alpha2.EtcdCluster, members int32) *policyv1.PodDisruptionB
 	return b
 }
 
-// allowExternalMembers connects the members with the outside members. The status has only those whose addresses the cluster may use.
+// allowExternalMembers allows peer traffic to and from the external members. The status lists only those on the egress allowlist.
 func (p policyBuilder) allowExternalMembers(c *v1alpha2.EtcdCluster) {
 	if !IsJoining(c) || c.Status.Join == nil {
 		return
@@ -93,7 +93,8 @@ func (p policyBuilder) allowExternalMembers(c *v1alpha2.EtcdCluster) {
 	}
 }
 
-// peersAt describes a host for a policy, which cannot use DNS names. Some network plugins do not match Pods by their addresses.
+// peersAt translates a host into NetworkPolicy peers, which cannot be DNS names. It also allows the namespace of a local host, because some
+// CNI plugins do not match Pods by IP address.
 func peersAt(host, namespace string, remote bool) (peers []v1alpha2.NetworkPeer) {
 	parts := strings.Split(host, ".")
 	if i := slices.Index(parts, "svc"); i >= 2 {

@@ -93,7 +93,7 @@ func labelsOf(m *v1alpha2.EtcdMember) map[string]string {
 	return memberLabels(m.Spec.ClusterName, ClusterUID(m), m.Name, m.Labels[v1alpha2.LabelOrdinal])
 }
 
-// objectMeta returns metadata with the labels and annotations that users add, and with the lists by which they are removed again. The
+// objectMeta returns metadata with the users' labels and annotations, and their tracking annotations (see added_metadata.go). The
 // operator's own labels take precedence.
 func objectMeta(namespace, name string, own map[string]string, add *v1alpha2.AdditionalMetadata) metav1.ObjectMeta {
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: own}
@@ -101,8 +101,7 @@ func objectMeta(namespace, name string, own map[string]string, add *v1alpha2.Add
 	return meta
 }
 
-// untrackedMeta is like objectMeta for objects that need no lists: helper Pods are never updated, and an EtcdMember has the entries in its
-// spec.
+// untrackedMeta is objectMeta without tracking annotations. Helper Pods are never updated, and an EtcdMember has the entries in its spec.
 func untrackedMeta(namespace, name string, own map[string]string, add *v1alpha2.AdditionalMetadata) metav1.ObjectMeta {
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: own}
 	if add != nil {
@@ -117,8 +116,8 @@ func untrackedMeta(namespace, name string, own map[string]string, add *v1alpha2.
 	return meta
 }
 
-// allowedMetadata returns a copy of add without the keys that have the operator's prefix, because the operator would take them for its
-// own records. AnnotationAllowDeletion stays: it is meant for users, and starts nothing.
+// allowedMetadata returns a copy of add without keys that have the operator's prefix, which the operator would mistake for its own state.
+// AnnotationAllowDeletion is kept: it is meant for users, and triggers nothing.
 func allowedMetadata(add *v1alpha2.AdditionalMetadata) v1alpha2.AdditionalMetadata {
 	allowed := ptr.Deref(add.DeepCopy(), v1alpha2.AdditionalMetadata{})
 	maps.DeleteFunc(allowed.Labels, func(key, _ string) bool { return hasOwnPrefix(key) })
@@ -128,8 +127,7 @@ func allowedMetadata(add *v1alpha2.AdditionalMetadata) v1alpha2.AdditionalMetada
 
 func hasOwnPrefix(key string) bool { return strings.HasPrefix(key, v1alpha2.GroupVersion.Group+"/") }
 
-// helperMeta returns the metadata of a Pod that the operator creates beside the members, such as that of a startup
-// check or a snapshot. own are the labels that the operator needs. members is the spec of the cluster, nil if unknown.
+// helperMeta returns the metadata of a helper Pod. own are the operator's labels. members is the cluster's spec, or nil if it is unknown.
 //
 // Users select, count and spread members by labels. A Pod with the same labels would count as a member, and a required anti-affinity
 // would keep it off the nodes of members. So it gets only those labels of spec.additionalMetadata that no such selector uses.

@@ -14,7 +14,7 @@ import (
 )
 
 // EtcdMembers that version 0.5 of the operator created are called inherited. They lack fields and labels that this operator needs, and
-// the take-over adds those. If a member came from a still earlier operator, two annotations name its data directory and its headless
+// legacy adoption adds those. If a member came from a still earlier operator, two annotations name its data directory and its headless
 // Service.
 const (
 	inheritedFinalizer           = "etcd-operator.cozystack.io/member-cleanup"
@@ -23,7 +23,7 @@ const (
 	inheritedQuota         int64 = v1alpha2.DefaultQuotaBackendBytes
 )
 
-// NeedsLegacyAdoption reports whether version 0.5 of the operator created c, and c is not taken over yet. members may be those of all
+// NeedsLegacyAdoption reports whether version 0.5 of the operator created c, and c is not adopted yet. members may be those of all
 // clusters.
 //
 // It looks at both the members and the status, so that a half converted cluster is recognized even with an outdated cache or a lost
@@ -31,7 +31,9 @@ const (
 func NeedsLegacyAdoption(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) bool {
 	complete := c.Status.TakeOver != nil && c.Status.TakeOver.Phase == v1alpha2.TakeOverComplete
 	return slices.ContainsFunc(members, func(m v1alpha2.EtcdMember) bool {
-		return ClusterUID(&m) == c.UID && (IsInherited(&m) || m.Spec.DataDirectory != "" && !complete)
+		isConverted := m.Spec.DataDirectory != ""
+		awaitsCompletion := isConverted && !complete
+		return ClusterUID(&m) == c.UID && (IsInherited(&m) || awaitsCompletion)
 	})
 }
 
@@ -39,7 +41,8 @@ func NeedsLegacyAdoption(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember)
 // which this operator always sets. A member that etcd-migrate created counts too: it has a peer URL, because the API server demands
 // one, but no label with the cluster's UID.
 func IsInherited(m *v1alpha2.EtcdMember) bool {
-	return m.Spec.PeerURL == "" || m.Annotations[inheritedServiceName] != "" && m.Labels[v1alpha2.LabelClusterUID] == ""
+	isFromMigration := m.Annotations[inheritedServiceName] != "" && m.Labels[v1alpha2.LabelClusterUID] == ""
+	return m.Spec.PeerURL == "" || isFromMigration
 }
 
 // PeerURLOf returns the URL at which other members reach m.
@@ -93,7 +96,7 @@ func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, dir
 	}
 }
 
-// InheritedDirectory returns where the inherited member m keeps its data, relative to the root of its volume. pod and PVC are nil if they
+// InheritedDirectory returns where the inherited member m keeps its data, relative to the root of its volume. pod and pvc are nil if they
 // do not exist.
 func InheritedDirectory(m *v1alpha2.EtcdMember, pod *corev1.Pod, pvc *corev1.PersistentVolumeClaim) string {
 	return cmp.Or(strings.Trim(m.Annotations[inheritedDataDirectory], "/"), DataDirectoryOf(pod, pvc))

@@ -13,9 +13,9 @@ import (
 
 const (
 	snapshotCountFlag = "--snapshot-count="
-	// minSnapshotCount limits the cost of etcd's own snapshots: each one waits for the disk several times.
+	// minSnapshotCount limits the cost of Raft snapshots: each one needs several fsyncs.
 	minSnapshotCount = 100
-	// walOverhead is the size of three log files: the oldest and the newest, which are needed only in part, and the one that etcd prepares.
+	// walOverhead is the size of three WAL files: the oldest and the newest, which are only partly used, and the preallocated one.
 	walOverhead = 3 * 64 << 20
 )
 
@@ -25,26 +25,26 @@ const (
 	etcd35SnapshotCount = 100_000
 	etcdCatchUpEntries  = 5000
 	etcdRequestBytes    = 1536 << 10
-	etcdTrimInterval    = 100 // since 3.6, etcd trims the log in memory after this many entries; 3.5 does so with each snapshot
+	etcdTrimInterval    = 100 // since 3.6, etcd trims the in-memory Raft log after this many entries; 3.5 does so with each snapshot
 )
 
-// WALSpace returns the bytes that a volume has for log entries beside a full database.
+// WALSpace returns the bytes that remain for WAL entries when the database is at its quota.
 func WALSpace(volume, quota int64) int64 { return max(volume-quota-walOverhead, 0) }
 
-// fittingSnapshotCount returns how many of the largest writes fit into half of WALSpace. etcd frees its log only after a number of writes,
-// whatever their size. The other half is for files that etcd no longer needs, because it deletes them only every 30 seconds.
+// fittingSnapshotCount returns how many maximum-size writes fit into half of WALSpace. etcd releases WAL files only after --snapshot-count
+// writes, whatever their size. The other half is for released files, which etcd purges only every 30 seconds.
 func fittingSnapshotCount(volume resource.Quantity, o *v1alpha2.EtcdOptions) int64 {
 	largest := cmp.Or(ptr.Deref(o.MaxRequestBytes, 0), etcdRequestBytes)
 	return min(max(WALSpace(volume.Value(), Quota(o, volume))/2/largest, minSnapshotCount), etcdSnapshotCount)
 }
 
-// LogLimits say how long the log of a member gets.
+// LogLimits bound the length of a member's Raft log, in the WAL and in memory.
 type LogLimits struct {
 	OnVolume, InMemory int64 // numbers of entries
 	EntryBytes         int64 // size of the largest entry
 }
 
-// LogLimitsOf returns the limits that the etcd of a Pod was started with. They are 0 if the Pod has no etcd.
+// LogLimitsOf returns the limits that etcd in this Pod was started with. They are 0 if the Pod has no etcd.
 func LogLimitsOf(pod *corev1.Pod) LogLimits {
 	if pod == nil || len(etcdCommand(pod)) == 0 {
 		return LogLimits{}

@@ -19,15 +19,15 @@ type MemberIntent struct {
 	Ordinal int64
 	// InitialMember is true if the member forms the cluster, together with the other initial members.
 	InitialMember bool
-	// InitialAuth turns authentication on in the first data of an initial member.
+	// InitialAuth turns authentication on in the initial data of an initial member.
 	InitialAuth v1alpha2.RootLogin
 	// InitialCluster is etcd's --initial-cluster. It is empty for a joining member that etcd does not list yet.
 	InitialCluster string
 	// Restore is the snapshot that the member starts from, nil if there is none.
 	Restore *v1alpha2.MemberRestore
-	// Volume is the existing claim if a deleted EtcdMember is created again for it. It is nil for a new member.
+	// Volume is the existing PVC if a deleted EtcdMember is created again for it. It is nil for a new member.
 	Volume *corev1.PersistentVolumeClaim
-	// ReusableVolume is the volume of an earlier member that a new member takes over, or nil.
+	// ReusableVolume is a previous member's PVC that the new member reuses, or nil.
 	ReusableVolume *corev1.PersistentVolumeClaim
 	// Avoid lists where the first Pod of the member should not run, nil if it may run anywhere.
 	Avoid *v1alpha2.AvoidedPlaces
@@ -73,14 +73,14 @@ func Member(c *v1alpha2.EtcdCluster, in MemberIntent) *v1alpha2.EtcdMember {
 	if in.ReusableVolume != nil {
 		m.Spec.ClaimName = in.ReusableVolume.Name
 		m.Spec.Subdirectory = subdirectory(in.Ordinal)
-		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is renewed later
+		if m.Spec.Storage.StorageClassName != nil { // if the spec asks for another class, the member is replaced later
 			m.Spec.Storage.StorageClassName = in.ReusableVolume.Spec.StorageClassName
 		}
 	}
 	return m
 }
 
-// asLabel returns a text that is one label of a DNS name, and an empty string for any other. Users can edit the metadata of PVCs.
+// asLabel returns text if it is a valid DNS label, and otherwise an empty string. PVC metadata is untrusted, because users can edit it.
 func asLabel(text string) string {
 	if len(validation.IsDNS1123Label(text)) > 0 {
 		return ""
@@ -104,7 +104,7 @@ func clusterOwner(c *v1alpha2.EtcdCluster) []metav1.OwnerReference {
 	return []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
 }
 
-// NodeLossGracePeriod returns how long a member may be without a node that reaches its data.
+// NodeLossGracePeriod returns how long to wait for a node that can access a member's data, before the member counts as lost.
 func NodeLossGracePeriod(c *v1alpha2.EtcdCluster) time.Duration {
 	if g := c.Spec.MemberReplacement.NodeLossGracePeriodSeconds; g != nil {
 		return time.Duration(*g) * time.Second

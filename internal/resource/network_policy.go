@@ -18,18 +18,19 @@ import (
 // dnsPorts are open at any address, because the server may be a cache on the node. The DNS Pods of OpenShift listen on 5353.
 var dnsPorts = []int32{53, 5353}
 
-// NetworkPolicies returns the policies for the members, for the Pods of recoveries and startup checks, and for those of snapshots. Each
-// allows all that its own Pods need, so they can be written in any order. It returns nil if the spec asks for none.
+// NetworkPolicies returns three policies: for members, for recovery and startup check Pods, and for snapshot Pods. Each allows all traffic
+// that its own Pods need, so they can be applied in any order. The result is nil without spec.networkPolicy.
 func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*networkingv1.NetworkPolicy {
 	spec := c.Spec.NetworkPolicy
 	if spec == nil {
 		return nil
 	}
-	// The name selects members, because inherited Pods get the cluster's UID one after the other.
+	// Select members by the cluster's name: Pods of operator 0.5 get the UID label only one at a time.
 	members := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: c.Name}}
 	helpers := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: "", v1alpha2.LabelClusterUID: string(c.UID)}}
 	agents := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelSnapshotOf: SnapshotLabel(c.Name)}}
-	// The cluster may move to a shard that cannot change the policies. The Pods of an inherited Deployment may lack this label.
+	// Admit all shards, because the cluster may move to one that cannot update the policies. The peer operator is still needed: Pods from the
+	// Deployment of version 0.5 may lack this label.
 	shards := v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
 	clients := spec.Clients
 	if clients == nil {
@@ -98,7 +99,7 @@ func (p policyBuilder) allowTo(ports []networkingv1.NetworkPolicyPort, peers ...
 	}
 }
 
-// allowStores opens all ports, because a Service may lead to another port than the one in the store's URL.
+// allowStores opens all ports, because a Service may route to another port than the one in the store's URL.
 func (p policyBuilder) allowStores(stores []v1alpha2.NetworkPeer) {
 	all := []networkingv1.NetworkPolicyPort{{Protocol: new(corev1.ProtocolTCP)}}
 	if stores == nil {

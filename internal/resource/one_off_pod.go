@@ -12,12 +12,12 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// A helper Pod does one task beside the members: it is the agent of a snapshot, a startup check, a reader or a sweeper.
+// This file has what all helper Pods share. A helper Pod runs one task next to the members, such as a snapshot or a startup check.
 
-// nodeLossTolerationSeconds is how long a helper Pod waits for a node that does not answer.
+// nodeLossTolerationSeconds is how long a helper Pod tolerates an unreachable node.
 const nodeLossTolerationSeconds = 30
 
-const largestWeight = 100 // of a preference for nodes
+const largestWeight = 100 // of a preferred affinity term
 
 // helperIntent is what all helper Pods are built from.
 type helperIntent struct {
@@ -54,7 +54,8 @@ func preferSelectedNodes(spec *corev1.PodSpec) {
 			Key: label, Operator: corev1.NodeSelectorOpIn, Values: []string{spec.NodeSelector[label]},
 		})
 	}
-	spec.NodeSelector, spec.Affinity = nil, cmp.Or(spec.Affinity, &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{}})
+	spec.NodeSelector = nil
+	spec.Affinity = cmp.Or(spec.Affinity, &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{}})
 	preferred := &spec.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
 	*preferred = append(*preferred, corev1.PreferredSchedulingTerm{Weight: largestWeight, Preference: term})
 }
@@ -67,7 +68,7 @@ func helperPod(meta metav1.ObjectMeta, in helperIntent, container corev1.Contain
 	return pod
 }
 
-// clusterHelperMeta returns the metadata of an object that a cluster owns beside those of its members.
+// clusterHelperMeta returns the metadata of a helper Pod, or of another object of the cluster that belongs to no member.
 func clusterHelperMeta(c *v1alpha2.EtcdCluster, name, component string) metav1.ObjectMeta {
 	meta := helperMeta(c.Namespace, name, map[string]string{
 		labelName: "etcd-" + component, labelComponent: component, labelManagedBy: "etcd-operator",
@@ -104,7 +105,7 @@ func nodeAffinity(a *corev1.Affinity) *corev1.NodeAffinity {
 	return a.NodeAffinity
 }
 
-// tolerateFor returns a toleration of a taint that ends after nodeLossTolerationSeconds.
+// tolerateFor returns a toleration of a taint that expires after nodeLossTolerationSeconds.
 func tolerateFor(taint string) corev1.Toleration {
 	return corev1.Toleration{
 		Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute,

@@ -118,8 +118,8 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	annotateDefaultContainer(pod)
 	annotateCertificates(pod, in.Certificates)
 	annotatePeers(pod, in.Peers)
-	if in := m.Status.Incarnation; in != nil {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationMemberID, in.MemberID)
+	if incarnation := m.Status.Incarnation; incarnation != nil {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationMemberID, incarnation.MemberID)
 	}
 	pod.OwnerReferences = memberOwner(m)
 	return pod
@@ -134,15 +134,17 @@ func HoldsGrant(pod *corev1.Pod) bool {
 }
 
 // StartsOn reports whether a Pod was created for the volume with this UID. A Pod of version 0.5 of the operator records no UID. It
-// counts if it has a PVC at all, because Kubernetes does not let that claim be replaced while the Pod uses it.
+// counts if it has a PVC at all, because Kubernetes does not let that PVC be replaced while the Pod uses it.
 func StartsOn(pod *corev1.Pod, volume types.UID) bool {
-	return IsInheritedPod(pod) && isOnVolume(pod) || slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+	if IsInheritedPod(pod) && isOnVolume(pod) {
+		return true
+	}
+	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
 		return c.Name == EtcdContainer && slices.Contains(c.Args, volumeArg(string(volume)))
 	})
 }
 
-// IsOwnContainer reports whether the operator created the container with this name in a member's Pod or in that of a
-// startup check. Service meshes and policies add others.
+// IsOwnContainer reports whether a container of a member Pod or startup check Pod is the operator's, and not an injected sidecar.
 func IsOwnContainer(name string) bool {
 	return slices.Contains([]string{
 		EtcdContainer, installerContainer, FetchContainer, StartupCheckContainer, SettingsContainer, DataContainer, AuthContainer,

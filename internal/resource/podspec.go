@@ -62,11 +62,16 @@ func resources(m *v1alpha2.EtcdMember) corev1.ResourceRequirements {
 	}}
 }
 
-// spreadsByDefault reports whether users leave the distance between members to the operator.
+// spreadsByDefault reports whether the default anti-affinity applies, because users have not configured how members spread.
 func spreadsByDefault(m *v1alpha2.EtcdMember) bool {
-	own := m.Spec.Affinity
-	onlyNodes := own == nil || m.Spec.SpreadWithNodeAffinity && own.PodAffinity == nil && own.PodAntiAffinity == nil
-	return onlyNodes && len(m.Spec.TopologySpreadConstraints) == 0
+	if len(m.Spec.TopologySpreadConstraints) > 0 {
+		return false
+	}
+	custom := m.Spec.Affinity
+	if custom == nil {
+		return true
+	}
+	return m.Spec.SpreadWithNodeAffinity && custom.PodAffinity == nil && custom.PodAntiAffinity == nil
 }
 
 // affinity returns the affinity that users set. By default, members also prefer different nodes and zones.
@@ -115,10 +120,10 @@ func containerSecurity() *corev1.SecurityContext {
 // startupProbe gives etcd 30 minutes to open a large database. etcd does not listen until the database is open.
 func startupProbe(m *v1alpha2.EtcdMember) *corev1.Probe { return aliveProbe(m, 1, 5, 1800) }
 
-// How many bytes even a slow disk allows for in the 15 seconds of a probe.
+// The bytes that etcd processes within one probe timeout of 15 seconds, even on a slow disk.
 const (
 	defragmentedPerProbe = 300_000_000
-	indexedPerProbe      = 100_000_000 // page by page, if the previous database still takes the memory
+	indexedPerProbe      = 100_000_000 // read page by page, while the previous database fills the page cache
 )
 
 // livenessProbe uses kubeadm's numbers for etcd. /livez needs neither a quorum nor credentials, but it is blocked while etcd defragments,

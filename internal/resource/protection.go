@@ -48,7 +48,7 @@ func PasswordSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 	return names
 }
 
-// certificateSecrets returns the Secrets for TLS that nobody can issue again unnoticed: those of users, and the operator's CAs.
+// certificateSecrets returns the TLS Secrets that cannot be reissued transparently: those that users provide, and the operator's CAs.
 func certificateSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 	if c.Spec.TLS == nil {
 		return nil

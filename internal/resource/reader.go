@@ -12,42 +12,43 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// This file has the Pods that work on one volume for a recovery: a reader examines and sends its data, and a sweeper deletes unused data.
+// This file builds the recovery Pods that mount one volume. An inspection Pod examines the data and sends it to the successor. A cleanup
+// Pod deletes an unused data directory.
 
 const (
 	componentInspection = "data-reader"
 	componentCleanup    = "data-sweeper"
 
-	// SenderContainer is the container of a reader that sends the data.
+	// SenderContainer is the container of an inspection Pod that sends the data.
 	SenderContainer = "sender"
 
 	volumeTransferTLS = "transfer-tls"
 )
 
-// IsInspectionPod reports whether a Pod reads a source of a recovery (see Reader).
+// IsInspectionPod reports whether InspectionPod built the Pod.
 func IsInspectionPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentInspection }
 
-// IsCleanupPod reports whether a Pod deletes unused data (see Sweeper).
+// IsCleanupPod reports whether CleanupPod built the Pod.
 func IsCleanupPod(pod *corev1.Pod) bool { return pod.Labels[labelComponent] == componentCleanup }
 
-// IsRecoveryPod reports whether a Pod is a reader, a sweeper or a successor.
+// IsRecoveryPod reports whether a Pod is an inspection Pod, a cleanup Pod or a successor.
 func IsRecoveryPod(pod *corev1.Pod) bool {
 	return IsInspectionPod(pod) || IsCleanupPod(pod) || IsSuccessor(pod)
 }
 
-// InspectionPodName returns the name of the Pod that reads a source now. Each recovery reads for itself, and reads a volume again once its
-// member has stopped. The earlier Pod stays meanwhile, so that the volume stays attached to its node.
+// InspectionPodName returns the name of the Pod that inspects a data source. The name changes with each recovery, and when the volume's
+// member stops, so the data is inspected again. The previous Pod keeps the volume attached to its node meanwhile.
 func InspectionPodName(c *v1alpha2.EtcdCluster, source string, inUse bool) string {
 	if r := ActiveRecovery(c); r != nil {
 		source = fmt.Sprintln(source, r.Request.Token, inUse)
-	} else if c.Status.ClusterID == "" { // a retained volume: its reader also checks the version, which a person may correct
+	} else if c.Status.ClusterID == "" { // a retained volume: the Pod also checks the version, which a user may correct
 		source = fmt.Sprintln(source, c.UID, c.Spec.Version, inUse)
 	}
 	return c.Name + "-read-" + digest(source, 8)
 }
 
-// InspectionPod returns a Pod that examines the data directory of a member, without changing it. During a recovery, it then stays and sends
-// the data to the successor. A snapshot is only sent.
+// InspectionPod returns a Pod that examines a member's data directory, read-only. During a recovery, it then keeps running to send the data
+// to the successor. A snapshot file is sent without inspection.
 func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRestore, in AgentIntent) *corev1.Pod {
 	t := task.Task{Location: from.Source, Exact: true, MemberData: from.MemberData, EtcdVersion: WithoutFailedSettings(c).Spec.Version}
 	in.Kind = task.Inspect
@@ -68,7 +69,7 @@ func InspectionPod(c *v1alpha2.EtcdCluster, name string, from *v1alpha2.MemberRe
 	return pod
 }
 
-// LastInspectionContainer returns the container of a reader that runs last.
+// LastInspectionContainer returns the container of an inspection Pod that runs last.
 func LastInspectionContainer(pod *corev1.Pod) string {
 	if pod.Annotations[v1alpha2.AnnotationRecovery] != "" {
 		return SenderContainer
@@ -100,8 +101,8 @@ func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in 
 	return pod
 }
 
-// withRecordedAccess returns the spec of c with all that lets the present members reach their nodes and images. Either of the two may be
-// what a person has just broken or corrected, so if they name different schedulers, it names none.
+// withRecordedAccess returns the spec of c, plus the tolerations and pull Secrets of status.template. A user may have just broken or just
+// fixed the spec, so neither is trusted alone. If their schedulers differ, the default scheduler is used.
 func withRecordedAccess(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdClusterSpec {
 	spec, recorded := c.Spec.DeepCopy(), Target(c, false).Spec
 	spec.Tolerations = appendMissing(spec.Tolerations, recorded.Tolerations)
@@ -121,7 +122,7 @@ func appendMissing[T any](all, more []T) []T {
 	return all
 }
 
-// WithRecordedResources returns a reader or a sweeper with the priority and the limits that the members have run with.
+// WithRecordedResources returns a copy of an inspection or cleanup Pod with the priority class and the limits of status.template.
 func WithRecordedResources(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
 	pod, recorded := pod.DeepCopy(), Target(c, false).Spec
 	pod.Spec.PriorityClassName = recorded.PriorityClassName
@@ -148,7 +149,7 @@ func PVCsOf(pod *corev1.Pod) (names []string) {
 	return names
 }
 
-// VolumeNode returns the node of the first of the others that uses a volume of pod, or an empty string.
+// VolumeNode returns the node on which another active Pod uses a PVC of pod, or an empty string.
 func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
 		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) &&
@@ -160,7 +161,7 @@ func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	return others[i].Spec.NodeName
 }
 
-// FollowVolume makes a new Pod run on the node of one of the others that uses its volume. Most disks attach to one node at a time.
+// FollowVolume pins a new Pod to the node where its volume is already in use. Most disks attach to one node at a time.
 func FollowVolume(pod *corev1.Pod, others []*corev1.Pod) {
 	node := VolumeNode(pod, others)
 	if node == "" {
@@ -182,7 +183,7 @@ func HasEnded(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 }
 
-// TransferSecret returns the Secret for the certificate with which readers and successors know each other. It has no data yet.
+// TransferSecret returns the empty Secret for the mutual TLS certificate between inspection Pods and the successor.
 func TransferSecret(c *v1alpha2.EtcdCluster) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: clusterHelperMeta(c, c.Name+"-transfer-"+digest(string(c.UID), 8), "transfer")}
 }

@@ -78,15 +78,15 @@ func IsFormingAgain(c *v1alpha2.EtcdCluster) bool {
 // RecoveryConfirmation returns the nodes that a user has declared as switched off for the current recovery, and whether the user forces the
 // recovery. Users can add both to spec.recovery while the recovery waits.
 func RecoveryConfirmation(c *v1alpha2.EtcdCluster) (nodesOff []string, force bool) {
-	r, asked := ActiveRecovery(c), c.Spec.Recovery
+	r, requested := ActiveRecovery(c), c.Spec.Recovery
 	if r == nil {
 		return nil, false
 	}
 	nodesOff = r.Request.NodesOff
 	force = r.Request.Force
-	if asked != nil && asked.Token == r.Request.Token {
-		nodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodesOff, asked.NodesOff))))
-		force = force || asked.Force
+	if requested != nil && requested.Token == r.Request.Token {
+		nodesOff = slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodesOff, requested.NodesOff))))
+		force = force || requested.Force
 	}
 	return nodesOff, force
 }
@@ -101,8 +101,9 @@ func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
 		slices.Equal(slices.Sorted(slices.Values(a.Volumes)), slices.Sorted(slices.Values(b.Volumes)))
 }
 
-// RequestOrigin returns when spec.recovery was written at the latest, so that it also expires while no operator runs. followsSpec is false
-// if an earlier version of the plugin wrote it: that sets no timeout, and removes its request as soon as the status has it.
+// RequestOrigin returns the latest time at which spec.recovery can have been written, from managedFields. So a request also expires while
+// the operator is down. followsSpec says whether removing spec.recovery cancels the request. It is false for older plugins, which set no
+// timeout and remove the request as soon as the status shows it.
 func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
 	at = now
 	followsSpec = true
@@ -118,13 +119,14 @@ func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, follow
 	return at, followsSpec
 }
 
-// RecoveryDeadline returns when a recovery expires. Earlier operators recorded no such time: their requests are valid for usual since they
-// began, or from now on if the members have stopped.
-func RecoveryDeadline(r *v1alpha2.RecoveryStatus, usual time.Duration, now time.Time) *metav1.Time {
+// RecoveryDeadline returns when a recovery expires. Older operators did not record that. For their requests, defaultTimeout counts from the
+// start of the recovery, or from now if the members have already stopped.
+func RecoveryDeadline(r *v1alpha2.RecoveryStatus, defaultTimeout time.Duration, now time.Time) *metav1.Time {
+	start := now
 	if r.Phase == v1alpha2.RecoveryChecking {
-		now = r.StartedAt.Time
+		start = r.StartedAt.Time
 	}
-	return cmp.Or(r.ExpiresAt, &metav1.Time{Time: now.Add(usual)})
+	return cmp.Or(r.ExpiresAt, &metav1.Time{Time: start.Add(defaultTimeout)})
 }
 
 // IsFinal reports whether a recovery has passed its point of no return.
@@ -132,7 +134,7 @@ func IsFinal(r *v1alpha2.RecoveryStatus) bool {
 	return r.Phase != v1alpha2.RecoveryChecking && r.Phase != v1alpha2.RecoveryStopping && r.Phase != v1alpha2.RecoveryFailed
 }
 
-// DataOrigin returns the copy from which a recovery has formed the present cluster, or nil.
+// DataOrigin returns the data source from which a recovery formed the current cluster, or nil.
 func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 	r := c.Status.Recovery
 	switch {
@@ -148,21 +150,23 @@ func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 	return origin
 }
 
-// IsAncestor reports whether a snapshot shows an earlier state of the present data of c. A recovery changes the cluster ID, but snapshots
-// up to the data that it has used still count. Later ones have the writes that it has discarded.
+// IsAncestor reports whether a snapshot is an earlier state of the current data of c. A recovery changes the cluster ID. If it restored
+// revision 100, older snapshots up to revision 100 still count. Later ones contain discarded writes.
 func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	a, origin := s.Status.Artifact, DataOrigin(c)
+	neverFormed := c.Status.ClusterID == "" && origin == nil
 	switch {
 	case a == nil || s.Status.CompletedAt == nil:
 		return false
-	case a.ClusterID == "" || c.Status.ClusterID == "" && origin == nil:
+	case a.ClusterID == "" || neverFormed:
 		return !s.Status.CompletedAt.Before(&c.CreationTimestamp)
 	}
-	return a.ClusterID == c.Status.ClusterID || origin != nil && a.ClusterID == origin.ClusterID && a.Revision <= origin.Revision
+	precedesRecovery := origin != nil && a.ClusterID == origin.ClusterID && a.Revision <= origin.Revision
+	return a.ClusterID == c.Status.ClusterID || precedesRecovery
 }
 
-// SnapshotData describes a snapshot as a copy of the data of c. A snapshot has every write that was acknowledged before it was created.
-// That says nothing about c if the snapshot is of another cluster, or from before a recovery.
+// SnapshotData describes a snapshot as a recovery source. A snapshot has every write that was acknowledged before its creation, so that
+// time is WrittenAt. It stays unset for a snapshot of another cluster, or from before a recovery.
 func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
 	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot}
 	if a := s.Status.Artifact; a != nil {

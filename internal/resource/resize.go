@@ -16,7 +16,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Resize is the content of AnnotationResize. Without it, the operator does not compare a Pod's resources: others may have changed them.
+// Resize records an in-place Pod resize in AnnotationResize of the EtcdMember. Without this record, the operator ignores a Pod's resources,
+// because other controllers may have changed them.
 type Resize struct {
 	Pod types.UID `json:"pod"`
 	// Fields are the requests and limits that the member had before, such as limits.cpu. Others in the Pod come from a LimitRange.
@@ -31,7 +32,7 @@ func recordedResize(m *v1alpha2.EtcdMember) (r Resize, found bool) {
 	return r, found
 }
 
-// ResizeOf returns the open resize of a member's Pod. A later Pod was created with the member's resources, and needs none.
+// ResizeOf returns the pending resize of a member's Pod. A later Pod was created with the member's resources, and needs none.
 func ResizeOf(m *v1alpha2.EtcdMember, pod *corev1.Pod) (Resize, bool) {
 	if r, found := recordedResize(m); found && pod != nil && r.Pod == pod.UID {
 		return r, true
@@ -59,7 +60,7 @@ func openResize(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	RecordResize(m, Resize{Pod: pod.UID, Fields: r.fieldsWith(m)})
 }
 
-// reopenResize forgets the answer of Kubernetes before m gets other resources. A rollback may keep the Pod, which is then resized back.
+// reopenResize resets the recorded request and rejection before m gets other resources. A rollback may keep the Pod and resize it back.
 func reopenResize(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	if r, found := recordedResize(m); found && !equality.Semantic.DeepEqual(m.Spec.Resources, ResourcesOf(c)) {
 		RecordResize(m, Resize{Pod: r.Pod, Fields: r.fieldsWith(m)})
@@ -103,50 +104,52 @@ func etcdContainerOf(pod *corev1.Pod) corev1.Container {
 	return corev1.Container{}
 }
 
-// ResizeObstacle returns why the running Pod of m cannot get the wanted resources in place, as far as that is known without asking.
-func ResizeObstacle(m *v1alpha2.EtcdMember, pod *corev1.Pod, wanted corev1.ResourceRequirements) string {
+// ResizeObstacle returns why the running Pod of m cannot be resized in place, as far as that is known without an API request.
+func ResizeObstacle(m *v1alpha2.EtcdMember, pod *corev1.Pod, desired corev1.ResourceRequirements) string {
 	restarts := func(p corev1.ContainerResizePolicy) bool { return p.RestartPolicy == corev1.RestartContainer }
 	switch running := EtcdStatus(pod).Resources; {
-	case running == nil: // the API server uses the same sign
-		return "the node does not resize Pods"
-	case removedField(m, pod, wanted) != "":
-		return removedField(m, pod, wanted) + " cannot be removed from a Pod"
-	case changesQoSClass(etcdContainerOf(pod).Resources, WithDefaultRequests(wanted)):
+	case running == nil: // the API server detects support in the same way
+		return "the node does not support in-place Pod resize"
+	case removedField(m, pod, desired) != "":
+		return removedField(m, pod, desired) + " cannot be removed from a Pod"
+	case changesQoSClass(etcdContainerOf(pod).Resources, WithDefaultRequests(desired)):
 		return "the QoS class of a Pod cannot change"
 	case slices.ContainsFunc(etcdContainerOf(pod).ResizePolicy, restarts):
 		return "the resizePolicy of the Pod restarts etcd"
 	case inMemory(m):
-		return memoryObstacle(running.Limits.Memory().Value(), wanted.Limits.Memory().Value(), m.Spec.Storage.Size.Value())
+		return memoryObstacle(running.Limits.Memory().Value(), desired.Limits.Memory().Value(), m.Spec.Storage.Size.Value())
 	}
 	return ""
 }
 
 // changesQoSClass reports whether a container becomes Guaranteed, or stops being so. Kubernetes accepts the former as long as the init
 // containers keep their size, but the Pod then stays Burstable.
-func changesQoSClass(has, wanted corev1.ResourceRequirements) bool {
+func changesQoSClass(has, desired corev1.ResourceRequirements) bool {
 	isGuaranteed := func(requests, limits corev1.ResourceList) bool {
 		return !slices.ContainsFunc(Resizable, func(name corev1.ResourceName) bool {
 			return Amount(name, limits[name]) == 0 || !limits[name].Equal(requests[name])
 		})
 	}
-	return isGuaranteed(has.Requests, has.Limits) != isGuaranteed(withSize(has.Requests, wanted.Requests), withSize(has.Limits, wanted.Limits))
+	requests := withSize(has.Requests, desired.Requests)
+	limits := withSize(has.Limits, desired.Limits)
+	return isGuaranteed(has.Requests, has.Limits) != isGuaranteed(requests, limits)
 }
 
-func memoryObstacle(limit, wanted, volume int64) string {
+func memoryObstacle(limit, desired, volume int64) string {
 	switch {
-	case wanted == 0, wanted == limit:
+	case desired == 0, desired == limit:
 		return ""
-	case limit == 0, wanted < limit:
-		return "a lower memory limit would endanger the data in memory"
+	case limit == 0, desired < limit:
+		return "a lower memory limit would endanger the in-memory data"
 	case limit < volume:
-		return "the volume in memory stays as small as the first memory limit"
+		return "the tmpfs volume cannot grow beyond the Pod's initial memory limit"
 	}
 	return ""
 }
 
-func removedField(m *v1alpha2.EtcdMember, pod *corev1.Pod, wanted corev1.ResourceRequirements) string {
+func removedField(m *v1alpha2.EtcdMember, pod *corev1.Pod, desired corev1.ResourceRequirements) string {
 	r, _ := ResizeOf(m, pod)
-	has, wants := resizableFields(etcdContainerOf(pod).Resources), resizableFields(WithDefaultRequests(wanted))
+	has, wants := resizableFields(etcdContainerOf(pod).Resources), resizableFields(WithDefaultRequests(desired))
 	for _, field := range r.fieldsWith(m) {
 		if has[field] != 0 && wants[field] == 0 {
 			return field
@@ -170,33 +173,35 @@ func AsksForSize(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 	return hasSizeOf(m, etcdContainerOf(pod).Resources) && removedField(m, pod, m.Spec.Resources) == ""
 }
 
-// IsResized reports whether the running etcd of m has them too.
+// IsResized reports whether both the Pod's spec and the running container have the CPU and memory of m.
 func IsResized(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 	running := EtcdStatus(pod).Resources
 	return AsksForSize(m, pod) && (running == nil || hasSizeOf(m, *running))
 }
 
-// Resized returns a copy of pod with the CPU and memory of m. Its init containers have ended, but nodes and quotas still count them.
+// Resized returns a copy of pod with the CPU and memory of m. Its init containers have exited, but nodes and quotas still count them.
 func Resized(m *v1alpha2.EtcdMember, pod *corev1.Pod, initContainers bool) *corev1.Pod {
-	pod, wanted := pod.DeepCopy(), WithDefaultRequests(m.Spec.Resources)
+	pod, desired := pod.DeepCopy(), WithDefaultRequests(m.Spec.Resources)
 	resize := func(all []corev1.Container) {
 		for i := range all {
 			if r := &all[i].Resources; IsOwnContainer(all[i].Name) {
-				r.Requests, r.Limits = withSize(r.Requests, wanted.Requests), withSize(r.Limits, wanted.Limits)
+				r.Requests = withSize(r.Requests, desired.Requests)
+				r.Limits = withSize(r.Limits, desired.Limits)
 			}
 		}
 	}
-	if resize(pod.Spec.Containers); initContainers {
+	resize(pod.Spec.Containers)
+	if initContainers {
 		resize(pod.Spec.InitContainers)
 	}
 	return pod
 }
 
-func withSize(has, wanted corev1.ResourceList) corev1.ResourceList {
+func withSize(has, desired corev1.ResourceList) corev1.ResourceList {
 	list := corev1.ResourceList{}
 	maps.Copy(list, has)
 	for _, name := range Resizable {
-		if q, set := wanted[name]; set {
+		if q, set := desired[name]; set {
 			list[name] = q
 		}
 	}

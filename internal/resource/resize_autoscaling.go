@@ -53,7 +53,7 @@ func ResourcesOf(c *v1alpha2.EtcdCluster) corev1.ResourceRequirements {
 	return r
 }
 
-// RecommendationIn returns the recommendation with which ResourcesOf gives the resources of m.
+// RecommendationIn is the inverse of ResourcesOf: it derives the autoscaler's recommendation from the resources of m.
 func RecommendationIn(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) v1alpha2.Recommendation {
 	spec, has := WithDefaultRequests(c.Spec.Resources), WithDefaultRequests(m.Spec.Resources)
 	r := v1alpha2.Recommendation{Requests: corev1.ResourceList{}, ScalesLimits: !equality.Semantic.DeepEqual(spec.Limits, has.Limits)}

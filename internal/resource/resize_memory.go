@@ -11,7 +11,9 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// HasMoreMemory reports whether etcd is killed later with a than with b. Without limits, a full node kills by the requests.
+// After an OOM kill, a member can get more memory ahead of the rollout. AnnotationKeepMemory then protects the increase from a rollback.
+
+// HasMoreMemory reports whether a protects etcd better from an OOM kill than b. Without limits, the requests decide under node pressure.
 func HasMoreMemory(a, b corev1.ResourceRequirements) bool {
 	if a.Limits.Memory().IsZero() && b.Limits.Memory().IsZero() {
 		return memoryRequest(a) > memoryRequest(b)
@@ -23,7 +25,7 @@ func memoryRequest(r corev1.ResourceRequirements) int64 {
 	return Amount(corev1.ResourceMemory, WithDefaultRequests(r).Requests[corev1.ResourceMemory])
 }
 
-// RaiseMemory returns r with the memory of other, if that is more.
+// RaiseMemory returns r with the memory request and limit of other, if other has more memory.
 func RaiseMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequirements {
 	if !HasMoreMemory(other, r) {
 		return r
@@ -36,7 +38,7 @@ func withMemory(r, other corev1.ResourceRequirements) corev1.ResourceRequirement
 	r.Requests = withMemoryOf(r.Requests, other.Requests)
 	r.Limits = withMemoryOf(r.Limits, other.Limits)
 	if equality.Semantic.DeepEqual(WithDefaultRequests(r), WithDefaultRequests(other)) {
-		return *other.DeepCopy() // otherwise the two would seem to differ
+		return *other.DeepCopy() // explicit defaults would look like a change
 	}
 	return r
 }
@@ -50,12 +52,12 @@ func withMemoryOf(list, other corev1.ResourceList) corev1.ResourceList {
 	return withSize(list, corev1.ResourceList{corev1.ResourceMemory: memory})
 }
 
-// KeepsMemory reports whether m got its memory after a member had run out, so that no rollback may lower it.
+// KeepsMemory reports whether the memory of m was raised after an OOM kill. A rollback must not lower it.
 func KeepsMemory(m *v1alpha2.EtcdMember) bool {
 	return m.Annotations[v1alpha2.AnnotationKeepMemory] != ""
 }
 
-// GiveMemory gives m the memory of r if that is more, and lets it keep that.
+// GiveMemory raises the memory of m to that of r, and protects it from a rollback. It never lowers the memory.
 func GiveMemory(m *v1alpha2.EtcdMember, r corev1.ResourceRequirements) {
 	if HasMoreMemory(r, m.Spec.Resources) {
 		m.Spec.Resources = RaiseMemory(m.Spec.Resources, r)
@@ -63,7 +65,7 @@ func GiveMemory(m *v1alpha2.EtcdMember, r corev1.ResourceRequirements) {
 	}
 }
 
-// AddMemory gives m the memory that c asks for, and no other setting. It requests a restart or, for data in memory, a resize.
+// AddMemory applies only the desired memory of c to m. It requests a restart, or an in-place resize for an in-memory member.
 func AddMemory(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	if CannotRestart(m) && pod != nil {
 		openResize(m, pod)
@@ -72,14 +74,14 @@ func AddMemory(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pod *corev1.Pod)
 	}
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
-	if KeepsMemory(m) { // its earlier memory may have been too much
+	if KeepsMemory(m) { // an earlier increase may have been too large
 		m.Spec.Resources = withMemory(m.Spec.Resources, ResourcesOf(c))
 	}
 	GiveMemory(m, ResourcesOf(c))
 	requestRestart(m, before)
 }
 
-// TargetFor returns target with the memory that m keeps.
+// TargetFor returns the rollout target for m: target, with the raised memory of m if KeepsMemory is true.
 func TargetFor(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.EtcdCluster {
 	if !KeepsMemory(m) || !HasMoreMemory(m.Spec.Resources, ResourcesOf(target)) {
 		return target
@@ -90,7 +92,7 @@ func TargetFor(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.E
 	return c
 }
 
-// MayExhaustMemory reports whether a change of the template can be why etcd runs out of memory.
+// MayExhaustMemory reports whether a template change can have caused an OOM kill.
 func MayExhaustMemory(from, to v1alpha2.MemberTemplate) bool {
 	return HasMoreMemory(from.Resources, to.Resources) || from.Version != to.Version || from.Storage.Medium != to.Storage.Medium ||
 		!equality.Semantic.DeepEqual(from.Options, to.Options) || !equality.Semantic.DeepEqual(from.Customization, to.Customization)

@@ -33,13 +33,13 @@ func ContainerRestartObstacle(pod *corev1.Pod) string {
 	return ""
 }
 
-// RequestContainerRestart asks the launcher of a Pod to end its container before the deadline.
+// RequestContainerRestart asks the launcher of a Pod to restart its container before the deadline.
 func RequestContainerRestart(pod *corev1.Pod, deadline time.Time) {
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationRestartBefore, deadline.UTC().Format(time.RFC3339))
 	pod.Annotations[v1alpha2.AnnotationRestartRequests] = strconv.Itoa(int(restartRequests(pod)) + 1)
 }
 
-// WithdrawContainerRestart takes that request back. The launcher may have read it already.
+// WithdrawContainerRestart cancels the request. The launcher may already have read it.
 func WithdrawContainerRestart(pod *corev1.Pod) {
 	pod.Annotations[v1alpha2.AnnotationRestartBefore] = withdrawnPrefix + pod.Annotations[v1alpha2.AnnotationRestartBefore]
 }
@@ -51,12 +51,12 @@ func ContainerRestartRequest(pod *corev1.Pod) (deadline time.Time, isWithdrawn b
 	return deadline, isWithdrawn
 }
 
-// IsRequestedExit reports whether a container has ended for such a request.
+// IsRequestedExit reports whether a container exited because of RequestContainerRestart. Released launchers mark that only in the message.
 func IsRequestedExit(end *corev1.ContainerStateTerminated) bool {
 	return end.ExitCode == 0 && strings.HasPrefix(end.Message, restartMessage)
 }
 
-// LacksEtcdutl reports whether the launcher has ended the last container of a Pod to say that.
+// LacksEtcdutl reports whether the launcher said at its last exit that the image has no etcdutl.
 func LacksEtcdutl(pod *corev1.Pod) bool {
 	etcd := EtcdStatus(pod)
 	if etcd == nil {

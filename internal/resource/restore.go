@@ -41,7 +41,7 @@ func BootstrapOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return c.Spec.Bootstrap.Restore
 }
 
-// IsRestored reports whether a snapshot has given the cluster its data, or will. A cluster that runs can get orEmpty without that.
+// IsRestored reports whether the cluster's data comes from a backup. With orEmpty, a formed cluster counts only if the status confirms it.
 func IsRestored(c *v1alpha2.EtcdCluster) bool {
 	spec := RestoreOf(c)
 	return spec != nil && (!spec.OrEmpty || c.Status.ClusterID == "" || c.Status.RestoredFrom != nil)
@@ -96,7 +96,9 @@ func NeverRan(pod *corev1.Pod) bool {
 	if etcd == nil { // a kubelet that restarts can also reject a Pod that has run
 		return hasEnded && isOnVolume(pod) && strings.HasPrefix(pod.Status.Message, "Pod was rejected")
 	}
-	return hasEnded && (Restores(pod) && AwaitsSnapshot(pod) || isOnVolume(pod) && !wasContainerCreated(etcd))
+	neverFetched := Restores(pod) && AwaitsSnapshot(pod)
+	neverCreated := isOnVolume(pod) && !wasContainerCreated(etcd)
+	return hasEnded && (neverFetched || neverCreated)
 }
 
 // isOnVolume reports whether the data of a member's Pod is on a volume, and not in memory.
@@ -114,8 +116,7 @@ func wasContainerCreated(c *corev1.ContainerStatus) bool {
 
 // AwaitsSnapshot reports whether a Pod has not fetched its snapshot yet, so that etcd cannot have started.
 func AwaitsSnapshot(pod *corev1.Pod) bool {
-	if c := EtcdStatus(pod); c != nil && (c.ContainerID != "" || c.RestartCount > 0 || c.State.Running != nil || c.State.Terminated != nil ||
-		c.LastTerminationState.Terminated != nil) {
+	if c := EtcdStatus(pod); c != nil && (wasContainerCreated(c) || c.State.Terminated != nil) {
 		return false
 	}
 	return !slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool {
@@ -220,7 +221,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact
 	}
-	if from.Until != nil { // the size of a point is unknown until it is merged
+	if from.Until != nil { // the size of a point-in-time restore is unknown until the archive is replayed
 		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
 		t.Until.OrEmpty = from.OrEmpty
 		t.Until.Plain = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)

@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// scratchReserveMiB is room for everything but the database: two segments of etcd's log, the agent's program, and the container's output.
+// scratchReserveMiB is the space for everything but the database: two WAL files, the agent's binary, and the container log.
 const scratchReserveMiB = 256
 
 // WithScratch returns r with ephemeral-storage for dataBytes in an emptyDir, and a quarter more for growth. It sets the limit too, because

@@ -24,7 +24,7 @@ func HeadlessService(c *v1alpha2.EtcdCluster) *corev1.Service {
 	return s
 }
 
-// ClientService returns the Service that leads clients to ready voters only.
+// ClientService returns the Service that routes clients to ready voters only.
 func ClientService(c *v1alpha2.EtcdCluster) *corev1.Service {
 	s := service(c, ClientServiceName(c.Name), servicePort("client", ClientPort))
 	s.Spec.Selector = MemberPodLabels(c.UID)
@@ -79,8 +79,8 @@ func BalancerAddresses(service *corev1.Service) (all []string) {
 	return slices.DeleteFunc(all, func(host string) bool { return host == "" })
 }
 
-// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, and then those of more, each
-// once. Certificates have to cover them.
+// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, followed by more, without
+// duplicates. Certificates must cover them.
 func ExternalHosts(c *v1alpha2.EtcdCluster, more ...string) (hosts []string) {
 	if c.Spec.ClientService == nil {
 		return nil
@@ -115,8 +115,8 @@ func servicePort(name string, port int32) corev1.ServicePort {
 // annotationTrafficDistribution has the value that the operator has last written to the field of a Service.
 const annotationTrafficDistribution = "etcd-operator.cozystack.io/traffic-distribution"
 
-// applyTrafficDistribution corrects to, a copy of actual. A value that only others have set stays. A value that has vanished is not
-// written again: Kubernetes 1.30 drops the field, and the operator would never get to its next step.
+// applyTrafficDistribution sets trafficDistribution in to, a copy of actual. It keeps a value that the operator never wrote. It does not
+// rewrite a value that has vanished: Kubernetes 1.30 drops the field, so the operator would loop forever.
 func applyTrafficDistribution(desired, actual, to *corev1.Service) {
 	want, written := desired.Spec.TrafficDistribution, actual.Annotations[annotationTrafficDistribution]
 	switch {

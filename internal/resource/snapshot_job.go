@@ -57,8 +57,8 @@ type AgentSource struct {
 	UID       types.UID // of the EtcdCluster
 	Trust     string    // ConfigMap with the members' CA bundle; empty without TLS
 	Client    string    // Secret with a client certificate; empty if none is required
-	Root      string    // Secret with root's password; empty if no login is required
-	// HasClientCAs means that Trust also has CAs that only vouch for clients. The agent then takes its CAs from Client.
+	Root      string    // Secret with root's password; empty if no password is required
+	// HasClientCAs means that Trust also has CAs that may only sign client certificates. The agent then verifies etcd with the CAs in Client.
 	HasClientCAs bool
 	// PasswordKey is the key of the password in Root.
 	PasswordKey string
@@ -190,8 +190,8 @@ func AttemptNumber(job *batchv1.Job) int {
 	return n
 }
 
-// JobDependencies returns what the Pod of a Job needs to start, as a set of texts: one such as "Secret creds" for each object, and one for
-// its requests and limits. These come from an annotation of the Job, because admission policies may change the Pod template.
+// JobDependencies returns what the Job's Pod needs to start, as a set of keys: one such as "Secret creds" for each object, and one for its
+// resources. The resources come from an annotation, because admission policies may change the Pod template.
 func JobDependencies(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
 	for _, v := range job.Spec.Template.Spec.Volumes {
@@ -232,8 +232,8 @@ func VerificationVersion(s *v1alpha2.EtcdSnapshot, c *v1alpha2.EtcdCluster) stri
 	return version
 }
 
-// preventConsolidation keeps Karpenter from evicting a Pod to save a node, unless users have set the annotation. The next attempt would
-// start from the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
+// preventConsolidation keeps Karpenter from evicting a Pod to consolidate nodes, unless users have set the annotation. The next attempt
+// would start from the first byte. The cluster autoscaler already waits, because of the Pod's emptyDir.
 func preventConsolidation(pod *metav1.ObjectMeta) {
 	if key := "karpenter.sh/do-not-disrupt"; !metav1.HasAnnotation(*pod, key) {
 		metav1.SetMetaDataAnnotation(pod, key, "true")

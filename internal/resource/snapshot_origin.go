@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// SnapshotOrigin is the content of AnnotationOrigin. It describes an EtcdSnapshot to its copies.
+// SnapshotOrigin is the content of AnnotationOrigin. It lets an EtcdSnapshot that a backup tool recreates find the original's data.
 type SnapshotOrigin struct {
 	UID types.UID `json:"uid"`
 	URI string    `json:"uri"`
@@ -35,14 +35,13 @@ func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
 	return origin, true
 }
 
-// IsStoredWithOriginal reports whether s was copied from another namespace, in whose prefix it lies. New snapshots must not follow it
-// there.
+// IsStoredWithOriginal reports whether s was copied from another namespace and is stored in its prefix. New snapshots must not go there.
 func IsStoredWithOriginal(s *v1alpha2.EtcdSnapshot) bool {
 	origin, _ := OriginOf(s)
 	return origin.Namespace != "" && origin.Namespace != s.Namespace && task.InBucket(s.Spec.Destination)
 }
 
-// RecordOrigin updates AnnotationOrigin. A copy keeps that of the original, whose UID is stored with the data.
+// RecordOrigin updates AnnotationOrigin. A copy keeps the original's annotation, because the original's UID is stored with the data.
 func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
 	if _, copied := OriginOf(s); copied {
 		return nil

@@ -14,14 +14,14 @@ import (
 const (
 	quotaFlag   = "--quota-backend-bytes="
 	maxWALsFlag = "--max-wals="
-	// shortWALFiles replaces etcd's five files of 64 MB on volumes below smallVolume, where they take the room that the defragmentation of
-	// a full database needs. etcd never deletes a file that it needs for a restart.
+	// shortWALFiles replaces etcd's default of five 64 MB WAL files on volumes below smallVolume. They would use the space that defragmenting
+	// a full database needs. etcd never purges a file that it needs for a restart.
 	shortWALFiles = 2
 	smallVolume   = 4 << 30
 )
 
 // Quota returns the size of the database in bytes at which etcd refuses writes. If the options do not set it, half of
-// the volume remains free for the log and for snapshots. A user can raise a quota that is used up, but a full disk
+// the volume remains free for the WAL and for snapshots. A user can raise a quota that is used up, but a full disk
 // stops etcd.
 func Quota(o *v1alpha2.EtcdOptions, volume resource.Quantity) int64 {
 	if o != nil && o.QuotaBackendBytes != nil {
@@ -30,7 +30,7 @@ func Quota(o *v1alpha2.EtcdOptions, volume resource.Quantity) int64 {
 	return min(cmp.Or(volume.Value()/2, v1alpha2.DefaultQuotaBackendBytes), v1alpha2.DefaultQuotaBackendBytes)
 }
 
-// withVolumeDefaults returns the options with a quota and a write-ahead log that fit the volume, if o does not set them.
+// withVolumeDefaults returns the options with a quota and WAL limits that fit the volume, if o does not set them.
 func withVolumeDefaults(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1alpha2.EtcdOptions {
 	options := ptr.Deref(o, v1alpha2.EtcdOptions{})
 	if options.QuotaBackendBytes == nil && !volume.IsZero() {
@@ -45,7 +45,7 @@ func withVolumeDefaults(volume resource.Quantity, o *v1alpha2.EtcdOptions) *v1al
 	return &options
 }
 
-// HasShortWAL reports whether the etcd of a Pod keeps few files of its write-ahead log.
+// HasShortWAL reports whether etcd in this Pod retains at most shortWALFiles WAL files.
 func HasShortWAL(pod *corev1.Pod) bool {
 	n, err := strconv.Atoi(flagOf(pod, maxWALsFlag))
 	return err == nil && n > 0 && n <= shortWALFiles
@@ -57,7 +57,7 @@ func GetsShortWAL(m *v1alpha2.EtcdMember) bool {
 	return n > 0 && n <= shortWALFiles
 }
 
-// QuotaOfPod returns the quota that the etcd of a Pod was started with. Without the flag, or with 0, it is etcd's
+// QuotaOfPod returns the quota that etcd in this Pod was started with. Without the flag, or with 0, it is etcd's
 // default.
 func QuotaOfPod(pod *corev1.Pod) int64 {
 	if n, err := strconv.ParseInt(flagOf(pod, quotaFlag), 10, 64); err == nil && n > 0 {

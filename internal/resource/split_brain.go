@@ -15,7 +15,7 @@ const componentSplitBrainDetector = "lookout"
 // SplitBrainDetectorName returns the name of the Pod with which a promoted cluster watches the archive of its former primary.
 func SplitBrainDetectorName(cluster string) string { return cluster + "-lookout" }
 
-// FormerArchive returns the archive that a promoted cluster has followed. It is nil once spec.bootstrap no longer names it.
+// FormerArchive returns the former primary's archive, which the cluster followed as a standby. It is nil once spec.bootstrap is removed.
 func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 	spec := RestoreOf(c)
 	if c.Status.Promotion == nil || spec == nil || spec.Source == nil || spec.Until == nil || spec.OrEmpty {
@@ -24,7 +24,7 @@ func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 	return new(task.Source(*spec.Source))
 }
 
-// SplitBrainDetector returns that Pod. The cluster's NetworkPolicy for snapshots covers it.
+// SplitBrainDetector returns the Pod that watches the former primary's archive for new writes. The snapshot NetworkPolicy selects it.
 func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
 	c = WithoutFailedSettings(c)
 	in.Kind = task.SplitBrainDetector
@@ -42,7 +42,7 @@ func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, i
 	return pod
 }
 
-// allowEviction lets an autoscaler remove the node of a Pod that never ends.
+// allowEviction lets an autoscaler remove the node of a long-running helper Pod.
 func allowEviction(pod *corev1.Pod) {
 	if key := "cluster-autoscaler.kubernetes.io/safe-to-evict"; !metav1.HasAnnotation(pod.ObjectMeta, key) {
 		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, key, "true")

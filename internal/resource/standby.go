@@ -19,9 +19,10 @@ func IsStandby(c *v1alpha2.EtcdCluster) bool {
 	return (c.Spec.Standby || c.Status.Standby != nil) && c.Status.Promotion == nil && c.Status.ClusterID == ""
 }
 
-// AsksForPromotion reports whether a person has asked a standby to serve: in its manifest, or with an annotation.
+// AsksForPromotion reports whether a user has requested the promotion, by removing spec.standby or with an annotation.
 func AsksForPromotion(c *v1alpha2.EtcdCluster) bool {
-	return !c.Spec.Standby || c.UID != "" && c.Annotations[v1alpha2.AnnotationPromote] == string(c.UID)
+	isAnnotated := c.UID != "" && c.Annotations[v1alpha2.AnnotationPromote] == string(c.UID)
+	return !c.Spec.Standby || isAnnotated
 }
 
 // OverwriteRequest returns the value of AnnotationOverwriteAccess for c.
@@ -29,7 +30,7 @@ func OverwriteRequest(c *v1alpha2.EtcdCluster, what v1alpha2.Overwrite) string {
 	return string(what) + "-" + string(c.UID)
 }
 
-// OverwriteOf returns what spec.auth may replace of the primary's access, or an empty string.
+// OverwriteOf returns which of the primary's users and roles spec.auth may overwrite at the promotion. It is empty for none.
 func OverwriteOf(c *v1alpha2.EtcdCluster) v1alpha2.Overwrite {
 	for _, what := range []v1alpha2.Overwrite{v1alpha2.OverwriteRoot, v1alpha2.OverwriteAll} {
 		if c.Annotations[v1alpha2.AnnotationOverwriteAccess] == OverwriteRequest(c, what) {
@@ -39,16 +40,17 @@ func OverwriteOf(c *v1alpha2.EtcdCluster) v1alpha2.Overwrite {
 	return ""
 }
 
-// IsUnstarted reports whether m belongs to a standby, and has no data of etcd yet. Such a member can take any setting. After the promotion,
-// only a failed restore proves that. m may be nil.
+// IsUnstarted reports whether m is a standby's member that has no etcd data yet, so any of its settings can still change. After the
+// promotion, only a failed restore proves that it has no data. m may be nil.
 func IsUnstarted(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	if m == nil || m.Spec.Restore == nil || !m.Spec.Restore.Standby || c.Status.ClusterID != "" || m.Status.Incarnation != nil {
 		return false
 	}
-	return IsStandby(c) || m.Status.Failure != nil && m.Status.Failure.Reason == v1alpha2.FailureRestore
+	restoreFailed := m.Status.Failure != nil && m.Status.Failure.Reason == v1alpha2.FailureRestore
+	return IsStandby(c) || restoreFailed
 }
 
-// setFirstStart gives an unstarted member those settings of c that are fixed for all other members.
+// setFirstStart applies the bootstrap settings of c to an unstarted member. They are immutable once etcd has started.
 func setFirstStart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	m.Spec.PeerURL = DesiredPeerURLOf(c, m)
 	m.Spec.InitialCluster = InitialCluster(Peer{Name: m.Name, URL: m.Spec.PeerURL})
@@ -59,17 +61,17 @@ func setFirstStart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	}
 }
 
-// FirstStartChanges names those of these settings that m lacks.
+// FirstStartChanges names the fields of the spec for which setFirstStart would change m.
 func FirstStartChanges(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) (fields []string) {
-	wanted := m.DeepCopy()
-	setFirstStart(c, wanted)
-	if wanted.Spec.PeerURL != m.Spec.PeerURL {
+	desired := m.DeepCopy()
+	setFirstStart(c, desired)
+	if desired.Spec.PeerURL != m.Spec.PeerURL {
 		fields = append(fields, "tls.peer")
 	}
-	if wanted.Spec.InitialAuth != m.Spec.InitialAuth {
+	if desired.Spec.InitialAuth != m.Spec.InitialAuth {
 		fields = append(fields, "auth")
 	}
-	if !equality.Semantic.DeepEqual(wanted.Spec.Restore, m.Spec.Restore) {
+	if !equality.Semantic.DeepEqual(desired.Spec.Restore, m.Spec.Restore) {
 		fields = append(fields, "bootstrap")
 	}
 	return fields
@@ -79,17 +81,19 @@ func FirstStartChanges(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) (fields 
 func RenewStandby(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 	setFirstStart(c, m)
 	UpdateForRestart(c, m, m.Spec.PeerURL, false)
-	delete(m.Annotations, v1alpha2.AnnotationTemplate) // an equal template does not make the present Pod current
+	delete(m.Annotations, v1alpha2.AnnotationTemplate) // recreate the Pod even if the template is unchanged
 }
 
-// ComparesAccess reports whether the Pod of a standby keeps the password of its primary's root. Those of older operators replace it.
+// ComparesAccess reports whether a standby's Pod compares spec.auth with the primary's users, and keeps the primary's root password. Pods
+// of older operators overwrite the password.
 func ComparesAccess(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
 		return v.Name == volumePromotion && v.Projected != nil && len(v.Projected.Sources) > 1
 	})
 }
 
-// addFetchAccess gives a fetch access to its data. That of a standby runs for months, so it gets files, which follow their Secrets.
+// addFetchAccess gives the fetch container the store credentials. A standby's fetch runs for months, so it gets mounted files, which the
+// kubelet updates when a Secret changes.
 func addFetchAccess(pod *corev1.PodSpec, m *v1alpha2.EtcdMember) {
 	from := m.Spec.Restore
 	if !from.Standby {
@@ -100,10 +104,10 @@ func addFetchAccess(pod *corev1.PodSpec, m *v1alpha2.EtcdMember) {
 	addPrivateKeys(pod, from.Source)
 	field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + v1alpha2.AnnotationPromoted + "']"}
 	promoted := corev1.DownwardAPIVolumeFile{Path: path.Base(task.PromotedPath), FieldRef: field}
-	operators := corev1.LocalObjectReference{Name: OperatorRootName(m.Spec.ClusterName)}
+	rootSecret := corev1.LocalObjectReference{Name: OperatorRootName(m.Spec.ClusterName)}
 	mountFiles(pod, volumePromotion, path.Dir(task.PromotedPath), []corev1.VolumeProjection{
 		{DownwardAPI: &corev1.DownwardAPIProjection{Items: []corev1.DownwardAPIVolumeFile{promoted}}},
-		{Secret: &corev1.SecretProjection{LocalObjectReference: operators, Items: keyItems(task.DeclaredAccessFile), Optional: new(true)}},
+		{Secret: &corev1.SecretProjection{LocalObjectReference: rootSecret, Items: keyItems(task.DeclaredAccessFile), Optional: new(true)}},
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 // etcd accepts the new version and options. Names and labels call it "rehearsal".
 const StartupCheckContainer = "rehearsal"
 
-// StartupCheckIntent is what the Pod of a startup check needs in addition to its cluster.
+// StartupCheckIntent is what the startup check Pod needs in addition to its cluster.
 type StartupCheckIntent struct {
 	OperatorImage, EtcdRepository string
 	PlatformUserIDs               bool // the platform chooses the user and group IDs of the Pod

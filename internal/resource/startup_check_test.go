@@ -64,7 +64,7 @@ func TestStartupCheckIsNotSelectedAsMember(t *testing.T) {
 // the result of a check depends on. It includes a requested restart, so that users can repeat a check.
 func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 	for _, tc := range []struct {
-		pvc         string
+		name        string
 		change      func(*v1alpha2.EtcdCluster)
 		needsCheck  bool
 		changesHash bool // also true for settings that need no check, but can change the result of one
@@ -90,7 +90,7 @@ func TestStartupCheckHashCoversAllSettingsThatAffectTheResult(t *testing.T) {
 			c.Annotations = map[string]string{v1alpha2.AnnotationRestartedAt: "now"}
 		}, false, true},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			before, after := fullCluster(), fullCluster()
 			tc.change(after)
 			if got := resource.NeedsStartupCheck(before, after); got != tc.needsCheck {

@@ -17,8 +17,8 @@ import (
 // The successor is the first new member of a recovery. Its Pod is that of a member, with other labels, and with init containers that
 // prepare the data:
 //
-//	install-launcher  also waits until the Pod that sends the data answers
-//	check-settings    checks the room on the volume, and starts etcd without data
+//	install-launcher  also waits until the Pod that sends the data responds
+//	check-settings    checks the free space on the volume, and starts etcd without data
 //	fetch-snapshot    copies the data to the node's disk
 //	check-data        restores it on the volume, and lets etcd open it
 //	etcd              waits until the Pod has the label of a member
@@ -31,14 +31,14 @@ const (
 	volumeRecovery     = "recovery"
 	releaseFile        = "member"
 
-	// sharedVolumeReserve has to stay free on a volume with two members: two files of 64 MiB for the write-ahead log of each.
+	// sharedVolumeReserve must stay free on a volume with the data of two members: two WAL files of 64 MiB for each.
 	sharedVolumeReserve = 256 << 20
 )
 
-// SuccessorPlan is what the Pod of a successor was created for. The Pod keeps it, and the EtcdMember is created from it.
+// SuccessorPlan is stored in an annotation of the successor's Pod. The Pod exists first, and the EtcdMember is later created from the plan.
 type SuccessorPlan struct {
 	Member v1alpha2.EtcdMemberSpec `json:"member"`
-	// Source names the copy of the data. It is empty for a member's volume, which AnnotationSender names later.
+	// Source names the data source. It is empty for a member's volume, which AnnotationSender names later.
 	Source string `json:"source,omitempty"`
 	// Root is the resource version of the Secret with the password that root gets in the data.
 	Root string `json:"root,omitempty"`
@@ -49,7 +49,7 @@ type SuccessorIntent struct {
 	PodIntent
 	Bytes     int64       // size of the database; 0 if it is unknown
 	CopyBytes int64       // size of all that is fetched to the node
-	Revision  int64       // that the source is known to reach
+	Revision  int64       // the source has at least this revision
 	Survivor  AgentSource // the running member that has the data, if that is the source
 }
 
@@ -70,8 +70,8 @@ func SuccessorPlanOf(pod *corev1.Pod) (SuccessorPlan, bool) {
 	return p, err == nil && p.Member.Restore != nil && isVersion(p.Member.Version)
 }
 
-// Describes reports whether the plan is for the member m. Users can edit the annotation, so it may choose only what they can choose in
-// the spec of the cluster.
+// Describes reports whether the plan has the identity of m. Users can edit the annotation, so it must not control any field that they
+// cannot set in the cluster's spec.
 func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 	identity := func(s v1alpha2.EtcdMemberSpec) []any {
 		return []any{
@@ -82,7 +82,7 @@ func (p SuccessorPlan) Describes(m *v1alpha2.EtcdMember) bool {
 	return slices.Equal(identity(p.Member), identity(m.Spec))
 }
 
-// SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it takes over, or nil.
+// SuccessorMember returns the EtcdMember that the successor would get now. shared is the volume that it reuses, or nil.
 func SuccessorMember(c *v1alpha2.EtcdCluster, shared *corev1.PersistentVolumeClaim) *v1alpha2.EtcdMember {
 	ordinal := c.Status.Recovery.Successor.Ordinal
 	m := Member(successorTarget(c), MemberIntent{Ordinal: ordinal, InitialMember: true, ReusableVolume: shared})
@@ -127,12 +127,15 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 	addSnapshotFetch(m, in.PodIntent, pod, t, access)
 	fetch, etcd := &pod.Spec.InitContainers[0], &pod.Spec.Containers[0]
 	mount := corev1.VolumeMount{Name: volumeRecovery, MountPath: path.Dir(task.SenderPath), ReadOnly: true}
-	fetch.VolumeMounts, etcd.VolumeMounts = append(fetch.VolumeMounts, mount), append(etcd.VolumeMounts, mount)
+	fetch.VolumeMounts = append(fetch.VolumeMounts, mount)
+	etcd.VolumeMounts = append(etcd.VolumeMounts, mount)
 	pod.Spec.Volumes = append(pod.Spec.Volumes, recoveryVolume())
 	etcd.Args = append([]string{"--release=" + path.Join(mount.MountPath, releaseFile)}, etcd.Args...)
 
+	// The first container is the fetch container with the task Reach, which only waits for the data source.
 	reach := *fetch.DeepCopy()
-	reach.Name, reach.Args[slices.Index(reach.Args, string(task.Fetch))] = installerContainer, string(task.Reach)
+	reach.Name = installerContainer
+	reach.Args[slices.Index(reach.Args, string(task.Fetch))] = string(task.Reach)
 	check := func(name, what string) corev1.Container {
 		o := *etcd.DeepCopy()
 		o.Name = name
@@ -167,7 +170,8 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 	if t.Access == "" && !t.MemberData && RootLoginOf(c) != "" && StageOf(c, ClientPlane) == v1alpha2.TLSMutual {
 		t.InitialAuth = v1alpha2.RootWithCertificate // the operator knows no password of root, and needs none
 	}
-	if t.FromSender = t.Location.PVC != nil; t.FromSender {
+	t.FromSender = t.Location.PVC != nil
+	if t.FromSender {
 		return t, func(pod *corev1.PodSpec) {
 			mountTransferSecret(c, pod)
 			addPrivateKeys(pod, t.Location)
@@ -186,7 +190,7 @@ func removedUsers(c *v1alpha2.EtcdCluster) []string {
 	})
 }
 
-// SurvivorAccess returns how a successor connects to a member that runs without a quorum. It cannot log in with a password.
+// SurvivorAccess returns how a successor connects to a member that runs without a quorum. Password authentication would need one.
 func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource {
 	_, secured := MemberTrust(m, ClientPlane)
 	access := AgentSource{ClusterID: c.Status.ClusterID, Endpoints: []task.Endpoint{
@@ -200,7 +204,7 @@ func SurvivorAccess(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) AgentSource
 	return access
 }
 
-// recoveryVolume shows the containers of a successor two fields of their Pod that the operator sets later.
+// recoveryVolume exposes a label and an annotation that the operator sets later, through the downward API.
 func recoveryVolume() corev1.Volume {
 	file := func(name, field string) corev1.DownwardAPIVolumeFile {
 		return corev1.DownwardAPIVolumeFile{Path: name, FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: field}}
@@ -213,9 +217,10 @@ func recoveryVolume() corev1.Volume {
 	}}}
 }
 
-// ignoreMembers lets the successor share a node with a member that it replaces. With one member on each node, it would find none otherwise.
+// ignoreMembers exempts the old members from the successor's anti-affinity. With one member on each node, it would be unschedulable.
 func ignoreMembers(c *v1alpha2.EtcdCluster, a *corev1.Affinity) *corev1.Affinity {
-	if a = a.DeepCopy(); a == nil || a.PodAntiAffinity == nil {
+	a = a.DeepCopy()
+	if a == nil || a.PodAntiAffinity == nil {
 		return a
 	}
 	required := &a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
@@ -236,7 +241,7 @@ func SenderOf(pod *corev1.Pod) (s task.Sender) {
 	return s
 }
 
-// SetSender names that Pod.
+// SetSender tells the successor which Pod sends the data.
 func SetSender(pod *corev1.Pod, s task.Sender) {
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationSender, encodeJSON(s))
 }

@@ -132,16 +132,15 @@ func FailedRollout(c *v1alpha2.EtcdCluster) *v1alpha2.FailedRollout {
 	return c.Status.Rollout.Failed
 }
 
-// Target returns c with the settings that its members should have now. If cleared is true, the spec may be rolled out, and Target
-// returns c itself. Otherwise it returns a copy with the settings of status.template, the last template that all members ran well with.
-// Fields that are not part of a template always come from the spec.
-func Target(c *v1alpha2.EtcdCluster, cleared bool) *v1alpha2.EtcdCluster {
-	if cleared || c.Status.Template == nil {
+// Target returns c with the settings that its members should have now. If mayRollOut is true, that is c itself. Otherwise it is a copy that
+// is rolled back to status.template, the last known good template. Fields outside the template always come from the spec.
+func Target(c *v1alpha2.EtcdCluster, mayRollOut bool) *v1alpha2.EtcdCluster {
+	if mayRollOut || c.Status.Template == nil {
 		return c
 	}
 	target, t := c.DeepCopy(), c.Status.Template.DeepCopy()
 	spec := &target.Spec
-	spec.VerticalAutoscaling = false // the template includes the recommendation of its time
+	spec.VerticalAutoscaling = false // the template includes the autoscaler's recommendation
 	setTokens(spec, t.SignedTokens)
 	copyFields(spec, t, allFields)
 	metav1.SetMetaDataAnnotation(&target.ObjectMeta, v1alpha2.AnnotationRestartedAt, t.RestartedAt)

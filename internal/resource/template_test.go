@@ -152,7 +152,7 @@ func TestTargetIsSpecOrRecordedTemplate(t *testing.T) {
 
 // A change of placement is one that can affect on which node a member is scheduled.
 func TestChangesPlacement(t *testing.T) {
-	for pvc, tc := range map[string]struct {
+	for name, tc := range map[string]struct {
 		change func(*v1alpha2.EtcdClusterSpec)
 		want   bool
 	}{
@@ -167,7 +167,7 @@ func TestChangesPlacement(t *testing.T) {
 		before := resource.Template(c)
 		tc.change(&c.Spec)
 		if got := resource.ChangesPlacement(resource.Template(c), before); got != tc.want {
-			t.Errorf("%s: ChangesPlacement is %t", pvc, got)
+			t.Errorf("%s: ChangesPlacement is %t", name, got)
 		}
 	}
 }

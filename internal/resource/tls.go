@@ -114,7 +114,7 @@ func BundleOf(c *v1alpha2.EtcdCluster, p Plane) string {
 	return ""
 }
 
-// ClientsOnlyCAs returns the fingerprints of the CAs in that bundle that only vouch for clients. No client may verify a server with them.
+// ClientsOnlyCAs returns the fingerprints of the bundled CAs that may only sign client certificates. Clients must not trust them.
 func ClientsOnlyCAs(c *v1alpha2.EtcdCluster, p Plane) (all []string) {
 	if p != ClientPlane || c.Status.TLS == nil || c.Status.TLS.Client == nil {
 		return nil
@@ -157,7 +157,7 @@ func DesiredPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
 	return peerURLWith(m, peersListenSecured(c))
 }
 
-// formerPeerURL returns the URL at which m listened before it lost its EtcdMember, or the wanted one if its volume does not tell.
+// formerPeerURL returns the peer URL that m had before its EtcdMember was deleted, or the desired one if the PVC does not record it.
 func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) string {
 	hasCertificate := StageOf(c, PeerPlane) != v1alpha2.TLSPlain
 	if pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
@@ -184,7 +184,8 @@ func memberTLS(c *v1alpha2.EtcdCluster, member string) *v1alpha2.EtcdMemberTLS {
 	if stage := StageOf(c, ClientPlane); stage != v1alpha2.TLSPlain {
 		tls.ClientServerSecretRef = &corev1.LocalObjectReference{Name: LeafName(member, ClientPlane)}
 		tls.ClientPlaintext = c.Spec.TLS != nil && c.Spec.TLS.Client != nil && c.Spec.TLS.Client.AcceptPlaintext
-		if tls.ClientMTLS = stage == v1alpha2.TLSMutual; tls.ClientMTLS {
+		tls.ClientMTLS = stage == v1alpha2.TLSMutual
+		if tls.ClientMTLS {
 			tls.ClientTrustRef = &corev1.LocalObjectReference{Name: TrustName(c.Name, ClientPlane, BundleOf(c, ClientPlane))}
 		}
 	}
@@ -224,7 +225,7 @@ func Mounts(m *v1alpha2.EtcdMember) []Object {
 // selfSignedFlag lets etcd create its own certificate for other members, and accept any certificate of theirs.
 const selfSignedFlag = "--peer-auto-tls"
 
-// IsSelfSigned reports whether the etcd of a Pod was started with selfSignedFlag.
+// IsSelfSigned reports whether etcd in this Pod was started with selfSignedFlag.
 func IsSelfSigned(pod *corev1.Pod) bool {
 	return pod != nil && slices.Contains(etcdCommand(pod), selfSignedFlag)
 }

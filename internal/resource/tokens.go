@@ -20,11 +20,11 @@ const (
 	signingKeyFile    = "key"
 	signingKeySum     = "sha256" // reveals an edit of the key
 
-	// defaultTokenLifetime is longer than etcd's five minutes, because a signed token expires even while it is in use.
+	// defaultTokenLifetime is longer than etcd's five minutes, because a JWT expires even while it is in use.
 	defaultTokenLifetime = 24 * time.Hour
 )
 
-// TokenKeyName returns the name of the Secret with the key that c asks for. It is empty without signed tokens.
+// TokenKeyName returns the name of the Secret with the desired JWT signing key. It is empty if c uses simple tokens.
 func TokenKeyName(c *v1alpha2.EtcdCluster) string {
 	if tokens := memberTokens(c, clusterTokenOf(c)); tokens != nil {
 		return tokens.KeySecretName
@@ -40,15 +40,15 @@ func IsTokenKeyName(c *v1alpha2.EtcdCluster, name string) bool {
 
 var tokenKeySuffix = regexp.MustCompile(`^-token-key-\d+-[0-9a-f]{10}$`)
 
-// memberTokens returns how members with this cluster token sign. Each recovery has its own cluster token, and so its own key. etcd's
-// revision of users goes back with the data, and tokens that a later change had ended would otherwise be valid again.
+// memberTokens returns the JWT settings for members with this initial cluster token. Each recovery has a new cluster token, and so a new
+// key: a restore rewinds etcd's auth revision, which would make revoked JWTs valid again.
 func memberTokens(c *v1alpha2.EtcdCluster, clusterToken string) *v1alpha2.MemberSignedTokens {
 	if c.Spec.Auth == nil || c.Spec.Auth.SignedTokens == nil {
 		return nil
 	}
-	asked := *c.Spec.Auth.SignedTokens.DeepCopy()
-	name := fmt.Sprintf("%s-token-key-%d-%s", c.Name, asked.KeyVersion, digest(string(c.UID)+clusterToken, 10))
-	return &v1alpha2.MemberSignedTokens{SignedTokens: asked, KeySecretName: name}
+	desired := *c.Spec.Auth.SignedTokens.DeepCopy()
+	name := fmt.Sprintf("%s-token-key-%d-%s", c.Name, desired.KeyVersion, digest(string(c.UID)+clusterToken, 10))
+	return &v1alpha2.MemberSignedTokens{SignedTokens: desired, KeySecretName: name}
 }
 
 func templateTokens(tokens *v1alpha2.MemberSignedTokens) *v1alpha2.SignedTokens {
@@ -150,7 +150,9 @@ func ParseTokenKey(s *corev1.Secret) (key, sum string) {
 	if s == nil {
 		return "", ""
 	}
-	if key, sum = string(s.Data[signingKeyFile]), string(s.Data[signingKeySum]); key == "" || sum != digest(key, 2*sha256.Size) {
+	key = string(s.Data[signingKeyFile])
+	sum = string(s.Data[signingKeySum])
+	if key == "" || sum != digest(key, 2*sha256.Size) {
 		return "", ""
 	}
 	return key, sum

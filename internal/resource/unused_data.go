@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// UnusedData is a data directory that no member uses. If a recovery gets no new volumes, its members take over the old ones:
+// UnusedData is a data directory that no member uses. If a recovery gets no new volumes, its members reuse the old ones:
 //
 //	member.json, data/                    the previous member: unused, and deleted later
 //	member-4/member.json, member-4/data/  the new member
@@ -23,7 +23,7 @@ type UnusedData struct {
 	// SetAsideAt is when its member left. It is zero for the data of a new member that has never served.
 	SetAsideAt   time.Time `json:"setAsideAt,omitzero"`
 	ClusterToken string    `json:"clusterToken,omitempty"`
-	MemberID     string    `json:"memberID,omitempty"` // empty if its member has never answered
+	MemberID     string    `json:"memberID,omitempty"` // empty if its member has never responded
 }
 
 // UnusedDataOf returns the unused data directories on a volume, the oldest first. The list never has the directory of the volume's member,
@@ -37,7 +37,8 @@ func UnusedDataOf(pvc metav1.Object) (all []UnusedData) {
 
 // SetUnusedData records the unused data directories on a volume.
 func SetUnusedData(pvc *corev1.PersistentVolumeClaim, all []UnusedData) {
-	if delete(pvc.Annotations, v1alpha2.AnnotationUnusedData); len(all) > 0 {
+	delete(pvc.Annotations, v1alpha2.AnnotationUnusedData)
+	if len(all) > 0 {
 		metav1.SetMetaDataAnnotation(&pvc.ObjectMeta, v1alpha2.AnnotationUnusedData, encodeJSON(all))
 	}
 }
@@ -49,18 +50,18 @@ func HasPreviousData(pvc metav1.Object) bool {
 
 // DirectoryOf returns the data directory of a volume's member, relative to the root of the volume.
 func DirectoryOf(pvc metav1.Object) string {
-	has := pvc.GetAnnotations()
-	return path.Join(has[v1alpha2.AnnotationSubdirectory], cmp.Or(has[v1alpha2.AnnotationDataDirectory], path.Base(DataDir)))
+	annotations := pvc.GetAnnotations()
+	return path.Join(annotations[v1alpha2.AnnotationSubdirectory], cmp.Or(annotations[v1alpha2.AnnotationDataDirectory], path.Base(DataDir)))
 }
 
 func subdirectory(ordinal int64) string { return fmt.Sprintf("member-%d", ordinal) }
 
-// SharedDirectory returns the data directory of the member with this ordinal, on a volume that it takes over.
+// SharedDirectory returns the data directory of the member with this ordinal, on a reused volume.
 func SharedDirectory(ordinal int64) string {
 	return path.Join(subdirectory(ordinal), path.Base(DataDir))
 }
 
-// AwaitsReassignment reports whether m has to take over a volume that is still marked as that of an earlier member.
+// AwaitsReassignment reports whether m reuses a PVC that still has the labels of a previous member.
 func AwaitsReassignment(m *v1alpha2.EtcdMember, pvc metav1.Object) bool {
 	return m.Spec.Subdirectory != "" && IsAside(pvc) && pvc.GetLabels()[v1alpha2.LabelMember] != m.Name
 }
@@ -75,8 +76,9 @@ func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 	} {
 		delete(pvc.Annotations, key)
 	}
-	// A successor has its data already, and must never get a permission to start empty.
-	if delete(pvc.Annotations, v1alpha2.AnnotationMemberUID); !m.Spec.Bootstrap {
+	// This annotation allows a start on an empty volume. A successor already has its data, and must never get it.
+	delete(pvc.Annotations, v1alpha2.AnnotationMemberUID)
+	if !m.Spec.Bootstrap {
 		pvc.Annotations[v1alpha2.AnnotationMemberUID] = string(m.UID)
 	}
 	MarkPVC(m, pvc)
@@ -85,11 +87,11 @@ func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 
 // setAsideData describes the data of the last member of a volume that was set aside.
 func setAsideData(pvc *corev1.PersistentVolumeClaim) UnusedData {
-	has := pvc.Annotations
-	return UnusedData{DirectoryOf(pvc), SetAsideAt(pvc), has[v1alpha2.AnnotationClusterToken], has[v1alpha2.AnnotationMemberID]}
+	annotations := pvc.Annotations
+	return UnusedData{DirectoryOf(pvc), SetAsideAt(pvc), annotations[v1alpha2.AnnotationClusterToken], annotations[v1alpha2.AnnotationMemberID]}
 }
 
-// maxVolumes is the most entries of spec.recovery.volumes.
+// maxVolumes is the maximum length of spec.recovery.volumes.
 const maxVolumes = 16
 
 // PreviousData returns the data that the last recovery has replaced, as names for spec.recovery.volumes, and when it was set aside.

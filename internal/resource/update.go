@@ -47,15 +47,15 @@ func IsOnDelete(m *v1alpha2.EtcdMember) bool {
 }
 
 // UpdateForRestart gives m the settings of its cluster that need a restart (class Restart), and its peer URL in etcd's member list. It
-// then requests a restart by incrementing spec.start. The operator restarts the Pod or, with byHand, a user deletes it. If the new
+// then requests a restart by incrementing spec.start. The operator restarts the Pod or, with onDelete, a user deletes it. If the new
 // settings only revert a change that the running Pod never got, that Pod stays (see IsStale).
-func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL string, byHand bool) {
+func UpdateForRestart(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, peerURL string, onDelete bool) {
 	before := StartHash(TemplateOf(m))
 	reopenResize(c, m)
 	applyFields(c, m, ofClass(Restart))
 	m.Spec.PeerURL = peerURL
 	requestRestart(m, before)
-	if byHand {
+	if onDelete {
 		m.Spec.UpdateStrategy = &v1alpha2.UpdateStrategy{Type: v1alpha2.UpdateOnDelete}
 	}
 }
@@ -99,7 +99,7 @@ func HasOldMemberList(m *v1alpha2.EtcdMember, pod *corev1.Pod) bool {
 }
 
 // etcdFlagsOf returns the flags of etcd in a member's Pod, for a comparison. It leaves out --initial-cluster-state, which differs at the
-// first start, and the quota and the limits of the log, whose defaults change with the size of the volume.
+// first start, and the quota and the WAL limits, whose defaults change with the size of the volume.
 func etcdFlagsOf(pod *corev1.Pod) []string {
 	return slices.DeleteFunc(slices.Clone(etcdCommand(pod)), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")

@@ -24,7 +24,7 @@ func UpgradeSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec, at
 	}
 }
 
-// RestoreSnapshot returns the EtcdSnapshot that is taken before the active recovery ends members that cannot pause. It stays too.
+// RestoreSnapshot returns the safety snapshot that is taken before a recovery stops in-memory members. Only users delete it.
 func RestoreSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec) *v1alpha2.EtcdSnapshot {
 	s := UpgradeSnapshot(c, spec, metav1.Time{})
 	s.Name = c.Name + "-before-restore-" + strconv.FormatInt(LastRecoveryNumber(c), 10)

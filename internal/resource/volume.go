@@ -14,9 +14,9 @@ import (
 // VolumeSize holds three sizes of a member's volume: the size in the spec, the request of the PVC, and the actual capacity.
 type VolumeSize struct{ Desired, Requested, Capacity resource.Quantity }
 
-// SizeOf compares a PVC with the wanted size. The result is empty if there is no bound volume, or if its size is
+// SizeOf compares a PVC with the desired size. The result is empty if there is no bound volume, or if its size is
 // unknown.
-func SizeOf(pvc *corev1.PersistentVolumeClaim, wanted resource.Quantity) VolumeSize {
+func SizeOf(pvc *corev1.PersistentVolumeClaim, desired resource.Quantity) VolumeSize {
 	if pvc == nil || pvc.Status.Phase != corev1.ClaimBound || pvc.DeletionTimestamp != nil {
 		return VolumeSize{}
 	}
@@ -24,14 +24,14 @@ func SizeOf(pvc *corev1.PersistentVolumeClaim, wanted resource.Quantity) VolumeS
 	if !known {
 		return VolumeSize{}
 	}
-	return VolumeSize{Desired: wanted, Requested: pvc.Spec.Resources.Requests[corev1.ResourceStorage], Capacity: has}
+	return VolumeSize{Desired: desired, Requested: pvc.Spec.Resources.Requests[corev1.ResourceStorage], Capacity: has}
 }
 
-// IsTooSmall reports whether a volume is smaller than wanted.
+// IsTooSmall reports whether a volume is smaller than desired.
 func (s VolumeSize) IsTooSmall() bool { return s.Capacity.Cmp(s.Desired) < 0 }
 
-// NeedsRequest reports whether the volume is too small and its PVC does not request the wanted size. The PVC may also request too
-// much: users lower the wanted size if the storage cannot provide an earlier one.
+// NeedsRequest reports whether the volume is too small and its PVC does not request the desired size. The PVC may also request too much:
+// users lower the size if the storage cannot provide an earlier request.
 func (s VolumeSize) NeedsRequest() bool { return s.IsTooSmall() && s.Requested.Cmp(s.Desired) != 0 }
 
 // Expand makes a PVC request the size that m asks for.
@@ -61,7 +61,7 @@ func Expansion(pvc *corev1.PersistentVolumeClaim) (reason, message string) {
 		return v1alpha2.ReasonExpansionPendingOnNode, ""
 	}
 	return v1alpha2.ReasonExpansionRequested,
-		"the storage has not answered: check that a driver that can expand volumes runs in this Kubernetes cluster"
+		"the storage driver has not started the expansion: check that a CSI driver with volume expansion is running"
 }
 
 // Infeasible reports whether the storage has permanently rejected the size that a PVC requests.
@@ -99,7 +99,7 @@ func SharePVC(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
 // IsPVCShared reports whether c is an owner of a PVC.
 func IsPVCShared(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool { return HasOwner(pvc, c.UID) }
 
-// OwnedPVC reports whether a PVC belongs to the cluster with this UID. A retained claim has no owner, so its label
+// OwnedPVC reports whether a PVC belongs to the cluster with this UID. A retained PVC has no owner, so its label
 // decides.
 func OwnedPVC(pvc *corev1.PersistentVolumeClaim, cluster types.UID) bool {
 	if HasOwner(pvc, cluster) || metav1.GetControllerOf(pvc) != nil {
@@ -114,21 +114,22 @@ func IsRetained(pvc metav1.Object) bool {
 		!slices.ContainsFunc(pvc.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind == "EtcdCluster" })
 }
 
-// Retains reports whether the cluster wants a claim to stay when the cluster is deleted. Of the PVCs that no member uses any more
+// Retains reports whether the cluster wants a PVC to stay when the cluster is deleted. Of the PVCs that no member uses any more
 // (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
 func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
 	useful := !IsAside(pvc) || HasPreviousData(pvc) ||
 		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, pvc.GetLabels()[v1alpha2.LabelSetAside])
-	return useful && (c.Spec.DeletionProtection || policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain)
+	policyRetains := policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain
+	return useful && (c.Spec.DeletionProtection || policyRetains)
 }
 
-// ApplyRetention sets or removes the cluster as the owner of a PVC, as its retention policy says. A retained claim does not
+// ApplyRetention sets or removes the cluster as the owner of a PVC, as its retention policy says. A retained PVC does not
 // belong to its EtcdMember either, which is deleted with the cluster. Other owners stay.
 func ApplyRetention(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
 	retain := Retains(c, pvc)
 	pvc.SetOwnerReferences(slices.DeleteFunc(slices.Clone(pvc.GetOwnerReferences()), func(o metav1.OwnerReference) bool {
-		return o.UID == c.UID || retain && o.Kind == "EtcdMember"
+		return o.UID == c.UID || (retain && o.Kind == "EtcdMember")
 	}))
 	switch {
 	case retain:

@@ -17,8 +17,8 @@ func RequestedSize(m *v1alpha2.EtcdMember) resource.Quantity {
 	return m.Spec.Storage.Size
 }
 
-// UsableSize returns the size that the defaults of m's etcd follow. A request of the operator does not count until the storage has granted
-// it: otherwise the quota would no longer protect a volume that fails to grow.
+// UsableSize returns the volume size from which the default quota and WAL limits are derived. An automatic expansion counts only once it
+// has succeeded. Otherwise the quota would not protect a volume that fails to grow.
 func UsableSize(m *v1alpha2.EtcdMember) resource.Quantity {
 	if g := m.Spec.VolumeGrowth; g != nil {
 		return grownSize(m.Spec.Storage, &g.Reached)
@@ -41,13 +41,15 @@ func grownSize(s v1alpha2.StorageSpec, grown *resource.Quantity) resource.Quanti
 // StorageLike returns the storage for a new cluster that has to hold the data of c.
 func StorageLike(c *v1alpha2.EtcdCluster) v1alpha2.StorageSpec {
 	s := *c.Spec.Storage.DeepCopy()
-	if s.Size = NewVolumeSize(c); s.MaxSize != nil && s.MaxSize.Cmp(s.Size) < 0 {
+	s.Size = NewVolumeSize(c)
+	if s.MaxSize != nil && s.MaxSize.Cmp(s.Size) < 0 {
 		s.MaxSize = new(s.Size)
 	}
 	return s
 }
 
-// growthOfNewMember is no part of a template, so that growth neither starts a rollout nor is rolled back.
+// growthOfNewMember gives a new member the size to which the other volumes have grown. The size is not part of the template, so growth
+// neither starts a rollout nor is rolled back.
 func growthOfNewMember(c *v1alpha2.EtcdCluster) *v1alpha2.VolumeGrowth {
 	size := NewVolumeSize(c)
 	if size.Equal(c.Spec.Storage.Size) {
@@ -62,20 +64,23 @@ func LacksGrowth(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	return g != nil && g.Reached.Cmp(UsableSize(m)) > 0
 }
 
-// Growth returns the record of two sizes in bytes.
+// Growth returns spec.volumeGrowth for a requested and a reached size in bytes.
 func Growth(requested, reached int64) *v1alpha2.VolumeGrowth {
 	return &v1alpha2.VolumeGrowth{
 		Requested: *resource.NewQuantity(requested, resource.BinarySI), Reached: *resource.NewQuantity(reached, resource.BinarySI),
 	}
 }
 
-// MaxWALBytes returns the bytes that the write-ahead log of a Pod's etcd takes with the largest writes, or 0 without a Pod.
+// MaxWALBytes returns the size of the WAL if every write has the maximum size, or 0 without a Pod.
 func MaxWALBytes(pod *corev1.Pod) int64 {
 	const fileBytes, beyondAnyVolume = 64 << 20, 1 << 60
 	limits := LogLimitsOf(pod)
 	if limits.EntryBytes == 0 {
 		return 0
 	}
-	files, _ := strconv.ParseInt(flagOf(pod, maxWALsFlag), 10, 32) // 0 without the flag
-	return max(min(limits.OnVolume, beyondAnyVolume/limits.EntryBytes)*limits.EntryBytes+walOverhead, (files+1)*fileBytes)
+	files, _ := strconv.ParseInt(flagOf(pod, maxWALsFlag), 10, 32)     // 0 without the flag
+	entries := min(limits.OnVolume, beyondAnyVolume/limits.EntryBytes) // prevents an overflow
+	neededBytes := entries*limits.EntryBytes + walOverhead
+	retainedBytes := (files + 1) * fileBytes
+	return max(neededBytes, retainedBytes)
 }
