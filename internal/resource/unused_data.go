@@ -87,8 +87,12 @@ func ReassignPVC(m *v1alpha2.EtcdMember, pvc *corev1.PersistentVolumeClaim) {
 
 // setAsideData describes the data of the last member of a volume that was set aside.
 func setAsideData(pvc *corev1.PersistentVolumeClaim) UnusedData {
-	annotations := pvc.Annotations
-	return UnusedData{DirectoryOf(pvc), SetAsideAt(pvc), annotations[v1alpha2.AnnotationClusterToken], annotations[v1alpha2.AnnotationMemberID]}
+	return UnusedData{
+		Directory:    DirectoryOf(pvc),
+		SetAsideAt:   SetAsideAt(pvc),
+		ClusterToken: pvc.Annotations[v1alpha2.AnnotationClusterToken],
+		MemberID:     pvc.Annotations[v1alpha2.AnnotationMemberID],
+	}
 }
 
 // maxVolumes is the maximum length of spec.recovery.volumes.

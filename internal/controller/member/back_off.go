@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readBackOff returns the zero value unless a container waits for the kubelet after a failure of the volume or of the store.
+// readBackOff describes a container in CrashLoopBackOff after a failure of the volume or the backup store. The planner may recreate the
+// Pod, so that a repair takes effect before the back-off expires. Otherwise the result is zero.
 func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
 	if !s.ownsPod() || s.pod.DeletionTimestamp != nil || s.placement.state != nodeUp {
 		return b
@@ -45,14 +46,14 @@ func (s *memberState) repairOf(f *finding) provision.Repair {
 	return provision.NoRepair
 }
 
-// deletePod takes the step DeletePod.
+// deletePod deletes the member's Pod. With IfReplaceable, it first checks with a dry run that the Pod can be recreated.
 func (r *Reconciler) deletePod(ctx context.Context, s *memberState, next provision.Decision) error {
 	if next.IfReplaceable {
 		trial := *s // a refusal of the next Pod must not hide the failure of this one
 		err := r.dryRunNextPod(ctx, &trial)
 		if refusal := trial.podRefused + trial.webhookDown; refusal != "" {
 			s.nextPodRefused = true
-			s.deletionWithheld = "the Pod stays, because Kubernetes rejects the Pod that would replace it: " + refusal
+			s.deletionWithheld = "not deleting the Pod, because Kubernetes rejects the Pod that would replace it: " + refusal
 			return nil
 		}
 		if err != nil {

@@ -12,7 +12,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 )
 
-// confirmLightly decides again with lightReader. It returns nil if that is not enough: for this step, or for what it finds instead.
+// A step that was planned from the cache is confirmed against the API server. To save requests, common steps read again only the objects
+// that they depend on.
+
+// confirmLightly plans again with lightReader. It returns a nil state if a full read is needed: the step has no such reader, a failure is
+// involved, or another step is now due.
 func (r *Reconciler) confirmLightly(
 	ctx context.Context, req reconcile.Request, cached *memberState, next provision.Decision,
 ) (*memberState, provision.Decision) {

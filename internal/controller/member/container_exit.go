@@ -85,7 +85,7 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 	reason, logged := readLog(end.Message)
 	switch {
 	case end.Reason == "OOMKilled":
-		return v1alpha2.FailureOutOfMemory, container + " was killed because it reached its memory limit"
+		return v1alpha2.FailureOutOfMemory, container + " was OOM-killed because it reached its memory limit"
 	case reason != "" && end.ExitCode != 0:
 		message = failureMessages[reason]
 	case end.ExitCode == 0 && end.FinishedAt.Sub(end.StartedAt.Time) < earlyExit:
@@ -101,13 +101,14 @@ func classifyExit(container string, end *corev1.ContainerStateTerminated) (reaso
 	return reason, message
 }
 
-// readLog returns the failure and the error that the end of a log shows. A file that is closed to etcd counts only if etcd says so too.
+// readLog returns the failure reason and etcd's error from the tail of a container log. The launcher's diagnosis of file permissions is
+// appended only if etcd also reports an access error.
 func readLog(tail string) (reason, logged string) {
-	tail, closed, found := strings.Cut(tail, permission.LogPrefix)
+	tail, diagnosis, found := strings.Cut(tail, permission.LogPrefix)
 	reason = reasonInLog(tail)
 	logged = lastError(tail)
 	if found && reason == v1alpha2.FailureDataUnreadable {
-		logged = strings.TrimPrefix(logged+"; "+strings.TrimSpace(closed), "; ")
+		logged = strings.TrimPrefix(logged+"; "+strings.TrimSpace(diagnosis), "; ")
 	}
 	return reason, logged
 }
@@ -169,7 +170,7 @@ var failureMessages = map[string]string{
 	v1alpha2.FailureAddressInUse:         "another process uses one of etcd's ports",
 	v1alpha2.FailureConfigurationRefused: "etcd rejects its flags",
 	v1alpha2.FailureCorruptDatabase:      "etcd cannot read its database",
-	v1alpha2.FailureCorruptLog:           "etcd cannot read its write-ahead log",
+	v1alpha2.FailureCorruptLog:           "etcd cannot read its WAL",
 	v1alpha2.FailureRemovedFromEtcd:      "etcd reports that the member was removed from the cluster",
 }
 

@@ -66,7 +66,7 @@ func sidecarFailure(all []corev1.ContainerStatus) *finding {
 		}
 		_, why := waitingFailure(c)
 		if end := lastEnd(c); why == "" && end != nil {
-			why = fmt.Sprintf("the container %s ends with exit code %d", c.Name, end.ExitCode)
+			why = fmt.Sprintf("the container %s exits with code %d", c.Name, end.ExitCode)
 		}
 		if why != "" {
 			return &finding{MemberFailure: v1alpha2.MemberFailure{

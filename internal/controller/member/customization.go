@@ -19,17 +19,21 @@ func (r *Reconciler) nextPod(s *memberState, grant resource.Grant) *corev1.Pod {
 	return resource.Pod(m, r.podIntent(s, grant))
 }
 
-// imitableFailures can come from a wrong image, flag or variable too, and would replace the member or prevent a rollback.
+// imitableFailures look like damage, but a wrong image, flag or variable can cause them too. They would trigger a replacement or block a
+// rollback.
 var imitableFailures = []string{
 	v1alpha2.FailureCrashing, v1alpha2.FailureCorruptDatabase, v1alpha2.FailureCorruptLog, v1alpha2.FailureDataInconsistent,
 	v1alpha2.FailureDataLost, v1alpha2.FailureRemovedFromEtcd, v1alpha2.FailureAddressInUse,
 }
 
-// blameCustomization takes an exit of etcd under a new image, flags or variables for their fault, so that they are rolled back.
-// Real damage shows again afterwards. The launcher's findings stay, because it reads the volume without etcd.
+// blameCustomization attributes an exit of etcd to a new image, flag or variable, so that the change is rolled back. Real damage shows
+// again after the rollback. Failures that the launcher reports are kept, because it checks the volume without etcd.
 func (s *memberState) blameCustomization(f *finding) *finding {
-	if f == nil || f.ExitCode == nil || launcherExitCodes[*f.ExitCode] == f.Reason || !slices.Contains(imitableFailures, f.Reason) ||
-		s.cluster == nil || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
+	if f == nil || f.ExitCode == nil || s.cluster == nil {
+		return f
+	}
+	isFromLauncher := launcherExitCodes[*f.ExitCode] == f.Reason
+	if isFromLauncher || !slices.Contains(imitableFailures, f.Reason) || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
 		return f
 	}
 	f.Reason = v1alpha2.FailureConfigurationRefused

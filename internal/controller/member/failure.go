@@ -167,7 +167,7 @@ func containerFailure(c corev1.ContainerStatus) *finding {
 	return exitFailure(c)
 }
 
-// minimumStorage is the smallest volume on which etcd starts: two log files of 64 MB each, and some space for the
+// minimumStorage is the smallest volume on which etcd starts: two WAL files of 64 MB each, and some space for the
 // database.
 var minimumStorage = apiresource.MustParse("192Mi")
 
@@ -176,16 +176,16 @@ func (s *memberState) configurationHint(reason string) string {
 	size := resource.UsableSize(s.member)
 	switch {
 	case reason == v1alpha2.FailureDiskFull && size.Cmp(minimumStorage) < 0:
-		return fmt.Sprintf(" (etcd allocates two log files of 64 MB each before it writes data: spec.storage.size is %s and "+
+		return fmt.Sprintf(" (etcd allocates two WAL files of 64 MB each before it writes data: spec.storage.size is %s and "+
 			"should be at least %s)", size.String(), minimumStorage.String())
 	case reason == v1alpha2.FailureOutOfMemory && s.inMemory():
 		return " (with storage.medium Memory, the data also counts towards this limit)"
 	case reason == v1alpha2.FailureOutOfMemory:
-		return " (etcd keeps its last writes in memory, whatever their size: raise the limit, or lower options.snapshotCatchUpEntries)"
+		return " (etcd keeps recent Raft entries in memory, whatever their size: raise the limit, or lower options.snapshotCatchUpEntries)"
 	case reason == v1alpha2.FailureDiskFull:
-		return " (it holds the database and the write-ahead log: raise spec.storage.size, and with large values lower options.snapshotCount)"
+		return " (the volume holds the database and the WAL: raise spec.storage.size, and with large values lower options.snapshotCount)"
 	case reason == v1alpha2.FailureUnschedulable && !s.member.Spec.Bootstrap && !s.member.Status.IsVoter && !s.member.Spec.Spare:
-		return " (a new member starts before the member that it replaces is removed: the cluster needs room for one more member, " +
+		return " (a new member starts before the member that it replaces is removed: the cluster needs capacity for one more member, " +
 			"and one more node if members must not share a node)"
 	default:
 		return ""

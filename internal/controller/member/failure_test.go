@@ -335,7 +335,7 @@ func TestAnUnschedulableNewMemberIsReportedToNeedRoomForOneMore(t *testing.T) {
 			}}}
 		})
 		w.settle()
-		if message := w.member().Status.Failure.Message; strings.Contains(message, "room for one more") != joins {
+		if message := w.member().Status.Failure.Message; strings.Contains(message, "capacity for one more") != joins {
 			t.Errorf("new member: %t, message: %q", joins, message)
 		}
 	}

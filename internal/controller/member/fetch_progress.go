@@ -18,7 +18,7 @@ func (s *memberState) isFetching() bool {
 }
 
 // updateFetchProgress records the progress of the restore that the member starts with. No watch reports progress, so the planner requests
-// repeated passes.
+// periodic requeues.
 func (r *Reconciler) updateFetchProgress(ctx context.Context, s *memberState) {
 	switch {
 	case s.isFetching() && !s.mayServe():
@@ -39,7 +39,7 @@ func (r *Reconciler) describeFetch(ctx context.Context, s *memberState) string {
 	}
 	progress, err := r.FetchProgress(ctx, s.pod.Status.PodIP)
 	switch {
-	case err != nil && file != "": // without an answer, it is unknown whether the upload has begun
+	case err != nil && file != "": // without a response, it is unknown whether the upload has begun
 		return fmt.Sprintf("%s %s, which \"kubectl etcd restore\" sends", text, file)
 	case err != nil:
 		return text

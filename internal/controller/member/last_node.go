@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// A recreated Pod prefers the node on which etcd last ran, so that its disk does not have to be attached to another node.
+
 // lastNodeName returns the value for status.nodeName. A Pod in which etcd has not started clears it, because the node may be the cause.
 func (s *memberState) lastNodeName() string {
 	switch {
@@ -23,13 +25,16 @@ func (s *memberState) lastNodeName() string {
 	return ""
 }
 
-// readLastNode returns the zero value for a node or a volume that it cannot read: a preference must not delay the Pod.
+// readLastNode returns the zero value if the Node or the PersistentVolume cannot be read: a preference must not delay the Pod.
 func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision.LastNode {
 	name := s.member.Status.NodeName
 	node := &corev1.Node{}
 	volume := &corev1.PersistentVolume{}
-	if name == "" || s.member.Status.Incarnation == nil || !s.ownsPVC() || s.pvc.Spec.VolumeName == "" ||
-		r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
+	hasRunOnVolume := s.member.Status.Incarnation != nil && s.ownsPVC() && s.pvc.Spec.VolumeName != ""
+	if name == "" || !hasRunOnVolume {
+		return provision.LastNode{}
+	}
+	if r.Client.Get(ctx, types.NamespacedName{Name: name}, node) != nil ||
 		r.APIReader.Get(ctx, types.NamespacedName{Name: s.pvc.Spec.VolumeName}, volume) != nil {
 		return provision.LastNode{}
 	}
@@ -40,6 +45,7 @@ func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision
 	}
 }
 
+// prefersInVain reports whether the Pod is unschedulable and still prefers a node that the status no longer records.
 func (s *memberState) prefersInVain() bool {
 	return unscheduledCondition(s.pod) != nil && resource.PrefersNode(s.pod) && s.member.Status.NodeName == ""
 }

@@ -26,7 +26,7 @@ type nodeState int
 
 const (
 	nodeUp   nodeState = iota
-	nodeDown           // Kubernetes does not hear from it, but it may still be running
+	nodeDown           // NotReady or unreachable, but it may still be running
 	nodeOff            // its taint confirms that it is shut down
 	nodeGone           // its Node object does not exist
 )
@@ -44,7 +44,7 @@ type placement struct {
 // isNodeDead reports whether it is certain that nothing runs on the node.
 func (o placement) isNodeDead() bool { return o.state == nodeOff || o.nodeExpired }
 
-// awaitsZone reports whether the zone of the volume has no node that is up, and does not count as off yet.
+// awaitsZone reports whether the volume's zone has no ready node, but is not yet considered shut down.
 func (o placement) awaitsZone() bool { return o.zonal && o.dataUnreachable && !o.dataOff }
 
 // nodeQuarantine is how long a node has to be gone before its Pods are deleted, as in Kubernetes itself
@@ -93,13 +93,13 @@ func (s *memberState) nodeFailure() *finding {
 		f.Message = s.nodeLostMessage(cause)
 	case s.placement.isNodeDead():
 		f.Reason = v1alpha2.FailureNodeDown
-		f.Message = cause + ": the member continues on another node"
+		f.Message = cause + ": the Pod will be recreated on another node"
 	case s.placement.state == nodeGone:
 		f.Reason = v1alpha2.FailureNodeDown
-		f.Message = fmt.Sprintf("%s: the member continues on another node once the node has been gone for %s", cause, nodeQuarantine)
+		f.Message = fmt.Sprintf("%s: the Pod will be recreated on another node once the node has been gone for %s", cause, nodeQuarantine)
 	case s.placement.state == nodeDown:
 		f.Reason = v1alpha2.FailureNodeDown
-		f.Message = cause + ": the member continues on another node once the Node object is deleted or has the taint " +
+		f.Message = cause + ": the Pod will be recreated on another node once the Node object is deleted or has the taint " +
 			corev1.TaintNodeOutOfService
 	default:
 		return nil
@@ -111,10 +111,10 @@ func (s *memberState) nodeFailure() *finding {
 func (s *memberState) nodeLostMessage(cause string) string {
 	switch {
 	case cause == "" && s.placement.awaitsZone():
-		return "the zone of the volume has no node that is up: start a node there; if the zone is lost, delete its Node objects and " +
+		return "the volume's zone has no ready node: start a node there; if the zone is lost, delete its Node objects and " +
 			"wait for nodeLossGracePeriodSeconds"
 	case cause == "":
-		return "no node that is up can reach the volume"
+		return "no ready node can reach the volume"
 	case s.inMemory():
 		return cause + ", and the member's data is in its memory"
 	}
@@ -195,7 +195,8 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 	return nil
 }
 
-// isVolumeOff reports whether a recovery may give up a volume that no running node reaches. reaches says whether a node in some state does.
+// isVolumeOff reports whether a recovery may abandon a volume that no ready node can access. reaches reports whether any node in the given
+// state can access it.
 //
 // A zone can have many nodes, so it is enough that the member's node is off. The recorded failure remembers that when the Pod is gone.
 func (s *memberState) isVolumeOff(reaches func(nodeState) bool, now time.Time) bool {

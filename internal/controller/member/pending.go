@@ -27,8 +27,8 @@ func (s *memberState) isPending() bool {
 	return s.ownsPod() && (kube.IsBeingPrepared(s.pod) || unscheduledCondition(s.pod) != nil)
 }
 
-// readWait returns what the Pod waits for. Kubelets and autoscalers say that only in Events. While these cannot be read, the last
-// explanation stays.
+// readWait returns why the Pod is pending. Kubelets and autoscalers report that only in Events. If Events cannot be read, the previous
+// explanation is kept.
 func (r *Reconciler) readWait(ctx context.Context, s *memberState) provision.Wait {
 	if !s.isPending() || r.Now().Sub(s.pod.CreationTimestamp.Time) < pendingInterval {
 		return provision.Wait{}

@@ -27,7 +27,7 @@ import (
 // that it observes.
 type Reconciler struct {
 	Client    client.Client
-	APIReader client.Reader // reads from the API server, past the cache
+	APIReader client.Reader // reads from the API server, bypassing the cache
 	Recorder  events.EventRecorder
 	Now       func() time.Time
 
@@ -39,7 +39,7 @@ type Reconciler struct {
 	PlatformUserIDs bool
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches a snapshot.
 	Proxy []corev1.EnvVar
-	// ObserveCluster queries all members of a cluster, past the cache.
+	// ObserveCluster queries all members of a cluster, bypassing the cache.
 	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
 	// WatchNodes is true if the operator may watch Nodes. Otherwise it reads them one at a time, if it has the permission.
 	WatchNodes bool
@@ -65,7 +65,7 @@ type Reconciler struct {
 
 // Reconcile observes the member, decides on the next step, and takes it. If no step is due, it updates the status.
 //
-// Before it takes a step, or reports the beginning or the end of a failure, it observes the member again past the cache.
+// Before it takes a step, or reports the beginning or the end of a failure, it observes the member again bypassing the cache.
 // The cache can be outdated, and it does not contain objects that lack the operator's labels.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, next, err := r.decideConfirmed(ctx, req)
@@ -91,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: s.requeueAfter(next)}, nil
 }
 
-// isStepHeld reports whether the step of this reconcile was refused or withheld. The status then has to say why.
+// isStepHeld reports whether the step of this reconcile was rejected or deferred. The status then has to say why.
 func (s *memberState) isStepHeld() bool {
 	return s.expansionRefused != "" || s.podRefused != "" || s.deletionWithheld != ""
 }
@@ -101,9 +101,15 @@ func (s *memberState) isStepHeld() bool {
 func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provision.Decision) (provision.Decision, error) {
 	err := r.applyStep(ctx, s, next)
 	if next.Step != provision.Nothing {
-		log.FromContext(ctx).Info(next.Message, "step", next.Step, "error", err)
+		logger := log.FromContext(ctx).WithValues("step", next.Step, "detail", next.Message)
+		if err != nil {
+			logger.Info("step failed", "error", err)
+		} else {
+			logger.Info("step taken")
+		}
 	}
-	if kept := next.IfReplaceable && s.nextPodRefused; !kept && !s.recordRefusedLabels(next.Step, err) {
+	keepsPod := next.IfReplaceable && s.nextPodRefused
+	if !keepsPod && !s.recordRefusedLabels(next.Step, err) {
 		return next, err
 	}
 	if s.isPartlyCached { // the step that follows may depend on anything

@@ -67,7 +67,7 @@ func (r *Reconciler) canStop(ctx context.Context, s *memberState) (bool, error) 
 }
 
 // evictPod evicts exactly the observed Pod. An eviction updates the PodDisruptionBudget at the same moment. After a
-// plain deletion the budget would be outdated for a while, and a drain could stop a second member.
+// plain deletion the PDB would be outdated for a while, and a drain could stop a second member.
 func (r *Reconciler) evictPod(ctx context.Context, pod *corev1.Pod) error {
 	ctx, cancel := context.WithTimeout(ctx, evictionTimeout)
 	defer cancel()
@@ -80,9 +80,9 @@ func (r *Reconciler) evictPod(ctx context.Context, pod *corev1.Pod) error {
 // isRefusedEviction reports whether a Pod has to be deleted because Kubernetes does not evict it. There are several
 // causes:
 //
-//   - The budget has no room, as always with one or two members.
-//   - The budget is not computed in time.
-//   - Users created a second budget.
+//   - The PDB allows no disruption, as always with one or two members.
+//   - The PDB status is not computed in time.
+//   - Users created a second PDB.
 //   - The operator has no permission to evict, or a policy forbids it.
 //
 // After a conflict, the Pod is observed again instead.
@@ -92,15 +92,14 @@ func isRefusedEviction(err error) bool {
 		(errors.As(err, &status) && !kube.IsConflict(err) && !apierrors.IsNotFound(err))
 }
 
-// deleteLostPod deletes the Pod of a node that is gone or shut down, without waiting for the node. If etcd still
-// answers, the node is running after all, and the Pod stays.
+// deleteLostPod force-deletes a Pod whose node is gone or shut down. If etcd still responds, the node is running, and the Pod is kept.
 func (r *Reconciler) deleteLostPod(ctx context.Context, s *memberState, next provision.Decision) error {
 	cluster, err := r.observeCluster(ctx, s)
 	if err != nil {
 		return err
 	}
 	if cluster.IsAnswering(s.member.Name) {
-		s.deletionWithheld = "not deleting the Pod: its node is gone or shut down, but etcd still answers"
+		s.deletionWithheld = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
 		return nil
 	}
 	return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(0))

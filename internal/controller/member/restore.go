@@ -20,7 +20,7 @@ func (s *memberState) isRestoring() bool {
 	return s.cluster != nil && s.cluster.Status.ClusterID == "" && resource.NeedsRestore(s.member)
 }
 
-// mayServe reports whether the cluster is known to be no standby, or to be promoted.
+// mayServe reports whether the cluster exists and is not a standby, or no longer one.
 func (s *memberState) mayServe() bool { return s.cluster != nil && !resource.IsStandby(s.cluster) }
 
 func (s *memberState) replacesRoot() bool {
@@ -95,7 +95,7 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 	return f
 }
 
-// storeFailures leave out the faults of a snapshot itself: each further attempt would download all of it.
+// storeFailures are worth an early retry. Defects of the snapshot itself are not: each attempt would download all of it again.
 var storeFailures = []task.Reason{task.StoreUnreachable, task.StoreAccessDenied, task.StoreMissing, task.StoreFailed, task.SnapshotMissing}
 
 // accessHint returns what to do if the store denies access to the snapshot.
@@ -121,5 +121,5 @@ var fetchHints = map[task.Reason]string{
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
 	task.ScratchFull:      "; free space on the node for a copy of the snapshot",
-	task.PointUnavailable: "; no data was written: create the cluster again with another point",
+	task.PointUnavailable: "; no data was written: create the cluster again with another restore target",
 }

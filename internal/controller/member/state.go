@@ -30,7 +30,7 @@ type memberState struct {
 
 	expansionRefused string // why the API server refused to expand the volume
 	podRefused       string // why the API server rejected the next Pod or the volume
-	webhookDown      string // which admission webhook does not answer, so that the next Pod or the volume cannot be created
+	webhookDown      string // which admission webhook is unavailable, so that the next Pod or the volume cannot be created
 	deletionWithheld string // why the current Pod was not deleted
 	unscheduled      string // why no node accepts the current Pod
 
@@ -40,8 +40,8 @@ type memberState struct {
 	// labelsRefused says why Kubernetes refused to correct the labels of the Pod or the volume, by step.
 	labelsRefused map[provision.Step]string
 
-	isPartlyCached bool // it was read only to confirm one step
-	nextPodRefused bool // a Pod that does not work stays, because Kubernetes would reject the next one
+	isPartlyCached bool // some objects come from the cache: see confirm.go
+	nextPodRefused bool // a failing Pod is kept, because Kubernetes would reject the next one
 	neverStarted   bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
 
 	missingMounts []string // missing certificate objects that the Pod has to mount, as "Kind name"
@@ -244,7 +244,7 @@ func (s *memberState) needsReason() bool {
 	return f != nil && f.Reason == v1alpha2.FailureCrashing && s.ownsPod() && resource.HidesFailures(s.pod) && !isEtcdRunning(s.pod)
 }
 
-// hasFailure reports whether the status or the Pod shows a failure. The reconcile then reads past the cache, because an outdated Pod in the
+// hasFailure reports whether the status or the Pod shows a failure. The reconcile then bypasses the cache, because an outdated Pod in the
 // cache could make one exit of etcd count twice.
 func (s *memberState) hasFailure() bool {
 	return s.member.Status.Failure != nil || podFailure(s.pod) != nil

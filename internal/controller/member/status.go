@@ -89,7 +89,7 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next provisi
 	switch {
 	case spec.Removal != nil:
 		c.Reason = v1alpha2.ReasonMemberLeaving
-		c.Message = "the member is being removed from the cluster, for the reason " + spec.Removal.Reason
+		c.Message = "the member is being removed from the cluster: " + spec.Removal.Reason
 	case spec.Dormant:
 		c.Reason = v1alpha2.ReasonMemberDormant
 		c.Message = "the member is paused and keeps its volume"
@@ -166,7 +166,7 @@ func (s *memberState) driftedCondition(st *v1alpha2.EtcdMemberStatus) metav1.Con
 	}
 	return metav1.Condition{
 		Type: v1alpha2.ConditionVersionDrifted, Status: metav1.ConditionFalse, Reason: v1alpha2.ReasonMemberVersionAsDesired,
-		Message: "no Pod of the member runs a version other than the one in the spec",
+		Message: "no version drift between the spec and the Pod",
 	}
 }
 

@@ -129,7 +129,7 @@ func (s *memberState) recordRejection(err error) error {
 	return err
 }
 
-// recordMissingWebhook records a failure of the member if err says that an admission webhook does not answer. Callers still return the
+// recordMissingWebhook records a failure of the member if err says that an admission webhook is unavailable. Callers still return the
 // error, so that the request is retried: the webhook may recover.
 func (s *memberState) recordMissingWebhook(err error) {
 	if kube.IsWebhookDown(err) {

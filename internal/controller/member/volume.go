@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/condition"
 )
 
-// volumeSize returns the size that the member wants, that its PVC requests, and that its volume has. It is empty without a bound volume.
+// volumeSize returns the desired, requested and actual size of the member's volume. It is zero without a bound PVC.
 func (s *memberState) volumeSize() resource.VolumeSize {
 	if s.inMemory() || !s.ownsPVC() {
 		return resource.VolumeSize{}
@@ -24,7 +24,7 @@ func (s *memberState) volumeSize() resource.VolumeSize {
 	return resource.SizeOf(s.pvc, resource.RequestedSize(s.member))
 }
 
-// expandVolume changes the claim to request the member's size. If the API server refuses, because of a quota or the
+// expandVolume changes the PVC to request the member's size. If the API server refuses, because of a quota or the
 // StorageClass, the status reports it. That is not a failure of the member, which continues with its current volume.
 func (r *Reconciler) expandVolume(ctx context.Context, s *memberState) error {
 	err := r.patchObject(ctx, s.pvc, func(o client.Object) { resource.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
@@ -45,7 +45,7 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 		return
 	}
 	c := metav1.Condition{Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue}
-	switch { // Unasked: the PVC does not request the wanted size yet
+	switch {
 	case s.expansionRefused != "":
 		c.Reason = v1alpha2.ReasonExpansionRefused
 		c.Message = s.expansionRefused

@@ -66,7 +66,7 @@ func TestAVolumeGrowsWithoutARestartAndItsProgressIsReported(t *testing.T) {
 	pod := w.pod().UID
 	w.requestSize("2Gi")
 	w.wantWrites([]string{"patch data-a", "status"})
-	if w.requestedSize() != "2Gi" || !strings.HasPrefix(w.expandingCondition(), "Requested: the storage has not answered") {
+	if w.requestedSize() != "2Gi" || !strings.HasPrefix(w.expandingCondition(), "Requested: the storage driver has not started") {
 		t.Fatalf("the claim requests %s, the condition is %s", w.requestedSize(), w.expandingCondition())
 	}
 	for _, stage := range []struct{ kind, want string }{ // a condition of the PVC, and the resulting one of the member

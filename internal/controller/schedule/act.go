@@ -28,13 +28,13 @@ func (r *Reconciler) createSnapshot(
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		d.Step = backup.SkipRun(step)
-		d.Missed = d.Missed + 1
+		d.Missed++
 		d.Reason = v1alpha2.ReasonNameTaken
 		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, so this run of the schedule takes no snapshot", snapshot.Name)
 		return d, nil
 	case kube.IsBlocked(err):
 		s.plan.Refused = fmt.Sprintf("EtcdSnapshot %s cannot be created: %s", snapshot.Name, err)
-		return r.applyStep(ctx, s, backup.NextSchedule(s.plan)) // retention may delete a snapshot and make room in a full quota
+		return r.applyStep(ctx, s, backup.NextSchedule(s.plan)) // retention may delete a snapshot and so free up the ResourceQuota
 	case err != nil:
 		return d, fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)
 	}
@@ -100,10 +100,10 @@ func (r *Reconciler) updateAccess(ctx context.Context, s *scheduleState, snapsho
 	return r.patch(ctx, snapshot, func() { snapshot.Spec.Destination = s.presentAccess(snapshot) })
 }
 
-// setFinalizer adds the finalizer of a schedule if hold is true, and otherwise removes it.
-func (r *Reconciler) setFinalizer(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule, hold bool) error {
+// setFinalizer adds the finalizer of a schedule if present is true, and otherwise removes it.
+func (r *Reconciler) setFinalizer(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule, present bool) error {
 	return r.patch(ctx, schedule, func() {
-		if hold {
+		if present {
 			controllerutil.AddFinalizer(schedule, v1alpha2.FinalizerSchedule)
 		} else {
 			controllerutil.RemoveFinalizer(schedule, v1alpha2.FinalizerSchedule)

@@ -28,7 +28,7 @@ import (
 // Archiving.
 type ArchiveReconciler struct {
 	*Reconciler
-	// Hear is Monitor.Hear.
+	// Hear returns the last known state of a schedule's archivers, without blocking: see Monitor.
 	Hear func(types.NamespacedName, []Target) map[string]Heard
 	// Agent has the image, the proxy and the choice of user IDs for all Pods.
 	Agent resource.AgentIntent
@@ -68,7 +68,7 @@ func (r *ArchiveReconciler) forget(key types.NamespacedName) {
 // advance takes the first step that Kubernetes accepts.
 func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backup.ArchiveDecision, error) {
 	d := backup.NextArchive(s.archive)
-	if !s.archive.HasArchive && s.archive.Continuous { // record, then act: the status is how later reconciles know that there may be Pods
+	if !s.archive.HasArchive && s.archive.Continuous { // write the status first: it tells later reconciles to look for Pods
 		return backup.ArchiveDecision{Step: backup.Nothing{}}, nil
 	}
 	switch err := r.write(ctx, s, d.Step); {
@@ -80,7 +80,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 		return d, fmt.Errorf("%s: %w", d.Message, err)
 	}
 	if d.Message != "" {
-		log.FromContext(ctx).Info(d.Message)
+		log.FromContext(ctx).Info("step taken", "step", fmt.Sprintf("%T", d.Step), "detail", d.Message)
 	}
 	if d.Reason != "" {
 		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeNormal, d.Reason, "Archive", "%s", d.Message)
@@ -88,7 +88,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 	return d, nil
 }
 
-// generatedName matches the part of a refusal that differs each time, and would change the status.
+// generatedName matches the random suffix of a Pod name in a rejection. It would change the status in every reconcile.
 var generatedName = regexp.MustCompile(`-archiver-[a-z0-9]{5}\b`)
 
 func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step backup.ArchiveStep) error {
@@ -115,7 +115,8 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 	return nil
 }
 
-// startPruner leaves the window to the oldest stored snapshot if another schedule shares the archive: its retention may be longer.
+// startPruner creates the pruner Pod. If another schedule shares the archive, its retention may be longer. The pruner then keeps all
+// segments since the oldest stored snapshot.
 func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, step backup.StartPruner) error {
 	var all v1alpha2.EtcdSnapshotScheduleList
 	if err := r.APIReader.List(ctx, &all, client.InNamespace(s.schedule.Namespace)); err != nil {
@@ -129,8 +130,8 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	for i := range snapshots.Items {
 		o := &snapshots.Items[i]
 		isUnreadable := slices.ContainsFunc(s.plan.Snapshots, func(p backup.ScheduledSnapshot) bool { return p.Name == o.Name && p.Unreadable })
-		isByHand := !resource.IsBase(o) // people delete these at any time
-		if (isUnreadable || isByHand) && prerequisite.IsStoredAt(o, s.schedule.Spec.Destination) {
+		isManual := !resource.IsBase(o) // users can delete these at any time
+		if (isUnreadable || isManual) && prerequisite.IsStoredAt(o, s.schedule.Spec.Destination) {
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}
 	}
@@ -142,7 +143,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	return helperpod.Create(ctx, r.Client, pod)
 }
 
-// sharesArchiveWith ignores the endpoint, because a store may have two names. A mistake only keeps segments for longer.
+// sharesArchiveWith ignores the endpoint, because an object store can have several host names. A false match only keeps segments longer.
 func (s *archiveState) sharesArchiveWith(other v1alpha2.EtcdSnapshotSchedule) bool {
 	return other.Name != s.schedule.Name && other.Status.Continuous != nil && other.Spec.ClusterRef.Name == s.schedule.Spec.ClusterRef.Name &&
 		task.URI(task.FolderOf(other.Spec.Destination)) == task.URI(task.FolderOf(s.schedule.Spec.Destination))
@@ -161,7 +162,8 @@ func (s *archiveState) knownTimelines() []string {
 // unreliableObjects returns the names of the stored snapshots that have failed their verification, or are being deleted.
 func (s *archiveState) unreliableObjects() (names []string) {
 	for _, o := range s.plan.Snapshots {
-		if o.Finding == backup.VerificationFailed || o.Complete && o.DeletesData && !o.DeletingSince.IsZero() {
+		isBeingDeleted := o.Complete && o.DeletesData && !o.DeletingSince.IsZero()
+		if o.Finding == backup.VerificationFailed || isBeingDeleted {
 			names = append(names, storedName(s.snapshots[o.Name]))
 		}
 	}
@@ -169,7 +171,7 @@ func (s *archiveState) unreliableObjects() (names []string) {
 	return names
 }
 
-// newestBase returns the stored name of the newest base of the present timeline, or "".
+// newestBase returns the stored name of the newest base snapshot of the current timeline, or "".
 func (s *archiveState) newestBase() string {
 	for _, o := range slices.Backward(s.plan.Completed()) {
 		if o.Base && o.ClusterID == s.plan.ClusterID {
@@ -193,15 +195,16 @@ func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
 	resource.SetNotes(pod, notes)
 }
 
-// informed returns the orders of an archiver with the present members, keys, snapshots and spec. An outdated one keeps its own: it might
-// send its password to members without TLS.
+// informed returns an archiver's orders, updated with the current endpoints, keys, snapshots and spec. An outdated archiver keeps its
+// orders: with new endpoints, it might send its password without TLS.
 func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
 	orders := resource.OrdersOf(pod)
 	if s.isOutdated(pod) {
 		return orders
 	}
 	if s.wanted != nil {
-		orders.Endpoints, orders.PublicKey = s.endpoints, cmp.Or(s.publicKey, orders.PublicKey)
+		orders.Endpoints = s.endpoints
+		orders.PublicKey = cmp.Or(s.publicKey, orders.PublicKey)
 	}
 	if s.reader.KnowsKeys {
 		orders.Reader = s.reader
@@ -209,7 +212,7 @@ func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
 	orders.Reader.Avoid = s.unreliableObjects()
 	orders.Newest = s.newestBase()
 	orders.Pruned = s.archive.Recorded.PrunedFor
-	if s.cluster != nil && !s.plan.ClusterPaused { // a paused cluster has lost its number of members
+	if s.cluster != nil && !s.plan.ClusterPaused { // the spec of a paused cluster has 0 replicas
 		orders.Spec = resource.ArchivedSpec(s.cluster)
 	}
 	return orders

@@ -25,7 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveState is what one reconcile has read about a continuous backup. archive is the same as input of the planner.
+// archiveState is what one reconcile has read about a continuous backup. archive is the planner's input.
 type archiveState struct {
 	*scheduleState
 	archive   backup.Archive
@@ -66,7 +66,7 @@ func (r *ArchiveReconciler) readArchive(ctx context.Context, from client.Reader,
 	return s, nil
 }
 
-// checkedStore is what the Secrets of a destination contained at certain versions.
+// checkedStore caches the validation of a destination's Secrets. versions is the cache key.
 type checkedStore struct {
 	versions, publicKey string
 	obstacle            backup.Obstacle
@@ -83,9 +83,11 @@ func (r *ArchiveReconciler) checkSecrets(ctx context.Context, schedule *v1alpha2
 	if known, _ := stored.(checkedStore); known.versions == store.versions && known.obstacle.Reason != v1alpha2.ReasonStoreUnreadable {
 		return known
 	}
-	if store.obstacle = prerequisite.MissingFor(ctx, r.APIReader, key.Namespace, at); store.obstacle.Reason == "" {
+	store.obstacle = prerequisite.MissingFor(ctx, r.APIReader, key.Namespace, at)
+	if store.obstacle.Reason == "" {
 		public, err := prerequisite.PublicKey(ctx, r.APIReader, key.Namespace, at)
-		if store.publicKey = string(public); err != nil {
+		store.publicKey = string(public)
+		if err != nil {
 			store.obstacle = backup.Obstacle{Reason: v1alpha2.ReasonStoreUnreadable, Message: err.Error()}
 		}
 	}
@@ -106,14 +108,15 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
 	}
 	in := r.Agent
-	if in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0); err == nil && a.Access.Reason == "" {
+	in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0)
+	if err == nil && a.Access.Reason == "" {
 		s.wanted = resource.Archiver(s.schedule, c, in)
 		s.endpoints = in.Source.Endpoints
 	}
 	return err
 }
 
-// readVolumes lists the members of a paused cluster. It only counts as stopped if none of them can start.
+// readVolumes lists the members of a paused cluster. The cluster only counts as stopped if none of them can start.
 func (s *archiveState) readVolumes(ctx context.Context, from client.Reader) error {
 	a := &s.archive
 	if !a.Stopped {
@@ -158,7 +161,8 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 	answers := r.Hear(client.ObjectKeyFromObject(s.schedule), targets)
 	for i := range list.Items {
 		pod := &list.Items[i]
-		switch s.pods[pod.Name] = pod; {
+		s.pods[pod.Name] = pod
+		switch {
 		case resource.IsArchiver(pod):
 			s.archive.Archivers = append(s.archive.Archivers, s.planArchiver(pod, answers[pod.Name]))
 		case resource.IsPruner(pod):
@@ -175,7 +179,8 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 }
 
 func (s *archiveState) isOutdated(pod *corev1.Pod) bool {
-	return !resource.ControlledBy(pod, s.schedule.UID) || s.wanted != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.wanted).Digest
+	hasOldConfig := s.wanted != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.wanted).Digest
+	return hasOldConfig || !resource.ControlledBy(pod, s.schedule.UID)
 }
 
 func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archiver {
@@ -191,7 +196,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 	if heard.Silent {
 		p.UnreachableFor = s.plan.Now.Sub(heard.At)
 	}
-	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have got its address
+	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have reused the IP address
 		p.Reported = true
 		p.ArchiverReport = backup.ArchiverReport{
 			Stored: state.Stored, Lag: state.Lag + p.UnreachableFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
@@ -204,7 +209,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archive
 	return p
 }
 
-// addReader takes the result of a Pod that reads a volume for the present pause. Any other one is a leftover.
+// addReader records the result of a final-revision Pod. A Pod from an earlier pause is listed for deletion.
 func (s *archiveState) addReader(pod *corev1.Pod) {
 	a := &s.archive
 	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool {
@@ -221,7 +226,7 @@ func (s *archiveState) addReader(pod *corev1.Pod) {
 	switch data := task.ParseReport(result.Exit.Message).Member; {
 	case !result.Succeeded():
 	case data == nil || data.ClusterID != a.ClusterID || data.Revision == 0:
-		v.Problem = "it shows no revision of this cluster"
+		v.Problem = "the volume has no revision of this cluster"
 	default:
 		v.Revision = data.Revision
 	}

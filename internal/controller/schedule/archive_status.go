@@ -24,14 +24,14 @@ import (
 func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error {
 	before, after := s.schedule, s.schedule.DeepCopy()
 	record := s.archive.NextRecord()
-	standing := s.archive.Archiving(record)
+	current := s.archive.Archiving(record)
 	after.Status.Continuous = archiveStatus(record)
 	switch conditions := condition.NewWriter(&after.Status.Conditions, after.Generation, s.plan.Now); {
 	case s.archive.IsOver():
 		after.Status.Continuous = nil
 		conditions.Remove(v1alpha2.ConditionArchiving)
-	case standing.Reason != "":
-		conditions.Set(v1alpha2.ConditionArchiving, standing.Status == progress.Ready, standing.Reason, standing.Message)
+	case current.Reason != "":
+		conditions.Set(v1alpha2.ConditionArchiving, current.Status == progress.Ready, current.Reason, current.Message)
 	}
 	r.measure(s, record, meta.FindStatusCondition(after.Status.Conditions, v1alpha2.ConditionArchiving))
 	if equality.Semantic.DeepEqual(before.Status, after.Status) {
@@ -41,9 +41,9 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 		return err
 	}
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha2.ConditionArchiving)
-	needsPeople := standing.Status > progress.Progressing || standing.Reason == reasons.PrefixShared || standing.Reason == reasons.ClockAhead
-	if needsPeople && (was == nil || was.Reason != standing.Reason) {
-		r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, standing.Reason, "Archive", "%s", standing.Message)
+	needsAction := current.Status > progress.Progressing || current.Reason == reasons.PrefixShared || current.Reason == reasons.ClockAhead
+	if needsAction && (was == nil || was.Reason != current.Reason) {
+		r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, current.Reason, "Archive", "%s", current.Message)
 	}
 	return nil
 }
@@ -67,12 +67,12 @@ func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord
 	r.Metrics.SetArchive(key, m)
 }
 
-// neededKeys returns the public keys of the snapshots, of those that an earlier life of the cluster has left, and of the archive.
+// neededKeys returns the public keys of all encrypted backups: the snapshots, those of previous clusters in the prefix, and the archive.
 func (s *scheduleState) neededKeys() (keys []string) {
 	if complete := s.plan.Completed(); len(complete) > 0 {
 		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.PrefixKeys)
 	}
-	if len(keys) == 0 { // no snapshot has looked at the prefix yet; those of older operators did not
+	if len(keys) == 0 { // no snapshot has listed the prefix yet, as with older operators
 		keys = slices.Clone(s.reader.Keys)
 	}
 	for _, snapshot := range s.snapshots {

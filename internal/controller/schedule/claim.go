@@ -62,20 +62,20 @@ func (r *Reconciler) enlargePVC(ctx context.Context, s *scheduleState) {
 	}
 	if err != nil {
 		log.FromContext(ctx).Info("cannot enlarge the PersistentVolumeClaim for snapshots, taking the snapshot anyway",
-			"claim", pvcName(s.schedule), "error", err)
+			"pvc", pvcName(s.schedule), "error", err)
 	}
 }
 
-// pvcInterval is the time between two looks at a PVC that seems to be well.
+// pvcInterval is how often a healthy snapshot PVC is checked.
 const pvcInterval = 10 * time.Minute
 
-// seenPVC is what the last look at the PVC of a schedule has shown.
+// seenPVC is the cached result of lookAtPVC.
 type seenPVC struct {
 	at, created time.Time
 	isMissing   bool
 }
 
-// lookAtPVC finds out between two snapshots that their PVC is gone, or is another one by now.
+// lookAtPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. isUrgent bypasses the cached result.
 func (r *Reconciler) lookAtPVC(ctx context.Context, s *scheduleState, isUrgent bool) seenPVC {
 	key := client.ObjectKeyFromObject(s.schedule)
 	stored, _ := r.pvcs.Load(key)

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// recordOrigin keeps the annotation that reveals later copies. This is no step, because a policy that rejects the annotation must not
-// stop the backups. The next reconcile tries again, also after a conflict with a new status.
+// recordOrigin maintains the annotation that identifies a copy of this schedule in another namespace. Errors are only logged, because a
+// policy that rejects the annotation must not stop backups. The next reconcile retries.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *scheduleState) {
 	marked := s.schedule.DeepCopy()
 	resource.RecordScheduleOrigin(marked)

@@ -18,18 +18,18 @@ import (
 
 const askInterval = 3 * time.Second
 
-// Heard is the last answer of an archiver.
+// Heard is the last response of an archiver.
 type Heard struct {
-	State  *task.ArchiverState // nil until it has answered
-	At     time.Time           // of the question for that answer, or of the first question
-	Silent bool                // the last question got no answer
+	State  *task.ArchiverState // nil until the first response
+	At     time.Time           // when the last successful query was sent, or else when polling began
+	Silent bool                // the last query failed
 }
 
-// Target is an archiver that can be asked.
+// Target is an archiver to poll.
 type Target struct{ Pod, Address string }
 
-// Monitor asks archivers for their state in the background, so that no reconcile waits for one. It causes a reconcile only if an answer has
-// news.
+// Monitor polls archivers in the background, so that no reconcile blocks on one. It enqueues a schedule only if an archiver's state has
+// changed significantly.
 type Monitor struct {
 	Clock clock.Clock
 	Ask   func(ctx context.Context, address string) (*task.ArchiverState, error)
@@ -46,7 +46,7 @@ type listener struct {
 	stop     context.CancelFunc
 }
 
-// Start makes the monitor a source of a controller. It does not block, and all questions end with ctx.
+// Start implements source.Source. It does not block, and polling stops when ctx is canceled.
 func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,9 +60,10 @@ func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingIn
 }
 
 // String names the source in the log.
-func (*Monitor) String() string { return "answers of archivers" }
+func (*Monitor) String() string { return "archiver monitor" }
 
-// Hear returns the last answers of these archivers of a schedule by Pod, and asks them again. It forgets the schedule's other archivers.
+// Hear returns the last responses of a schedule's archivers by Pod name, and triggers new queries. It stops polling the schedule's
+// archivers that are not in targets.
 func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]Heard {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -73,17 +74,21 @@ func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]He
 			l = &listener{heard: Heard{At: m.Clock.Now()}, askNow: make(chan struct{}, 1)}
 			l.stop = m.begin(key, target, l)
 		}
-		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 { // not at every reconcile, because an answer can cause the next
+		// Rate-limited, because a response can trigger the next reconcile.
+		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 {
 			l.askNow <- struct{}{}
 		}
-		l.wantedAt, kept[target], answers[target.Pod] = m.Clock.Now(), l, l.heard
+		l.wantedAt = m.Clock.Now()
+		kept[target] = l
+		answers[target.Pod] = l.heard
 	}
 	for target, l := range m.listeners[key] {
 		if kept[target] == nil {
 			l.stop()
 		}
 	}
-	if m.listeners[key] = kept; len(kept) == 0 {
+	m.listeners[key] = kept
+	if len(kept) == 0 {
 		delete(m.listeners, key)
 	}
 	return answers
@@ -101,7 +106,9 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 		state, err := m.ask(ctx, target)
 		m.mu.Lock()
 		before := l.heard
-		if l.heard.Silent = true; err == nil {
+		if err != nil {
+			l.heard.Silent = true
+		} else {
 			l.heard = Heard{State: state, At: askedAt}
 		}
 		hasNews := summarize(before) != summarize(l.heard)
@@ -112,16 +119,16 @@ func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake f
 	}
 }
 
-// ask treats a panic like silence, because no reconcile is there to recover from it.
+// ask turns a panic into an error, because controller-runtime does not recover panics in this goroutine.
 func (m *Monitor) ask(ctx context.Context, target Target) (state *task.ArchiverState, err error) {
 	if caught := panics.Try(func() { state, err = m.Ask(ctx, target.Address) }); caught != nil {
 		err = caught.AsError()
-		log.FromContext(ctx).Error(err, "cannot ask an archiver", "pod", target.Pod)
+		log.FromContext(ctx).Error(err, "cannot query an archiver", "pod", target.Pod)
 	}
 	return state, err
 }
 
-// summarize leaves out what changes with every write to etcd.
+// summarize returns a fingerprint of the fields whose change needs a reconcile. It omits those that change with every etcd write.
 func summarize(h Heard) string {
 	if s := h.State; s != nil {
 		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)

@@ -22,7 +22,7 @@ type countingQueue struct {
 
 func (q *countingQueue) Add(reconcile.Request) { q.passes++ }
 
-func TestMonitorNeverBlocksAndCausesPassesOnlyForNews(t *testing.T) {
+func TestMonitorNeverBlocksAndEnqueuesOnlyOnChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, queue, answers := NewWithT(t), &countingQueue{}, make(chan *task.ArchiverState)
 		m := &Monitor{Clock: clock.RealClock{}, Ask: func(ctx context.Context, _ string) (state *task.ArchiverState, err error) {
@@ -47,7 +47,7 @@ func TestMonitorNeverBlocksAndCausesPassesOnlyForNews(t *testing.T) {
 		g.Expect(hear().State.Stored).To(BeEquivalentTo(4))
 		g.Expect(queue.passes).To(Equal(1))
 		answers <- nil
-		g.Expect(hear()).To(And(HaveField("Silent", true), HaveField("State.Stored", int64(4))))
+		g.Expect(hear()).To(And(HaveField("Unreachable", true), HaveField("State.Stored", int64(4))))
 		g.Expect(queue.passes).To(Equal(2))
 
 		m.Hear(nightly, nil)

@@ -21,7 +21,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// knownKeys are the names of the keys in a version of a Secret.
+// This file checks whether a schedule's snapshots can still be restored with the current credentials, encryption keys and etcd version.
+
+// knownKeys caches the names of the encryption keys in one version of a Secret.
 type knownKeys struct {
 	version string
 	names   []string
@@ -36,7 +38,7 @@ func (r *Reconciler) findReader(ctx context.Context, s *scheduleState) {
 	}
 }
 
-// readKeys reads the Secret only if it has changed. A missing or invalid one has no keys. After any other error, they are unknown.
+// readKeys reads the Secret only if it has changed. A missing or invalid Secret has no keys. After any other error, isKnown is false.
 func (r *Reconciler) readKeys(ctx context.Context, schedule *v1alpha2.EtcdSnapshotSchedule) (names []string, isKnown bool) {
 	key, at := client.ObjectKeyFromObject(schedule), schedule.Spec.Destination
 	if at.EncryptionSecretRef == nil {
@@ -55,14 +57,14 @@ func (r *Reconciler) readKeys(ctx context.Context, schedule *v1alpha2.EtcdSnapsh
 	return keys.Names(), true
 }
 
-// secretVersion returns a text that changes with a Secret. It asks only the cache.
+// secretVersion returns a cache key that changes with the Secret. It reads only the metadata cache.
 func (r *Reconciler) secretVersion(ctx context.Context, namespace, name string) string {
 	secret := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}}
 	err := r.Names.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)
 	return fmt.Sprintln(name, secret.ResourceVersion, err)
 }
 
-// judge adds whether a restore could use a snapshot now.
+// judge records in planned whether the snapshot can be restored now.
 func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.ScheduledSnapshot) {
 	own := snapshot.Spec.Destination
 	planned.OldAccess = !equality.Semantic.DeepEqual(own, s.presentAccess(snapshot))
@@ -76,10 +78,11 @@ func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.S
 		planned.LostKey = artifact.EncryptedFor
 	}
 	// A restore from the archive has only the schedule's Secret.
-	planned.Unreadable = lacksKey && (sharesSecret || planned.Base) || !s.reader.SupportsVersion(artifact.EtcdVersion)
+	cannotDecrypt := lacksKey && (sharesSecret || planned.Base)
+	planned.Unreadable = cannotDecrypt || !s.reader.SupportsVersion(artifact.EtcdVersion)
 }
 
-// presentAccess returns the destination that a snapshot should have: its own place, reached as the schedule reaches it now.
+// presentAccess returns the snapshot's desired destination: its own location, with the schedule's current credentials.
 func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	own, present := snapshot.Spec.Destination, s.schedule.Spec.Destination
 	if !task.InBucket(own) || !task.SameLocation(own, present) {
@@ -92,7 +95,8 @@ func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.
 	return at
 }
 
-// takesPresentKeys reports whether the schedule's Secret has the key of a snapshot, or is the only way to complete it.
+// takesPresentKeys reports whether a snapshot should switch to the schedule's encryption Secret: that Secret has its key, or the snapshot
+// is unfinished and blocked by a missing object.
 func (s *scheduleState) takesPresentKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
 	if artifact := snapshot.Status.Artifact; artifact != nil {
 		return slices.Contains(s.reader.Keys, artifact.EncryptedFor)
@@ -100,7 +104,7 @@ func (s *scheduleState) takesPresentKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
 	return len(s.reader.Keys) > 0 && isStoreMissing(snapshot.Status.Conditions)
 }
 
-// storedName returns the name of a snapshot's object in its folder.
+// storedName returns the name of a snapshot's object in its prefix.
 func storedName(snapshot *v1alpha2.EtcdSnapshot) string {
 	return path.Base(task.KeyOf(task.Exact(snapshot)))
 }

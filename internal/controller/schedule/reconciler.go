@@ -79,7 +79,7 @@ func (s *scheduleState) missesSnapshot() bool {
 // applyStep takes the step of d. It returns d, or another decision if Kubernetes has rejected the step. Steps that only change the
 // status, such as skipping a run, need nothing here: updateStatus writes them.
 func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.ScheduleDecision) (backup.ScheduleDecision, error) {
-	var about client.Object
+	var object client.Object
 	var err error
 	switch step := d.Step.(type) {
 	case backup.Nothing, backup.SkipRun, backup.ResetRuns:
@@ -90,28 +90,28 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 		r.enlargePVC(ctx, s)
 		return r.createSnapshot(ctx, s, d, step)
 	case backup.MarkForDeletion:
-		about = s.snapshots[step.Snapshot]
+		object = s.snapshots[step.Snapshot]
 		err = r.markForDeletion(ctx, s.snapshots[step.Snapshot])
 	case backup.DeleteSnapshot:
-		about = s.snapshots[step.Snapshot]
+		object = s.snapshots[step.Snapshot]
 		err = r.deleteSnapshot(ctx, s.snapshots[step.Snapshot])
 	case backup.RequestVerification:
-		about = s.snapshots[step.Snapshot]
+		object = s.snapshots[step.Snapshot]
 		err = r.requestVerification(ctx, s, s.snapshots[step.Snapshot])
 	case backup.UpdateAccess:
-		about = s.snapshots[step.Snapshot]
+		object = s.snapshots[step.Snapshot]
 		err = r.updateAccess(ctx, s, s.snapshots[step.Snapshot])
 	case backup.AddFinalizer, backup.RemoveFinalizer:
-		about = s.schedule
+		object = s.schedule
 		err = r.setFinalizer(ctx, s.schedule, step == backup.ScheduleStep(backup.AddFinalizer{}))
 	}
 	if kube.IsBlocked(err) { // no error, so that the status is still updated and reports the rejection
-		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (the refused step: %s)", about.GetName(), err, d.Message)
+		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (rejected step: %s)", object.GetName(), err, d.Message)
 		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: requeue.MaxDelay}, nil
 	}
 	if err != nil {
-		return d, fmt.Errorf("%s (%s): %w", d.Message, about.GetName(), err)
+		return d, fmt.Errorf("%s (%s): %w", d.Message, object.GetName(), err)
 	}
-	log.FromContext(ctx).Info(d.Message, "rule", d.Rule, "object", about.GetName())
+	log.FromContext(ctx).Info("step taken", "rule", d.Rule, "object", object.GetName(), "detail", d.Message)
 	return d, nil
 }

@@ -24,8 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/timetable"
 )
 
-// scheduleState is what one reconcile has read: a schedule, its snapshots by name, and its cluster. plan is the same as input of the
-// planner.
+// scheduleState is what one reconcile has read: a schedule, its snapshots by name, and its cluster. plan is the planner's input.
 type scheduleState struct {
 	schedule  *v1alpha2.EtcdSnapshotSchedule
 	snapshots map[string]*v1alpha2.EtcdSnapshot
@@ -77,7 +76,8 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		HasArchive:      schedule.Status.Continuous != nil,
 	}
 	next, err := timetable.Parse(spec.Schedule, spec.TimeZone, p.Created)
-	if p.Next = next; err != nil {
+	p.Next = next
+	if err != nil {
 		p.Problem = err.Error()
 	}
 	if spec.StartingDeadlineSeconds != nil {
@@ -149,17 +149,17 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 // them only after a change of the spec, and while the schedule or one of its snapshots reports something as missing. A missing cluster
 // counts too, because the operator creates a PVC for snapshots only once the cluster exists.
 func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
-	doubt := s.schedule.Status.ObservedGeneration != s.schedule.Generation || isStoreMissing(s.schedule.Status.Conditions)
+	needsCheck := s.schedule.Status.ObservedGeneration != s.schedule.Generation || isStoreMissing(s.schedule.Status.Conditions)
 	for _, snapshot := range s.snapshots {
-		doubt = doubt || isStoreMissing(snapshot.Status.Conditions)
+		needsCheck = needsCheck || isStoreMissing(snapshot.Status.Conditions)
 	}
 	destination, operatorProvides := task.DestinationOf(s.schedule)
 	if destination.PVC != nil {
-		pvc := r.lookAtPVC(ctx, s, doubt)
-		doubt = doubt || pvc.isMissing
+		pvc := r.lookAtPVC(ctx, s, needsCheck)
+		needsCheck = needsCheck || pvc.isMissing
 		s.plan.StoreCreated = pvc.created
 	}
-	if !doubt {
+	if !needsCheck {
 		return
 	}
 	s.plan.Obstacle = prerequisite.MissingFor(ctx, r.APIReader, s.schedule.Namespace, destination)
@@ -216,7 +216,8 @@ func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 			StartedAt: timeOf(last.StartedAt), Outcome: backup.VerificationOutcome(last.Outcome), Message: last.Message,
 		}
 		planned.Proof = readProof(last.Proof)
-		planned.Verification.Pending = last.Outcome == "" || request != "" && request != last.Request
+		hasNewRequest := request != "" && request != last.Request
+		planned.Verification.Pending = last.Outcome == "" || hasNewRequest
 	} else {
 		planned.Verification.Pending = request != ""
 	}

@@ -33,14 +33,14 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 	before := s.schedule
 	after := before.DeepCopy()
 	record := s.plan.Record(readRecord(&before.Status))
-	standing := s.plan.Condition(record)
+	ready := s.plan.Condition(record)
 	writeRecord(&after.Status, record)
 	after.Status.ObservedGeneration = before.Generation
 	after.Status.NextScheduleTime = metaTime(s.plan.NextRun())
 	after.Status.LastScheduleTime = metaTime(s.lastRecordedRun(d.Step))
 	after.Status.Missed += d.Missed
 	after.Status.NeededKeys = s.neededKeys()
-	condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now()).SetKStatus(standing)
+	condition.NewWriter(&after.Status.Conditions, after.Generation, r.Now()).SetKStatus(ready)
 	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
 			return err
@@ -52,7 +52,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *scheduleState, d backu
 		Verifies: s.plan.VerificationPeriod > 0, Verified: record.Verified.At, VerifiedDue: verifiedDue,
 		Next: s.plan.NextRun(), Failures: record.Failures, Missed: after.Status.Missed, WithoutKey: len(s.plan.WithoutKey()),
 	})
-	r.recordEvents(s, d, standing)
+	r.recordEvents(s, d, ready)
 	return nil
 }
 
@@ -102,9 +102,8 @@ func metaTime(t time.Time) *metav1.Time {
 	return &stamped
 }
 
-// recordEvents records an Event for a step that has a reason, and a Warning if the condition Ready reports a new problem. standing is
-// the state that the conditions report.
-func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, standing progress.Condition) {
+// recordEvents records an Event for a step that has a reason, and a Warning if the condition Ready reports a new problem.
+func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, ready progress.Condition) {
 	if d.Reason != "" {
 		kind := corev1.EventTypeNormal
 		if d.Missed > 0 || d.Step == backup.ScheduleStep(backup.ResetRuns{}) {
@@ -113,8 +112,8 @@ func (r *Reconciler) recordEvents(s *scheduleState, d backup.ScheduleDecision, s
 		r.Recorder.Eventf(s.schedule, s.eventObject(d.Step), kind, d.Reason, "Schedule", "%s", d.Message)
 	}
 	was := meta.FindStatusCondition(s.schedule.Status.Conditions, v1alpha2.ConditionReady)
-	if standing.Status > progress.Progressing && (was == nil || was.Reason != standing.Reason) {
-		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeWarning, standing.Reason, "Schedule", "%s", standing.Message)
+	if ready.Status > progress.Progressing && (was == nil || was.Reason != ready.Reason) {
+		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeWarning, ready.Reason, "Schedule", "%s", ready.Message)
 	}
 }
 

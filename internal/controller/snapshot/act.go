@@ -24,10 +24,10 @@ import (
 const deleteTimeout = 10 * time.Minute // for one attempt
 
 // setFinalizer adds or removes the finalizer of an EtcdSnapshot.
-func (r *Reconciler) setFinalizer(ctx context.Context, s *v1alpha2.EtcdSnapshot, held bool) error {
+func (r *Reconciler) setFinalizer(ctx context.Context, s *v1alpha2.EtcdSnapshot, present bool) error {
 	before := s.DeepCopy()
 	change := controllerutil.RemoveFinalizer
-	if held {
+	if present {
 		change = controllerutil.AddFinalizer
 	}
 	change(s, v1alpha2.FinalizerSnapshot)
@@ -97,11 +97,11 @@ func (r *Reconciler) buildJob(s *snapshotState, step backup.RunAgent) (*batchv1.
 func (r *Reconciler) awaitExistingJob(
 	ctx context.Context, s *snapshotState, d backup.SnapshotDecision, job *batchv1.Job,
 ) (backup.SnapshotDecision, error) {
-	there := &batchv1.Job{}
-	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(job), there); err != nil {
+	existing := &batchv1.Job{}
+	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(job), existing); err != nil {
 		return d, fmt.Errorf("get Job %s: %w", job.Name, err)
 	}
-	if resource.ControlledBy(there, s.snapshot.UID) {
+	if resource.ControlledBy(existing, s.snapshot.UID) {
 		return s.waitInstead("", ""), nil
 	}
 	return s.waitInstead(v1alpha2.ReasonNameTaken, fmt.Sprintf("Job %s exists, but does not belong to this EtcdSnapshot: "+
@@ -128,7 +128,8 @@ func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState
 // reason, the conditions stay as they are.
 func (s *snapshotState) waitInstead(reason, message string) backup.SnapshotDecision {
 	d := backup.SnapshotDecision{
-		Step: backup.Nothing{}, Record: s.input.Record, Status: progress.Waiting, Reason: reason, Message: message, RequeueAfter: backup.ObstacleRequeue,
+		Step: backup.Nothing{}, Record: s.input.Record, Status: progress.Waiting, Reason: reason, Message: message,
+		RequeueAfter: backup.ObstacleRequeue,
 	}
 	if d.Record.Phase == "" {
 		d.Record.Phase = backup.SnapshotPending

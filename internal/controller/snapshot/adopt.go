@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readAdoption finds out whether an unfinished EtcdSnapshot stands for a snapshot that is stored already. That holds for a copy from a
-// backup. It also holds if the cluster to save starts from this snapshot: otherwise each would wait for the other.
+// readAdoption determines whether an unfinished EtcdSnapshot should adopt a stored snapshot instead of taking a new one. This applies to an
+// object that a backup tool has recreated. It also applies if the cluster bootstraps from this very snapshot, which would deadlock.
 func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) error {
 	if s.input.Record.Final() || s.clusterUID() != "" {
 		return nil
@@ -33,7 +33,7 @@ func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) er
 	return nil
 }
 
-// setAdopted gives an adopted snapshot the times of the original, so that old data does not pass for new.
+// setAdopted gives an adopted snapshot the times of the original, so that old data does not look recent.
 func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
 	origin, _ := resource.OriginOf(s.snapshot)
 	st.CompletedAt = cmp.Or(origin.CompletedAt, new(metav1.NewTime(s.storedAt).Rfc3339Copy()))
@@ -41,7 +41,7 @@ func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
 }
 
 // recordOrigin updates the annotation with which a copy of the EtcdSnapshot adopts the stored data. A policy that rejects it must not delay
-// the attempts, so the error is returned only for a finished snapshot, which would get no further pass otherwise.
+// the attempts, so the error is returned only for a finished snapshot, which would otherwise not be reconciled again.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *snapshotState) error {
 	marked := s.snapshot.DeepCopy()
 	if err := resource.RecordOrigin(marked); err != nil || s.input.Deleting || maps.Equal(marked.Annotations, s.snapshot.Annotations) {

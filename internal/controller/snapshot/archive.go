@@ -14,10 +14,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveSettings makes an agent enter the snapshot into the archive of a continuous backup, or prove that archive. It may return nil.
+// archiveSettings tells the agent to register the snapshot as a base of a continuous backup, or to verify that archive. It is nil for a
+// snapshot that belongs to no archive.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
+	isInArchive := resource.IsBase(s.snapshot) || s.prerequisites.besideArchive
+	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {
+		return nil
+	}
 	switch c := s.prerequisites.cluster; {
-	case !task.InBucket(s.snapshot.Spec.Destination), !resource.IsBase(s.snapshot) && !s.prerequisites.besideArchive:
 	case kind == task.Save && c != nil && !s.input.Adopts:
 		return resource.BaseSettings(c)
 	case kind == task.Verify:
@@ -31,15 +35,16 @@ func isBesideArchive(ctx context.Context, from client.Reader, snapshot *v1alpha2
 	var all v1alpha2.EtcdSnapshotScheduleList
 	cluster := snapshot.Spec.ClusterRef
 	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(cluster.Name)); err != nil {
-		return false // the snapshot itself matters more
+		return false // take the snapshot anyway
 	}
 	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {
-		isArchiving := s.Spec.Continuous != nil && !s.Spec.Suspend // otherwise its record would move the end beyond the segments
+		// Without an archiver, a new base would move the archive's end past its last segment.
+		isArchiving := s.Spec.Continuous != nil && !s.Spec.Suspend
 		return isArchiving && s.Spec.ClusterRef == cluster && prerequisite.IsStoredAt(snapshot, s.Spec.Destination)
 	})
 }
 
-// proofStatus returns the reported proof for the status, or nil.
+// proofStatus converts the agent's result of an archive verification for the status. It returns nil if there is none.
 func proofStatus(reported *task.ArchiveProof, now metav1.Time) *v1alpha2.ArchiveProof {
 	if reported == nil {
 		return nil

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// podEndTimeout is how long the next attempt waits for the Pod of a failed Job to end. After that, the node of the Pod probably
-// does not answer. A second attempt next to the first does no harm, because both store data of the same EtcdSnapshot.
+// podEndTimeout is how long the next attempt waits for a failed Job's Pod to terminate. After that, the node is probably unreachable. Two
+// concurrent attempts are harmless, because both store data of the same EtcdSnapshot.
 const podEndTimeout = time.Minute
 
 // attemptOf returns the state of an attempt as far as its Job shows it. An attempt is one Job, in which a process, the agent, saves,
@@ -52,7 +52,7 @@ func attemptOf(job *batchv1.Job, now time.Time) backup.Attempt {
 			t.PodRemains = true
 		}
 	}
-	t.PodRemains = t.PodRemains || job.Status.Active > 0 || job.Status.Terminating != nil && *job.Status.Terminating > 0
+	t.PodRemains = t.PodRemains || job.Status.Active > 0 || ptr.Deref(job.Status.Terminating, 0) > 0
 	return t
 }
 
@@ -79,7 +79,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	report := reportOf(pod)
 	if t.State == backup.AttemptSucceeded && !isCompleteReport(report, task.Kind(job.Labels[v1alpha2.LabelSnapshotTask])) {
 		t.State = backup.AttemptFailed // the status needs the result, so another attempt has to report it
-		report = task.Report{Reason: task.Interrupted, Message: "the container of the Job ended without an error, but reported no result"}
+		report = task.Report{Reason: task.Interrupted, Message: "the Job's container exited successfully, but reported no result"}
 	}
 	if t.State == backup.AttemptSucceeded {
 		s.artifact = report.Artifact
@@ -102,7 +102,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	}
 	t.TimedOut = hitDeadline(job)
 	if t.TimedOut {
-		t.Message = "it was stopped at its deadline" + describeProgress(s.snapshot.Status.Progress)
+		t.Message = "the Job was stopped at its deadline" + describeProgress(s.snapshot.Status.Progress)
 	} else if why := endMessage(pod); why != "" {
 		t.Message = why
 	}
@@ -168,17 +168,17 @@ func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	return text
 }
 
-// endMessage describes how the Pod of an attempt ended, for an agent that did not report why it failed. It is empty if the Pod shows
-// nothing. In the messages of this file, "it" is the attempt: they follow a text such as "attempt 2 failed: ".
+// endMessage describes how a Pod terminated whose agent reported no failure. It follows a text such as "attempt 2 failed: ", and is empty
+// if the Pod's status shows no cause.
 func endMessage(pod *corev1.Pod) string {
 	if pod == nil {
-		return "its Pod was deleted"
+		return "the Pod was deleted"
 	}
 	if pod.Status.Reason != "" {
-		return strings.TrimSuffix(fmt.Sprintf("its Pod ended: %s: %s", pod.Status.Reason, pod.Status.Message), ": ")
+		return strings.TrimSuffix(fmt.Sprintf("the Pod terminated: %s: %s", pod.Status.Reason, pod.Status.Message), ": ")
 	}
 	if r := helperpod.Result(pod); r.Exit.ExitCode != 0 && r.Exit.Message == "" {
-		return fmt.Sprintf("container %s ended with exit code %d (%s)", r.Container, r.Exit.ExitCode, r.Exit.Reason)
+		return fmt.Sprintf("container %s exited with code %d (%s)", r.Container, r.Exit.ExitCode, r.Exit.Reason)
 	}
 	return ""
 }
@@ -186,13 +186,13 @@ func endMessage(pod *corev1.Pod) string {
 // waitReason returns why an agent does not run yet, empty if nothing is wrong.
 func waitReason(pod *corev1.Pod) string {
 	if pod == nil {
-		return "it has no Pod yet: see the Events of the Job"
+		return "no Pod exists yet: see the Events of the Job"
 	}
 	if c := helperpod.Result(pod).Delayed; c != nil {
 		return strings.TrimSuffix(c.State.Waiting.Reason+": "+c.State.Waiting.Message, ": ")
 	}
 	if len(pod.Status.InitContainerStatuses) > 0 && !hasStarted(pod) { // with init containers, the kubelet names no reason
-		return "its Pod has not started: see the Events of the Pod"
+		return "the Pod has not started: see the Events of the Pod"
 	}
 	return kube.Unscheduled(pod)
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// avoidOriginal fails a new snapshot in the prefix of a copied schedule. The plugin and upgrades take their destination from there.
+// avoidOriginal fails a new snapshot whose destination is the prefix of another namespace. That happens when a schedule is copied from
+// there, because the plugin and upgrades take their destination from the schedule.
 func (s *snapshotState) avoidOriginal(ctx context.Context, from client.Reader, kind task.Kind) error {
 	if kind != task.Save || s.input.Adopts {
 		return nil
@@ -27,7 +28,7 @@ func (s *snapshotState) avoidOriginal(ctx context.Context, from client.Reader, k
 	for i := range all.Items {
 		schedule := &all.Items[i]
 		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
-			// Final, because a waiting snapshot would go to this prefix as soon as the schedule has another one.
+			// The failure is final: a waiting snapshot would be written to this prefix as soon as the schedule is corrected.
 			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Final: true}
 		}
 	}

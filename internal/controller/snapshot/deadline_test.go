@@ -95,7 +95,7 @@ func TestTheDeadlineIsReportedWhileThePodEnds(t *testing.T) {
 	job.Status.Conditions[0].Reason = batchv1.JobReasonDeadlineExceeded
 	kubetest.Must(t, w.store.Status().Update(t.Context(), job))
 	w.settle()
-	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "not complete within 30s: attempt 1 failed: it was stopped at its deadline")
+	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "not complete within 30s: attempt 1 failed: the Job was stopped at its deadline")
 }
 
 // On a lost node, the Pod of the failed Job never ends, so the Job stays at FailureTarget.
@@ -158,7 +158,7 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 			w.settle()
 			timeout(w, "now-1")
 		},
-		"attempt 2 failed: it was stopped at its deadline; Job now-1 had failed before: StoreAccessDenied: wrong key": func(w *world) {
+		"attempt 2 failed: the Job was stopped at its deadline; Job now-1 had failed before: StoreAccessDenied: wrong key": func(w *world) {
 			w.settle()
 			w.endAgent("now-1", failedReport(task.StoreAccessDenied, "wrong key"))
 			w.settle()
@@ -167,7 +167,7 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 			w.settle()
 			timeout(w, "now-2")
 		},
-		"attempt 1 failed: it was stopped at its deadline, in the step Streaming after 5 MiB of 50 MiB": func(w *world) {
+		"attempt 1 failed: the Job was stopped at its deadline, in the step Streaming after 5 MiB of 50 MiB": func(w *world) {
 			w.Progress = func(context.Context, string) (*v1alpha2.SnapshotProgress, error) {
 				return &v1alpha2.SnapshotProgress{Step: "Streaming", Bytes: 5 << 20, TotalBytes: 50 << 20}, nil
 			}

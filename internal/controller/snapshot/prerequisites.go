@@ -82,7 +82,7 @@ func clusterObstacle(name string, c *v1alpha2.EtcdCluster) backup.Obstacle {
 	case c.Status.ClusterID == "":
 		return notReady(" has not formed yet")
 	case resource.IsJoining(c):
-		return notReady(" joins a running cluster: a snapshot can be taken once that is complete")
+		return notReady(" is joining an external cluster: a snapshot can be taken once the join is complete")
 	case c.Spec.Replicas != nil && *c.Spec.Replicas == 0:
 		return notReady(" is paused: a snapshot can be taken once its replicas are above 0")
 	}
@@ -118,7 +118,8 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) (err 
 		}
 		return nil
 	}
-	if a.clusterObstacle = clusterObstacle(s.snapshot.Spec.ClusterRef.Name, a.cluster); a.clusterObstacle.Reason != "" {
+	a.clusterObstacle = clusterObstacle(s.snapshot.Spec.ClusterRef.Name, a.cluster)
+	if a.clusterObstacle.Reason != "" {
 		return nil
 	}
 	a.source, a.clusterObstacle, err = prerequisite.FindSource(ctx, from, a.cluster, s.input.Record.Attempts)

@@ -34,7 +34,7 @@ type Metrics interface {
 type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. It also reads objects that the cache does not hold: Pods of the snapshot's Jobs, and Secrets and
-	// claims of users.
+	// PVCs of users.
 	APIReader client.Reader
 	Recorder  events.EventRecorder
 	Metrics   Metrics
@@ -100,7 +100,7 @@ func (s *snapshotState) isReleased(d backup.SnapshotDecision) bool {
 	return released && s.input.Deleting
 }
 
-// readProgress queries a running agent for its progress. If the agent does not answer, the previous progress stays.
+// readProgress queries a running agent for its progress. If the agent does not respond, the previous progress is kept.
 func (r *Reconciler) readProgress(ctx context.Context, s *snapshotState) *v1alpha2.SnapshotProgress {
 	if s.agentAddress == "" || r.Progress == nil {
 		return nil
@@ -135,13 +135,11 @@ func (r *Reconciler) applyStep(ctx context.Context, s *snapshotState, d backup.S
 			r.Agents.Release(client.ObjectKeyFromObject(s.snapshot))
 		}
 	}
-	log.FromContext(ctx).Info(describeStep(d), "rule", d.Rule, "error", err)
-	return d, err
-}
-
-func describeStep(d backup.SnapshotDecision) string {
-	if d.Message != "" {
-		return d.Message
+	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "step", fmt.Sprintf("%T%+v", d.Step, d.Step), "detail", d.Message)
+	if err != nil {
+		logger.Info("step failed", "error", err)
+	} else {
+		logger.Info("step taken")
 	}
-	return fmt.Sprintf("%T%+v", d.Step, d.Step)
+	return d, err
 }

@@ -68,7 +68,7 @@ func TestFailedAttemptsAreReportedAndRetried(t *testing.T) {
 	w.advance(5 * time.Second)
 	w.endAgent("now-2", nil)
 	w.settle()
-	w.expectStatus(v1alpha2.SnapshotStarted, "Interrupted", "its Pod was deleted", "10s later")
+	w.expectStatus(v1alpha2.SnapshotStarted, "Interrupted", "the Pod was deleted", "10s later")
 	w.expectJobs("now-2") // of failed attempts, only the last Job stays
 	w.advance(10 * time.Second)
 	w.expectJobs("now-2", "now-3")

@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// decide returns the next step, or the decision to wait for a turn. Only the snapshots of schedules wait: a person, an upgrade or a
-// recovery waits for each of the others.
+// decide returns the next step, or the decision to wait for a concurrency slot. Only scheduled snapshots are queued: any other snapshot
+// blocks a user, an upgrade or a recovery.
 func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.SnapshotDecision {
 	d := backup.NextSnapshot(s.input)
 	step, runs := d.Step.(backup.RunAgent)
@@ -34,11 +34,11 @@ func (r *Reconciler) decide(ctx context.Context, s *snapshotState) backup.Snapsh
 	if delay == 0 {
 		return d
 	}
-	message := fmt.Sprintf("other snapshots come first, and limits.snapshots allows %d at a time", r.Agents.MaxConcurrent)
+	message := fmt.Sprintf("queued: concurrency limit reached (limits.snapshots=%d)", r.Agents.MaxConcurrent)
 	waiting := s.waitInstead(reasons.AwaitingTurn, message)
 	waiting.Problem = d.Problem
 	waiting.RequeueAfter = delay
-	waiting.Verifying.Waits = false // nothing is missing, so nobody is warned
+	waiting.Verifying.Waits = false // being queued needs no Warning Event
 	return waiting
 }
 
@@ -58,7 +58,7 @@ func (s *snapshotState) ticket(step backup.RunAgent) slot.Ticket {
 	return slot.Ticket{Key: client.ObjectKeyFromObject(s.snapshot), Priority: precedence.OfSnapshot(attempt, s.input.Now)}
 }
 
-// queuedFor returns how long the snapshot has been waiting for its turn.
+// queuedFor returns how long the snapshot has been waiting for a concurrency slot.
 func queuedFor(st *v1alpha2.EtcdSnapshotStatus, now time.Time) time.Duration {
 	if queued := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionQueued); queued != nil {
 		return max(now.Sub(queued.LastTransitionTime.Time), 0)
@@ -66,7 +66,7 @@ func queuedFor(st *v1alpha2.EtcdSnapshotStatus, now time.Time) time.Duration {
 	return 0
 }
 
-// setQueued records the beginning of a wait. At its end, it moves the deadline.
+// setQueued maintains the condition Queued. When the snapshot leaves the queue, its deadline is extended by the time that it waited.
 func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions condition.Writer, d backup.SnapshotDecision) {
 	waits := d.Reason == reasons.AwaitingTurn
 	if !waits && queuedFor(st, s.input.Now) > 0 {
@@ -76,7 +76,7 @@ func (s *snapshotState) setQueued(st *v1alpha2.EtcdSnapshotStatus, conditions co
 }
 
 // RunningAgents returns the snapshots of a shard that a Job saves or verifies. Only the newest one of each cluster counts, so that one
-// cluster cannot take all places.
+// cluster cannot take all slots.
 func RunningAgents(ctx context.Context, cached client.Reader, shard string) (slot.Work, error) {
 	var jobs batchv1.JobList
 	if err := cached.List(ctx, &jobs, client.UnsafeDisableDeepCopy); err != nil {
@@ -100,7 +100,7 @@ func RunningAgents(ctx context.Context, cached client.Reader, shard string) (slo
 	return work, nil
 }
 
-// worksInShard returns the cluster of a snapshot, and false if the snapshot is held up or belongs to another shard.
+// worksInShard returns the cluster of a snapshot, and false if the snapshot is blocked or belongs to another shard.
 func worksInShard(ctx context.Context, cached client.Reader, key types.NamespacedName, shard string) (types.NamespacedName, bool) {
 	s, c := &v1alpha2.EtcdSnapshot{}, &v1alpha2.EtcdCluster{}
 	known := cached.Get(ctx, key, s) == nil && client.IgnoreNotFound(cached.Get(ctx, clusterKey(s), c)) == nil

@@ -45,7 +45,7 @@ func TestWaitingForATurnUsesNothingOfTheDeadline(t *testing.T) {
 	w.limit(true)
 	w.settle()
 	w.advance(5 * time.Hour)
-	w.expectStatus(v1alpha2.SnapshotPending, "AwaitingTurn", "limits.snapshots allows 1")
+	w.expectStatus(v1alpha2.SnapshotPending, "AwaitingTurn", "limits.snapshots=1")
 	w.expectJobs()
 
 	w.limit(false)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,7 +27,7 @@ import (
 const (
 	defaultDeadline = time.Hour // the default in the CRD
 	// podStartTimeout is how long a Pod may take to start. After that, the controller checks whether the Pod waits for a Secret,
-	// ConfigMap or claim that a new Job would not need any more.
+	// ConfigMap or PVC that a new Job would not need any more.
 	podStartTimeout = 30 * time.Second
 )
 
@@ -40,9 +41,9 @@ type snapshotState struct {
 	agentAddress  string // IP address of the Pod that saves the snapshot, empty if none runs
 	progress      *v1alpha2.SnapshotProgress
 	artifact      *v1alpha2.SnapshotArtifact    // the result of a successful attempt
-	prefixKeys    []string                      // as that attempt has reported them
+	prefixKeys    []string                      // public encryption keys that the attempt found in use in the prefix
 	storedAt      time.Time                     // when the snapshot was stored, if that attempt has adopted it
-	proofs        map[string]*task.ArchiveProof // of an archive, by the Job of a verification
+	proofs        map[string]*task.ArchiveProof // results of archive verifications, by Job name
 }
 
 // readState reads the EtcdSnapshot and its Jobs, from the cache or the API server. Each Job is one attempt, in which a process, the
@@ -248,7 +249,8 @@ func (r *Reconciler) findSidecars(ctx context.Context, s *snapshotState) error {
 	for _, attempts := range []*[]backup.Attempt{&s.input.Saves, &s.input.Verifications} {
 		for i := range *attempts {
 			t := &(*attempts)[i]
-			if t.State != backup.AttemptRunning || t.JobDeleting || attempts == current && t == lastAttempt(*current) {
+			isCurrent := attempts == current && t == lastAttempt(*current)
+			if t.State != backup.AttemptRunning || t.JobDeleting || isCurrent {
 				continue
 			}
 			pod, err := r.podOf(ctx, s.jobs[t.Job])
@@ -294,27 +296,15 @@ func (s *snapshotState) isSlow(t *backup.Attempt) bool {
 	return t.Message != "" && s.input.Now.Sub(s.jobs[t.Job].CreationTimestamp.Time) > podStartTimeout
 }
 
-// compareNeeds marks a waiting attempt as outdated if a new Job would need other Secrets, ConfigMaps, claims or resources. For
+// compareNeeds marks a waiting attempt as outdated if a new Job would need other Secrets, ConfigMaps, PVCs or resources. For
 // example, its Pod may wait for a CA bundle that has been replaced since.
 func (r *Reconciler) compareNeeds(s *snapshotState, t *backup.Attempt, kind task.Kind) error {
-	wanted, err := r.buildJob(s, backup.RunAgent{Kind: backup.AgentKind(kind), Number: t.Number, Request: t.Request})
+	desired, err := r.buildJob(s, backup.RunAgent{Kind: backup.AgentKind(kind), Number: t.Number, Request: t.Request})
 	if err != nil {
 		return err
 	}
-	t.Outdated = !equalSets(resource.JobDependencies(s.jobs[t.Job]), resource.JobDependencies(wanted))
+	t.Outdated = !maps.Equal(resource.JobDependencies(s.jobs[t.Job]), resource.JobDependencies(desired))
 	return nil
-}
-
-func equalSets(a, b map[string]bool) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for name := range a {
-		if !b[name] {
-			return false
-		}
-	}
-	return true
 }
 
 // alreadyRecorded reports whether the decision brings no new result of an attempt or a verification. The status can then be written

@@ -1,5 +1,5 @@
-// Package splitbrain reports two primaries. A bucket cannot stop the former primary of a promoted cluster, but its archive shows that it
-// runs. The operator itself reaches no store, so a small Pod lists that archive.
+// Package splitbrain detects a split brain after a failover. A promotion cannot fence the former primary, but new writes in its archive
+// show that it is still running. The operator never accesses an object store itself, so a small detector Pod watches the archive.
 package splitbrain
 
 import (
@@ -35,10 +35,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// askInterval is the time between two questions to the Pod.
+// askInterval is how often the detector Pod is queried.
 const askInterval = 10 * time.Second
 
-// Reconciler keeps that Pod, and writes the condition TwoPrimaries.
+// Reconciler manages the detector Pod, and writes the condition TwoPrimaries.
 type Reconciler struct {
 	Client   client.Client
 	Recorder events.EventRecorder
@@ -66,7 +66,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 
-// Reconcile writes the Pod if it differs, and then publishes what it says.
+// Reconcile ensures that the detector Pod is current, queries it, and updates the condition.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	c := &v1alpha2.EtcdCluster{}
 	if err := r.Client.Get(ctx, req.NamespacedName, c); err != nil || c.DeletionTimestamp != nil {
@@ -86,29 +86,32 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	state := r.ask(ctx, pod)
 	state.Problem = cmp.Or(problem, state.Problem)
-	verdict, isKnown := plan.TwoPrimaries(describe(c, *at, state))
+	result, isKnown := plan.TwoPrimaries(describe(c, *at, state))
 	found := &metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: metav1.ConditionUnknown}
-	found.Reason = verdict.Reason
-	found.Message = verdict.Message
-	if isKnown {
-		found.Status = map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}[verdict.Holds]
+	found.Reason = result.Reason
+	found.Message = result.Message
+	switch {
+	case isKnown && result.Holds:
+		found.Status = metav1.ConditionTrue
+	case isKnown:
+		found.Status = metav1.ConditionFalse
 	}
 	return reconcile.Result{RequeueAfter: askInterval}, r.publish(ctx, c, found)
 }
 
-// keepPod returns the Pod if it is the wanted one. Otherwise it deletes or creates one, and returns what Kubernetes has against that.
+// keepPod returns the detector Pod if it is current. Otherwise it creates or deletes the Pod. refusal says why Kubernetes rejected that.
 func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
-	var wanted *corev1.Pod
+	var desired *corev1.Pod
 	if at := resource.FormerArchive(c); at != nil {
-		wanted = resource.SplitBrainDetector(c, *at, r.Agent)
+		desired = resource.SplitBrainDetector(c, *at, r.Agent)
 	}
 	pod := &corev1.Pod{}
 	err = r.Client.Get(ctx, types.NamespacedName{Namespace: c.Namespace, Name: resource.SplitBrainDetectorName(c.Name)}, pod)
 	switch {
-	case apierrors.IsNotFound(err) && wanted != nil:
-		err = client.IgnoreAlreadyExists(helperpod.Create(ctx, r.Client, wanted))
+	case apierrors.IsNotFound(err) && desired != nil:
+		err = client.IgnoreAlreadyExists(helperpod.Create(ctx, r.Client, desired))
 	case err != nil, !metav1.IsControlledBy(pod, c), pod.DeletionTimestamp != nil:
-	case wanted == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(wanted).Digest:
+	case desired == nil, resource.HasEnded(pod), resource.NotesOf(pod).Digest != resource.NotesOf(desired).Digest:
 		err = helperpod.Delete(ctx, r.Client, pod)
 	default:
 		return pod, "", nil

@@ -31,7 +31,8 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	kube := kubetest.NewClientBuilder().WithObjects(c).WithStatusSubresource(c).Build()
 	var state task.SplitBrainDetectorState
 	r := &Reconciler{
-		Client: kube, Recorder: &events.FakeRecorder{}, Metrics: metrics.New(prometheus.NewRegistry()), Now: func() time.Time { return promotedAt },
+		Client: kube, Recorder: &events.FakeRecorder{}, Metrics: metrics.New(prometheus.NewRegistry()),
+		Now: func() time.Time { return promotedAt },
 		Ask: func(context.Context, string) (task.FetchState, error) {
 			return task.FetchState{SplitBrainDetector: &state}, nil
 		},
