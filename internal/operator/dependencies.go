@@ -55,7 +55,7 @@ type Dependencies struct {
 	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 	ReadFetch    func(ctx context.Context, ip string) (task.FetchState, error)
 	// HearArchivers returns the latest responses of a schedule's archivers, by Pod name.
-	HearArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Heard
+	HearArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Observation
 
 	process   Process       // empty in the simulation
 	archivers source.Source // only for Register
@@ -77,7 +77,7 @@ func (p Process) Dependencies() Dependencies {
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
 	gate := &egress.Allowlist{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
-	archivers := &schedule.Monitor{Clock: now, Ask: helperpod.QueryArchiver}
+	archivers := &schedule.Monitor{Clock: now, Query: helperpod.QueryArchiver}
 	return Dependencies{
 		Client:        p.Manager.GetClient(),
 		Cache:         p.Manager.GetCache(),
@@ -93,7 +93,7 @@ func (p Process) Dependencies() Dependencies {
 		Locator:       gate.For,
 		ReadProgress:  helperpod.QueryProgress,
 		ReadFetch:     helperpod.QueryState,
-		HearArchivers: archivers.Hear,
+		HearArchivers: archivers.Observe,
 		process:       p,
 		archivers:     archivers,
 	}

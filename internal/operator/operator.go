@@ -127,11 +127,11 @@ func (o *Operator) wireBackups(s Settings, d Dependencies) {
 		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 	}
 	o.Archive = &schedule.ArchiveReconciler{
-		Reconciler: o.Schedule, Hear: d.HearArchivers,
+		Reconciler: o.Schedule, ObserveArchivers: d.HearArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
 	o.SplitBrainDetector = &splitbrain.Reconciler{
-		Client: d.Client, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Ask: d.ReadFetch, Agent: o.Archive.Agent,
+		Client: d.Client, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Query: d.ReadFetch, Agent: o.Archive.Agent,
 	}
 }
 

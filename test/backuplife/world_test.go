@@ -224,13 +224,13 @@ func (w *world) startOperator() {
 		w.stopOperator()
 	}
 	ctx, stop := context.WithCancel(w.ctx)
-	monitor := &schedule.Monitor{Clock: clock.RealClock{}, Ask: w.ask}
+	monitor := &schedule.Monitor{Clock: clock.RealClock{}, Query: w.ask}
 	w.must(monitor.Start(ctx, newsQueue{hasNews: &w.hasNews}))
 	r := &schedule.Reconciler{
 		Client: w.kube, APIReader: w.kube, Names: w.kube, Recorder: &events.FakeRecorder{},
 		Metrics: metrics.New(prometheus.NewRegistry()), Now: time.Now,
 	}
-	w.controllers = []reconcile.Reconciler{r, &schedule.ArchiveReconciler{Reconciler: r, Hear: monitor.Hear}}
+	w.controllers = []reconcile.Reconciler{r, &schedule.ArchiveReconciler{Reconciler: r, ObserveArchivers: monitor.Observe}}
 	w.dueAt, w.stopOperator = make([]time.Time, len(w.controllers)), stop
 }
 

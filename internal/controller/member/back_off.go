@@ -21,7 +21,7 @@ func (s *memberState) readBackOff(now time.Time) (b provision.BackOff) {
 	}
 	for _, c := range slices.Concat(s.pod.Status.InitContainerStatuses, s.pod.Status.ContainerStatuses) {
 		repair := s.repairOf(containerFailure(c))
-		end := lastEnd(c)
+		end := lastTermination(c)
 		if repair == provision.NoRepair || end == nil || c.State.Running != nil || !resource.IsOwnContainer(c.Name) {
 			continue
 		}
@@ -40,7 +40,7 @@ func (s *memberState) repairOf(f *finding) provision.Repair {
 	case f == nil:
 	case f.Reason == v1alpha2.FailureDiskFull, f.Reason == v1alpha2.FailureDataUnreadable:
 		return provision.VolumeRepair
-	case f.ofStore && resource.AwaitsSnapshot(s.pod):
+	case f.isStoreFailure && resource.AwaitsSnapshot(s.pod):
 		return provision.StoreRepair
 	}
 	return provision.NoRepair
@@ -53,7 +53,7 @@ func (r *Reconciler) deletePod(ctx context.Context, s *memberState, next provisi
 		err := r.dryRunNextPod(ctx, &trial)
 		if refusal := trial.podRefused + trial.webhookDown; refusal != "" {
 			s.nextPodRefused = true
-			s.deletionWithheld = "not deleting the Pod, because Kubernetes rejects the Pod that would replace it: " + refusal
+			s.deletionBlocked = "not deleting the Pod, because Kubernetes rejects the Pod that would replace it: " + refusal
 			return nil
 		}
 		if err != nil {

@@ -15,26 +15,26 @@ import (
 // A step that was planned from the cache is confirmed against the API server. To save requests, common steps read again only the objects
 // that they depend on.
 
-// confirmLightly plans again with lightReader. It returns a nil state if a full read is needed: the step has no such reader, a failure is
+// confirmPartially plans again with partialReader. It returns a nil state if a full read is needed: the step has no such reader, a failure is
 // involved, or another step is now due.
-func (r *Reconciler) confirmLightly(
+func (r *Reconciler) confirmPartially(
 	ctx context.Context, req reconcile.Request, cached *memberState, next provision.Decision,
 ) (*memberState, provision.Decision) {
-	from := r.lightReader(next.Step)
-	if from == nil || cached.isTroubled(next) {
+	from := r.partialReader(next.Step)
+	if from == nil || cached.involvesFailure(next) {
 		return nil, next
 	}
 	s, confirmed, err := r.decide(ctx, from, req)
-	if err != nil || s.isTroubled(confirmed) || (confirmed.Step != next.Step && confirmed.Step != provision.Nothing) {
+	if err != nil || s.involvesFailure(confirmed) || (confirmed.Step != next.Step && confirmed.Step != provision.Nothing) {
 		return nil, next
 	}
 	s.isPartlyCached = true
 	return s, confirmed
 }
 
-// lightReader returns a reader that takes from the cache what a step does not depend on. It returns nil if the step needs everything
+// partialReader returns a reader that takes from the cache what a step does not depend on. It returns nil if the step needs everything
 // from the API server.
-func (r *Reconciler) lightReader(step provision.Step) client.Reader {
+func (r *Reconciler) partialReader(step provision.Step) client.Reader {
 	switch step {
 	case provision.LabelPod, provision.LabelVolume: // labels follow from the EtcdMember, and the write fails if its object has changed
 		return kube.Mix(r.Client, r.APIReader, &v1alpha2.EtcdMember{})
@@ -46,7 +46,7 @@ func (r *Reconciler) lightReader(step provision.Step) client.Reader {
 	}
 }
 
-// isTroubled reports whether a failure may begin or end in this reconcile.
-func (s *memberState) isTroubled(next provision.Decision) bool {
+// involvesFailure reports whether a failure may begin or end in this reconcile.
+func (s *memberState) involvesFailure(next provision.Decision) bool {
 	return next.Failure != "" || s.placement.needsAttention() || s.hasFailure()
 }

@@ -65,7 +65,7 @@ func sidecarFailure(all []corev1.ContainerStatus) *finding {
 			continue
 		}
 		_, why := waitingFailure(c)
-		if end := lastEnd(c); why == "" && end != nil {
+		if end := lastTermination(c); why == "" && end != nil {
 			why = fmt.Sprintf("the container %s exits with code %d", c.Name, end.ExitCode)
 		}
 		if why != "" {
@@ -77,7 +77,7 @@ func sidecarFailure(all []corev1.ContainerStatus) *finding {
 	return nil
 }
 
-func lastEnd(c corev1.ContainerStatus) *corev1.ContainerStateTerminated {
+func lastTermination(c corev1.ContainerStatus) *corev1.ContainerStateTerminated {
 	if c.State.Terminated != nil {
 		return c.State.Terminated
 	}

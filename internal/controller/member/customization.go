@@ -19,9 +19,9 @@ func (r *Reconciler) nextPod(s *memberState, grant resource.Grant) *corev1.Pod {
 	return resource.Pod(m, r.podIntent(s, grant))
 }
 
-// imitableFailures look like damage, but a wrong image, flag or variable can cause them too. They would trigger a replacement or block a
+// ambiguousFailures look like damage, but a wrong image, flag or variable can cause them too. They would trigger a replacement or block a
 // rollback.
-var imitableFailures = []string{
+var ambiguousFailures = []string{
 	v1alpha2.FailureCrashing, v1alpha2.FailureCorruptDatabase, v1alpha2.FailureCorruptLog, v1alpha2.FailureDataInconsistent,
 	v1alpha2.FailureDataLost, v1alpha2.FailureRemovedFromEtcd, v1alpha2.FailureAddressInUse,
 }
@@ -33,7 +33,7 @@ func (s *memberState) blameCustomization(f *finding) *finding {
 		return f
 	}
 	isFromLauncher := launcherExitCodes[*f.ExitCode] == f.Reason
-	if isFromLauncher || !slices.Contains(imitableFailures, f.Reason) || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
+	if isFromLauncher || !slices.Contains(ambiguousFailures, f.Reason) || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
 		return f
 	}
 	f.Reason = v1alpha2.FailureConfigurationRefused

@@ -55,7 +55,7 @@ func requiresReplacement(f *finding) bool {
 type finding struct {
 	v1alpha2.MemberFailure
 	previousDiffers bool // the exit before the last one is known, and had another reason
-	ofStore         bool // the store does not deliver the snapshot
+	isStoreFailure  bool // the store does not deliver the snapshot
 	accessDenied    bool // the store denies access to the snapshot
 }
 

@@ -45,7 +45,7 @@ func (r *Reconciler) readLastNode(ctx context.Context, s *memberState) provision
 	}
 }
 
-// prefersInVain reports whether the Pod is unschedulable and still prefers a node that the status no longer records.
-func (s *memberState) prefersInVain() bool {
+// hasStalePreference reports whether the Pod is unschedulable and still prefers a node that the status no longer records.
+func (s *memberState) hasStalePreference() bool {
 	return unscheduledCondition(s.pod) != nil && resource.PrefersNode(s.pod) && s.member.Status.NodeName == ""
 }

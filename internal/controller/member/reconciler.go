@@ -76,11 +76,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if resource.IsInherited(s.member) || (resource.HasPendingLegacyFinalizer(s.member) && s.mayRelease()) {
-		return r.releaseMember(ctx, req.NamespacedName)
+	if resource.IsInherited(s.member) || (resource.HasPendingLegacyFinalizer(s.member) && s.mayRemoveFinalizer()) {
+		return r.removeLegacyFinalizer(ctx, req.NamespacedName)
 	}
 	next, stepErr := r.takeStep(ctx, s, next)
-	if next.Step == provision.Nothing || stepErr != nil || s.isStepHeld() {
+	if next.Step == provision.Nothing || stepErr != nil || s.isStepBlocked() {
 		r.updateFetchProgress(ctx, s)
 		s.wait = r.readWait(ctx, s)
 		stepErr = errors.Join(stepErr, r.updateStatus(ctx, s, next, stepErr))
@@ -91,9 +91,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: s.requeueAfter(next)}, nil
 }
 
-// isStepHeld reports whether the step of this reconcile was rejected or deferred. The status then has to say why.
-func (s *memberState) isStepHeld() bool {
-	return s.expansionRefused != "" || s.podRefused != "" || s.deletionWithheld != ""
+// isStepBlocked reports whether the step of this reconcile was rejected or deferred. The status then has to say why.
+func (s *memberState) isStepBlocked() bool {
+	return s.expansionRefused != "" || s.podRefused != "" || s.deletionBlocked != ""
 }
 
 // takeStep takes a step. The member can run with the wrong labels, so if Kubernetes refuses to correct them, takeStep goes
@@ -130,11 +130,11 @@ func (r *Reconciler) decideConfirmed(ctx context.Context, req reconcile.Request)
 	if err != nil || resource.IsInherited(s.member) {
 		return s, next, err
 	}
-	if next.Step == provision.Nothing && !s.isTroubled(next) {
+	if next.Step == provision.Nothing && !s.involvesFailure(next) {
 		return s, next, err
 	}
-	if light, confirmed := r.confirmLightly(ctx, req, s, next); light != nil {
-		return light, confirmed, nil
+	if partial, confirmed := r.confirmPartially(ctx, req, s, next); partial != nil {
+		return partial, confirmed, nil
 	}
 	return r.decide(ctx, r.APIReader, req)
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 )
 
-// releaseMember removes the finalizer of version 0.5 of the operator from a deleted EtcdMember, because that version may no longer
-// run. If the cluster stays, releaseMember first labels the volume: once the EtcdMember is gone, only the labels show whose data the
+// removeLegacyFinalizer removes the finalizer of version 0.5 of the operator from a deleted EtcdMember, because that version may no longer
+// run. If the cluster stays, removeLegacyFinalizer first labels the volume: once the EtcdMember is gone, only the labels show whose data the
 // volume holds.
 //
 // A member of version 0.5 that is not taken over yet keeps the finalizer while its cluster exists, because the member first has to be
 // removed from etcd. It is checked again later: when a namespace is deleted, a member may be deleted before its cluster.
-func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName) (reconcile.Result, error) {
+func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.NamespacedName) (reconcile.Result, error) {
 	s, err := readState(ctx, r.APIReader, key)
 	if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -28,7 +28,7 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 	if !resource.HasPendingLegacyFinalizer(s.member) {
 		return reconcile.Result{}, nil
 	}
-	if !s.mayRelease() {
+	if !s.mayRemoveFinalizer() {
 		return reconcile.Result{RequeueAfter: requeue.MaxDelay}, nil
 	}
 	if volume := s.planVolume(); !s.isClusterGone() && volume.Ours && !volume.SetAside && !volume.Labelled {
@@ -45,8 +45,8 @@ func (r *Reconciler) releaseMember(ctx context.Context, key types.NamespacedName
 	return reconcile.Result{}, nil
 }
 
-// mayRelease reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
+// mayRemoveFinalizer reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
 // operator must have created the member or taken it over, and the member must not be waiting for its removal from etcd.
-func (s *memberState) mayRelease() bool {
+func (s *memberState) mayRemoveFinalizer() bool {
 	return s.isClusterGone() || (!resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member))
 }

@@ -32,7 +32,7 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next provis
 	}
 	clusterUID := resource.ClusterUID(s.member)
 	if _, busy := r.restarting.LoadOrStore(clusterUID, nil); busy { // two checks at the same time would both find the other member healthy
-		s.deletionWithheld = "not restarting the Pod: another member is being restarted"
+		s.deletionBlocked = "not restarting the Pod: another member is being restarted"
 		return nil
 	}
 	defer r.restarting.Delete(clusterUID)
@@ -53,14 +53,14 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next provis
 	return nil
 }
 
-// canStop reports whether the cluster can do without this member now. If not, it records the reason in s.deletionWithheld.
+// canStop reports whether the cluster can do without this member now. If not, it records the reason in s.deletionBlocked.
 func (r *Reconciler) canStop(ctx context.Context, s *memberState) (bool, error) {
 	cluster, err := r.observeCluster(ctx, s)
 	if err != nil {
 		return false, err
 	}
 	if refusal := plan.MayStillRestart(cluster, s.member.Name); !refusal.Allowed() {
-		s.deletionWithheld = "not restarting the Pod: " + refusal.String()
+		s.deletionBlocked = "not restarting the Pod: " + refusal.String()
 		return false, nil
 	}
 	return true, nil
@@ -99,7 +99,7 @@ func (r *Reconciler) deleteLostPod(ctx context.Context, s *memberState, next pro
 		return err
 	}
 	if cluster.IsAnswering(s.member.Name) {
-		s.deletionWithheld = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
+		s.deletionBlocked = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
 		return nil
 	}
 	return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(0))

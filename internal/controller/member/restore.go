@@ -76,7 +76,7 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 	if w := c.State.Waiting; w != nil && strings.HasPrefix(w.Reason, "Create") { // such as CreateContainerConfigError
 		return restoreFailure(v1alpha2.FailureRestore, "the snapshot cannot be fetched: "+w.Message)
 	}
-	end := lastEnd(c)
+	end := lastTermination(c)
 	if end == nil || end.ExitCode == 0 {
 		return nil
 	}
@@ -91,7 +91,7 @@ func fetchFailure(c corev1.ContainerStatus) *finding {
 	message := fmt.Sprintf("fetching the snapshot failed: %s: %s%s", report.Reason, report.Message, fetchHints[report.Reason])
 	f := restoreFailure(reason, message)
 	f.accessDenied = report.Reason == task.StoreAccessDenied
-	f.ofStore = slices.Contains(storeFailures, report.Reason)
+	f.isStoreFailure = slices.Contains(storeFailures, report.Reason)
 	return f
 }
 

@@ -31,7 +31,7 @@ type memberState struct {
 	expansionRefused string // why the API server refused to expand the volume
 	podRefused       string // why the API server rejected the next Pod or the volume
 	webhookDown      string // which admission webhook is unavailable, so that the next Pod or the volume cannot be created
-	deletionWithheld string // why the current Pod was not deleted
+	deletionBlocked  string // why the current Pod was not deleted
 	unscheduled      string // why no node accepts the current Pod
 
 	wait    provision.Wait // why the current Pod has not started; only read for the status
@@ -201,7 +201,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
 	p.Terminated = resource.HasEnded(pod)
-	p.StaleNodePreference = s.prefersInVain()
+	p.StaleNodePreference = s.hasStalePreference()
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)

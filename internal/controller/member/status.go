@@ -99,13 +99,13 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next provisi
 		c.Message = s.servingMessage()
 	case st.Failure != nil:
 		c.Reason = st.Failure.Reason
-		c.Message = strings.TrimSuffix(st.Failure.Message+"; "+s.deletionWithheld, "; ")
+		c.Message = strings.TrimSuffix(st.Failure.Message+"; "+s.deletionBlocked, "; ")
 	case stepErr != nil:
 		c.Reason = v1alpha2.ReasonMemberStarting
 		c.Message = stepErr.Error()
 	case next.Message != "":
 		c.Reason = v1alpha2.ReasonMemberStarting
-		c.Message = cmp.Or(s.deletionWithheld, next.Message)
+		c.Message = cmp.Or(s.deletionBlocked, next.Message)
 	case !hasEtcdStarted(s.pod):
 		c.Reason = v1alpha2.ReasonMemberStarting
 		c.Message = cmp.Or(s.wait.Message, s.fetchProgress, "etcd is starting")
@@ -138,8 +138,8 @@ func (s *memberState) servingMessage() string {
 	if s.podRefused != "" {
 		text += "; the Pod is not restarted, because Kubernetes rejects the Pod that would replace it: " + s.podRefused
 	}
-	if s.deletionWithheld != "" {
-		text += "; " + s.deletionWithheld
+	if s.deletionBlocked != "" {
+		text += "; " + s.deletionBlocked
 	}
 	return text
 }

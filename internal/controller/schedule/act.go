@@ -97,7 +97,7 @@ func (r *Reconciler) requestVerification(ctx context.Context, s *scheduleState, 
 }
 
 func (r *Reconciler) updateAccess(ctx context.Context, s *scheduleState, snapshot *v1alpha2.EtcdSnapshot) error {
-	return r.patch(ctx, snapshot, func() { snapshot.Spec.Destination = s.presentAccess(snapshot) })
+	return r.patch(ctx, snapshot, func() { snapshot.Spec.Destination = s.desiredDestination(snapshot) })
 }
 
 // setFinalizer adds the finalizer of a schedule if present is true, and otherwise removes it.

@@ -28,8 +28,8 @@ import (
 // Archiving.
 type ArchiveReconciler struct {
 	*Reconciler
-	// Hear returns the last known state of a schedule's archivers, without blocking: see Monitor.
-	Hear func(types.NamespacedName, []Target) map[string]Heard
+	// ObserveArchivers returns the last known state of a schedule's archivers, without blocking: see Monitor.
+	ObserveArchivers func(types.NamespacedName, []Target) map[string]Observation
 	// Agent has the image, the proxy and the choice of user IDs for all Pods.
 	Agent resource.AgentIntent
 
@@ -59,7 +59,7 @@ func (r *ArchiveReconciler) Reconcile(ctx context.Context, req reconcile.Request
 }
 
 func (r *ArchiveReconciler) forget(key types.NamespacedName) {
-	r.Hear(key, nil)
+	r.ObserveArchivers(key, nil)
 	if _, known := r.stores.LoadAndDelete(key); known {
 		r.Metrics.ForgetArchive(key)
 	}
@@ -95,12 +95,12 @@ func (r *ArchiveReconciler) write(ctx context.Context, s *archiveState, step bac
 	switch step := step.(type) {
 	case backup.Nothing:
 	case backup.StartArchiver:
-		pod := s.wanted.DeepCopy()
-		s.instruct(pod, step.Orders)
+		pod := s.desired.DeepCopy()
+		s.writeOrders(pod, step.Orders)
 		return helperpod.Create(ctx, r.Client, pod)
 	case backup.GiveOrders:
 		pod := s.pods[step.Pod]
-		return r.patch(ctx, pod, func() { s.instruct(pod, step.Orders) })
+		return r.patch(ctx, pod, func() { s.writeOrders(pod, step.Orders) })
 	case backup.DeletePod:
 		return helperpod.Delete(ctx, r.Client, s.pods[step.Pod])
 	case backup.TakeBase:
@@ -181,9 +181,9 @@ func (s *archiveState) newestBase() string {
 	return ""
 }
 
-// instruct writes orders and notes into the annotations of an archiver.
-func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
-	orders, notes := s.informed(pod), resource.NotesOf(pod)
+// writeOrders writes orders and notes into the annotations of an archiver.
+func (s *archiveState) writeOrders(pod *corev1.Pod, given backup.Orders) {
+	orders, notes := s.desiredOrders(pod), resource.NotesOf(pod)
 	if orders.EndAt != 0 && given.EndAt == 0 {
 		notes.WithdrawnAt = s.plan.Now
 	}
@@ -195,14 +195,14 @@ func (s *archiveState) instruct(pod *corev1.Pod, given backup.Orders) {
 	resource.SetNotes(pod, notes)
 }
 
-// informed returns an archiver's orders, updated with the current endpoints, keys, snapshots and spec. An outdated archiver keeps its
+// desiredOrders returns an archiver's orders, updated with the current endpoints, keys, snapshots and spec. An outdated archiver keeps its
 // orders: with new endpoints, it might send its password without TLS.
-func (s *archiveState) informed(pod *corev1.Pod) task.Orders {
+func (s *archiveState) desiredOrders(pod *corev1.Pod) task.Orders {
 	orders := resource.OrdersOf(pod)
 	if s.isOutdated(pod) {
 		return orders
 	}
-	if s.wanted != nil {
+	if s.desired != nil {
 		orders.Endpoints = s.endpoints
 		orders.PublicKey = cmp.Or(s.publicKey, orders.PublicKey)
 	}

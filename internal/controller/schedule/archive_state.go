@@ -31,7 +31,7 @@ type archiveState struct {
 	archive   backup.Archive
 	pods      map[string]*corev1.Pod
 	members   map[string]*v1alpha2.EtcdMember // read only while the cluster is paused
-	wanted    *corev1.Pod                     // a new archiver, nil if its settings are unknown
+	desired   *corev1.Pod                     // a new archiver, nil if its settings are unknown
 	endpoints []task.Endpoint
 	publicKey string
 }
@@ -110,7 +110,7 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	in := r.Agent
 	in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0)
 	if err == nil && a.Access.Reason == "" {
-		s.wanted = resource.Archiver(s.schedule, c, in)
+		s.desired = resource.Archiver(s.schedule, c, in)
 		s.endpoints = in.Source.Endpoints
 	}
 	return err
@@ -158,13 +158,13 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 			targets = append(targets, Target{pod.Name, helperpod.Address(pod.Status.PodIP)})
 		}
 	}
-	answers := r.Hear(client.ObjectKeyFromObject(s.schedule), targets)
+	responses := r.ObserveArchivers(client.ObjectKeyFromObject(s.schedule), targets)
 	for i := range list.Items {
 		pod := &list.Items[i]
 		s.pods[pod.Name] = pod
 		switch {
 		case resource.IsArchiver(pod):
-			s.archive.Archivers = append(s.archive.Archivers, s.planArchiver(pod, answers[pod.Name]))
+			s.archive.Archivers = append(s.archive.Archivers, s.planArchiver(pod, responses[pod.Name]))
 		case resource.IsPruner(pod):
 			s.archive.Pruner = &backup.Pruner{
 				Name: pod.Name, For: resource.NotesOf(pod).Digest, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
@@ -172,45 +172,45 @@ func (r *ArchiveReconciler) readPods(ctx context.Context, from client.Reader, s 
 				Problem: helperpod.Problem(pod),
 			}
 		case resource.IsFinalRevisionPod(pod) && pod.DeletionTimestamp == nil:
-			s.addReader(pod)
+			s.addFinalRevisionPod(pod)
 		}
 	}
 	return nil
 }
 
 func (s *archiveState) isOutdated(pod *corev1.Pod) bool {
-	hasOldConfig := s.wanted != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.wanted).Digest
+	hasOldConfig := s.desired != nil && resource.NotesOf(pod).Digest != resource.NotesOf(s.desired).Digest
 	return hasOldConfig || !resource.ControlledBy(pod, s.schedule.UID)
 }
 
-func (s *archiveState) planArchiver(pod *corev1.Pod, heard Heard) backup.Archiver {
+func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backup.Archiver {
 	notes, orders := resource.NotesOf(pod), resource.OrdersOf(pod)
 	p := backup.Archiver{
 		Name: pod.Name, Timeline: notes.Timeline, Age: s.plan.Now.Sub(pod.CreationTimestamp.Time).Abs(),
 		Key:      string(encryption.PublicKey(orders.PublicKey).Name()),
 		Outdated: s.isOutdated(pod), Running: isRunning(pod), Failed: resource.HasEnded(pod), Deleting: pod.DeletionTimestamp != nil,
-		Problem: helperpod.Problem(pod), StaleConfig: !reflect.DeepEqual(orders, s.informed(pod)),
+		Problem: helperpod.Problem(pod), StaleConfig: !reflect.DeepEqual(orders, s.desiredOrders(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
 	}
-	p.ReportPredatesSeal = heard.At.Before(notes.WithdrawnAt.Add(time.Second))
-	if heard.Silent {
-		p.UnreachableFor = s.plan.Now.Sub(heard.At)
+	p.ReportPredatesSeal = observed.At.Before(notes.WithdrawnAt.Add(time.Second))
+	if observed.Unreachable {
+		p.UnreachableFor = s.plan.Now.Sub(observed.At)
 	}
-	if state := heard.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have reused the IP address
+	if state := observed.State; state != nil && state.Timeline == notes.Timeline { // another Pod may have reused the IP address
 		p.Reported = true
 		p.ArchiverReport = backup.ArchiverReport{
 			Stored: state.Stored, Lag: state.Lag + p.UnreachableFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle:    backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
 			StoreListed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), OtherWriter: state.Rival,
-			AheadUntil: state.AheadUntil, SafeUntil: heard.At.Add(-state.Lag),
+			AheadUntil: state.AheadUntil, SafeUntil: observed.At.Add(-state.Lag),
 		}
 	}
 	return p
 }
 
-// addReader records the result of a final-revision Pod. A Pod from an earlier pause is listed for deletion.
-func (s *archiveState) addReader(pod *corev1.Pod) {
+// addFinalRevisionPod records the result of a final-revision Pod. A Pod from an earlier pause is listed for deletion.
+func (s *archiveState) addFinalRevisionPod(pod *corev1.Pod) {
 	a := &s.archive
 	i := slices.IndexFunc(a.Volumes, func(v backup.Volume) bool {
 		return resource.FinalRevisionPodName(s.schedule, s.cluster, v.Member) == pod.Name

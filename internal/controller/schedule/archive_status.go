@@ -33,7 +33,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 	case current.Reason != "":
 		conditions.Set(v1alpha2.ConditionArchiving, current.Status == progress.Ready, current.Reason, current.Message)
 	}
-	r.measure(s, record, meta.FindStatusCondition(after.Status.Conditions, v1alpha2.ConditionArchiving))
+	r.updateMetrics(s, record, meta.FindStatusCondition(after.Status.Conditions, v1alpha2.ConditionArchiving))
 	if equality.Semantic.DeepEqual(before.Status, after.Status) {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (r *ArchiveReconciler) publish(ctx context.Context, s *archiveState) error 
 	return nil
 }
 
-func (r *ArchiveReconciler) measure(s *archiveState, record backup.ArchiveRecord, archiving *metav1.Condition) {
+func (r *ArchiveReconciler) updateMetrics(s *archiveState, record backup.ArchiveRecord, archiving *metav1.Condition) {
 	key := client.ObjectKeyFromObject(s.schedule)
 	if !s.archive.Continuous {
 		r.Metrics.ForgetArchive(key)

@@ -29,7 +29,7 @@ func TestFollowingArchiveCausesNoRequests(t *testing.T) {
 	w, archiver := followingWorld(t)
 	w.writes.Log = nil
 	w.APIReader = kubetest.RefuseIf(w.store, func(r kubetest.Request) error { t.Errorf("read past the cache: %+v", r); return nil })
-	clear(w.answers) // as after a restart of the operator
+	clear(w.responses) // as after a restart of the operator
 	for i := range int64(5) {
 		w.expect("Following", 1)
 		w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 100 * i, Lag: time.Duration(i) * time.Second, SpooledBytes: i % 2})
@@ -58,11 +58,11 @@ func TestOldArchiverStaysUntilTheNewOneHasCaughtUp(t *testing.T) {
 
 func TestSilentArchiverGetsASecondOneButNoThird(t *testing.T) {
 	w, first := followingWorld(t)
-	w.answers[first] = Heard{State: w.answers[first].State, At: w.now.Add(-8 * time.Second), Silent: true}
+	w.responses[first] = Observation{State: w.responses[first].State, At: w.now.Add(-8 * time.Second), Unreachable: true}
 	w.expect("Following", 1)
 	w.expect("ArchiverSilent", 2)
 	second := w.newest().Name
-	w.answers[second] = Heard{At: w.now, Silent: true}
+	w.responses[second] = Observation{At: w.now, Unreachable: true}
 	w.now = w.now.Add(time.Hour)
 	w.expect("ArchiverSilent", 2)
 	w.Expect(w.gauge("lag_seconds")).To(BeNumerically(">", 3600))

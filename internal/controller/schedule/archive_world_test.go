@@ -27,14 +27,14 @@ import (
 type archiveWorld struct {
 	*world
 	*WithT
-	archives *ArchiveReconciler
-	answers  map[string]Heard
-	key      string
+	archives  *ArchiveReconciler
+	responses map[string]Observation
+	key       string
 }
 
 func newArchiveWorld(t *testing.T) *archiveWorld {
 	t.Helper()
-	w := &archiveWorld{WithT: NewWithT(t), answers: map[string]Heard{}}
+	w := &archiveWorld{WithT: NewWithT(t), responses: map[string]Observation{}}
 	w.world = newWorld(t, "@every 6h", func(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 		spec.Continuous, spec.Destination = &v1alpha2.ContinuousBackup{}, v1alpha2.SnapshotLocation{
 			S3:                  &v1alpha2.S3Location{Endpoint: "https://s3.example.org", Bucket: "etcd", Key: "demo"},
@@ -42,7 +42,7 @@ func newArchiveWorld(t *testing.T) *archiveWorld {
 		}
 	})
 	w.archives = &ArchiveReconciler{
-		Reconciler: w.Reconciler, Hear: func(types.NamespacedName, []Target) map[string]Heard { return w.answers },
+		Reconciler: w.Reconciler, ObserveArchivers: func(types.NamespacedName, []Target) map[string]Observation { return w.responses },
 	}
 	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "keys"}})
 	w.rotateKey()
@@ -166,7 +166,7 @@ func (w *archiveWorld) answer(name string, state task.ArchiverState) {
 	pod := w.pods(func(p *corev1.Pod) bool { return p.Name == name })[0]
 	w.setAgent(pod, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
 	state.Timeline = w.taskOf(pod).ClusterID
-	w.answers[name] = Heard{State: &state, At: w.now}
+	w.responses[name] = Observation{State: &state, At: w.now}
 }
 
 func (w *archiveWorld) end(pod *corev1.Pod, report task.Report) {

@@ -69,22 +69,22 @@ func (r *Reconciler) enlargePVC(ctx context.Context, s *scheduleState) {
 // pvcInterval is how often a healthy snapshot PVC is checked.
 const pvcInterval = 10 * time.Minute
 
-// seenPVC is the cached result of lookAtPVC.
-type seenPVC struct {
+// pvcCheck is the cached result of checkPVC.
+type pvcCheck struct {
 	at, created time.Time
 	isMissing   bool
 }
 
-// lookAtPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. isUrgent bypasses the cached result.
-func (r *Reconciler) lookAtPVC(ctx context.Context, s *scheduleState, isUrgent bool) seenPVC {
+// checkPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. isUrgent bypasses the cached result.
+func (r *Reconciler) checkPVC(ctx context.Context, s *scheduleState, isUrgent bool) pvcCheck {
 	key := client.ObjectKeyFromObject(s.schedule)
 	stored, _ := r.pvcs.Load(key)
-	if last, _ := stored.(seenPVC); !isUrgent && !last.isMissing && s.plan.Now.Sub(last.at).Abs() < pvcInterval {
+	if last, _ := stored.(pvcCheck); !isUrgent && !last.isMissing && s.plan.Now.Sub(last.at).Abs() < pvcInterval {
 		return last
 	}
 	pvc := &corev1.PersistentVolumeClaim{}
 	err := r.APIReader.Get(ctx, client.ObjectKey{Namespace: key.Namespace, Name: pvcName(s.schedule)}, pvc)
-	seen := seenPVC{at: s.plan.Now, created: pvc.CreationTimestamp.Time}
+	seen := pvcCheck{at: s.plan.Now, created: pvc.CreationTimestamp.Time}
 	seen.isMissing = apierrors.IsNotFound(err) || pvc.DeletionTimestamp != nil || pvc.Status.Phase == corev1.ClaimLost
 	r.pvcs.Store(key, seen)
 	return seen

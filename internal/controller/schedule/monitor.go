@@ -16,13 +16,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-const askInterval = 3 * time.Second
+const pollInterval = 3 * time.Second
 
-// Heard is the last response of an archiver.
-type Heard struct {
-	State  *task.ArchiverState // nil until the first response
-	At     time.Time           // when the last successful query was sent, or else when polling began
-	Silent bool                // the last query failed
+// Observation is the last response of an archiver.
+type Observation struct {
+	State       *task.ArchiverState // nil until the first response
+	At          time.Time           // when the last successful query was sent, or else when polling began
+	Unreachable bool                // the last query failed
 }
 
 // Target is an archiver to poll.
@@ -32,28 +32,28 @@ type Target struct{ Pod, Address string }
 // changed significantly.
 type Monitor struct {
 	Clock clock.Clock
-	Ask   func(ctx context.Context, address string) (*task.ArchiverState, error)
+	Query func(ctx context.Context, address string) (*task.ArchiverState, error)
 
-	mu        sync.Mutex
-	begin     func(types.NamespacedName, Target, *listener) context.CancelFunc
-	listeners map[types.NamespacedName]map[Target]*listener
+	mu          sync.Mutex
+	startPoller func(types.NamespacedName, Target, *poller) context.CancelFunc
+	pollers     map[types.NamespacedName]map[Target]*poller
 }
 
-type listener struct {
-	heard    Heard
-	wantedAt time.Time
-	askNow   chan struct{}
-	stop     context.CancelFunc
+type poller struct {
+	observed   Observation
+	lastReadAt time.Time
+	trigger    chan struct{}
+	stop       context.CancelFunc
 }
 
 // Start implements source.Source. It does not block, and polling stops when ctx is canceled.
 func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.listeners = map[types.NamespacedName]map[Target]*listener{}
-	m.begin = func(key types.NamespacedName, target Target, l *listener) context.CancelFunc {
+	m.pollers = map[types.NamespacedName]map[Target]*poller{}
+	m.startPoller = func(key types.NamespacedName, target Target, l *poller) context.CancelFunc {
 		ctx, stop := context.WithCancel(ctx)
-		go m.listen(ctx, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
+		go m.poll(ctx, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
 		return stop
 	}
 	return nil
@@ -62,76 +62,76 @@ func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingIn
 // String names the source in the log.
 func (*Monitor) String() string { return "archiver monitor" }
 
-// Hear returns the last responses of a schedule's archivers by Pod name, and triggers new queries. It stops polling the schedule's
+// Observe returns the last responses of a schedule's archivers by Pod name, and triggers new queries. It stops polling the schedule's
 // archivers that are not in targets.
-func (m *Monitor) Hear(key types.NamespacedName, targets []Target) map[string]Heard {
+func (m *Monitor) Observe(key types.NamespacedName, targets []Target) map[string]Observation {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	answers, kept := map[string]Heard{}, map[Target]*listener{}
+	responses, kept := map[string]Observation{}, map[Target]*poller{}
 	for _, target := range targets {
-		l := m.listeners[key][target]
+		l := m.pollers[key][target]
 		if l == nil {
-			l = &listener{heard: Heard{At: m.Clock.Now()}, askNow: make(chan struct{}, 1)}
-			l.stop = m.begin(key, target, l)
+			l = &poller{observed: Observation{At: m.Clock.Now()}, trigger: make(chan struct{}, 1)}
+			l.stop = m.startPoller(key, target, l)
 		}
 		// Rate-limited, because a response can trigger the next reconcile.
-		if m.Clock.Since(l.wantedAt) >= time.Second/2 && len(l.askNow) == 0 {
-			l.askNow <- struct{}{}
+		if m.Clock.Since(l.lastReadAt) >= time.Second/2 && len(l.trigger) == 0 {
+			l.trigger <- struct{}{}
 		}
-		l.wantedAt = m.Clock.Now()
+		l.lastReadAt = m.Clock.Now()
 		kept[target] = l
-		answers[target.Pod] = l.heard
+		responses[target.Pod] = l.observed
 	}
-	for target, l := range m.listeners[key] {
+	for target, l := range m.pollers[key] {
 		if kept[target] == nil {
 			l.stop()
 		}
 	}
-	m.listeners[key] = kept
+	m.pollers[key] = kept
 	if len(kept) == 0 {
-		delete(m.listeners, key)
+		delete(m.pollers, key)
 	}
-	return answers
+	return responses
 }
 
-func (m *Monitor) listen(ctx context.Context, target Target, l *listener, wake func()) {
+func (m *Monitor) poll(ctx context.Context, target Target, l *poller, enqueue func()) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-l.askNow:
-		case <-m.Clock.After(askInterval):
+		case <-l.trigger:
+		case <-m.Clock.After(pollInterval):
 		}
-		askedAt := m.Clock.Now()
-		state, err := m.ask(ctx, target)
+		sentAt := m.Clock.Now()
+		state, err := m.safeQuery(ctx, target)
 		m.mu.Lock()
-		before := l.heard
+		before := l.observed
 		if err != nil {
-			l.heard.Silent = true
+			l.observed.Unreachable = true
 		} else {
-			l.heard = Heard{State: state, At: askedAt}
+			l.observed = Observation{State: state, At: sentAt}
 		}
-		hasNews := summarize(before) != summarize(l.heard)
+		changed := fingerprint(before) != fingerprint(l.observed)
 		m.mu.Unlock()
-		if hasNews {
-			wake()
+		if changed {
+			enqueue()
 		}
 	}
 }
 
-// ask turns a panic into an error, because controller-runtime does not recover panics in this goroutine.
-func (m *Monitor) ask(ctx context.Context, target Target) (state *task.ArchiverState, err error) {
-	if caught := panics.Try(func() { state, err = m.Ask(ctx, target.Address) }); caught != nil {
+// safeQuery turns a panic into an error, because controller-runtime does not recover panics in this goroutine.
+func (m *Monitor) safeQuery(ctx context.Context, target Target) (state *task.ArchiverState, err error) {
+	if caught := panics.Try(func() { state, err = m.Query(ctx, target.Address) }); caught != nil {
 		err = caught.AsError()
 		log.FromContext(ctx).Error(err, "cannot query an archiver", "pod", target.Pod)
 	}
 	return state, err
 }
 
-// summarize returns a fingerprint of the fields whose change needs a reconcile. It omits those that change with every etcd write.
-func summarize(h Heard) string {
+// fingerprint returns a fingerprint of the fields whose change needs a reconcile. It omits those that change with every etcd write.
+func fingerprint(h Observation) string {
 	if s := h.State; s != nil {
-		return fmt.Sprintln(h.Silent, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
+		return fmt.Sprintln(h.Unreachable, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
 	}
-	return fmt.Sprint(h.Silent)
+	return fmt.Sprint(h.Unreachable)
 }

@@ -24,10 +24,10 @@ func (q *countingQueue) Add(reconcile.Request) { q.passes++ }
 
 func TestMonitorNeverBlocksAndEnqueuesOnlyOnChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, queue, answers := NewWithT(t), &countingQueue{}, make(chan *task.ArchiverState)
-		m := &Monitor{Clock: clock.RealClock{}, Ask: func(ctx context.Context, _ string) (state *task.ArchiverState, err error) {
+		g, queue, responses := NewWithT(t), &countingQueue{}, make(chan *task.ArchiverState)
+		m := &Monitor{Clock: clock.RealClock{}, Query: func(ctx context.Context, _ string) (state *task.ArchiverState, err error) {
 			select {
-			case state = <-answers:
+			case state = <-responses:
 			case <-ctx.Done():
 			}
 			if state == nil {
@@ -36,24 +36,24 @@ func TestMonitorNeverBlocksAndEnqueuesOnlyOnChanges(t *testing.T) {
 			return state, err
 		}}
 		g.Expect(m.Start(t.Context(), queue)).To(Succeed())
-		hear := func() Heard {
+		hear := func() Observation {
 			synctest.Wait()
-			return m.Hear(nightly, []Target{{Pod: "a"}})["a"]
+			return m.Observe(nightly, []Target{{Pod: "a"}})["a"]
 		}
 		g.Expect(hear().State).To(BeNil())
 		for revision := range int64(5) {
-			answers <- &task.ArchiverState{Stored: revision, Lag: time.Duration(revision)}
+			responses <- &task.ArchiverState{Stored: revision, Lag: time.Duration(revision)}
 		}
 		g.Expect(hear().State.Stored).To(BeEquivalentTo(4))
 		g.Expect(queue.passes).To(Equal(1))
-		answers <- nil
+		responses <- nil
 		g.Expect(hear()).To(And(HaveField("Unreachable", true), HaveField("State.Stored", int64(4))))
 		g.Expect(queue.passes).To(Equal(2))
 
-		m.Hear(nightly, nil)
+		m.Observe(nightly, nil)
 		synctest.Wait()
 		select {
-		case answers <- nil:
+		case responses <- nil:
 			t.Error("a forgotten archiver is still asked")
 		case <-time.After(time.Hour):
 		}

@@ -29,8 +29,8 @@ type knownKeys struct {
 	names   []string
 }
 
-// findReader sets what a restore from the destination would have now: the keys in its Secret, and the cluster's version of etcd.
-func (r *Reconciler) findReader(ctx context.Context, s *scheduleState) {
+// readCapabilities sets what a restore from the destination would have now: the keys in its Secret, and the cluster's version of etcd.
+func (r *Reconciler) readCapabilities(ctx context.Context, s *scheduleState) {
 	s.reader.Keys, s.reader.KnowsKeys = r.readKeys(ctx, s.schedule)
 	s.reader.RefusesPlain = s.schedule.Spec.Destination.RequireEncryption
 	if s.cluster != nil {
@@ -64,10 +64,10 @@ func (r *Reconciler) secretVersion(ctx context.Context, namespace, name string) 
 	return fmt.Sprintln(name, secret.ResourceVersion, err)
 }
 
-// judge records in planned whether the snapshot can be restored now.
-func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.ScheduledSnapshot) {
+// checkRestorable records in planned whether the snapshot can be restored now.
+func (s *scheduleState) checkRestorable(snapshot *v1alpha2.EtcdSnapshot, planned *backup.ScheduledSnapshot) {
 	own := snapshot.Spec.Destination
-	planned.OldAccess = !equality.Semantic.DeepEqual(own, s.presentAccess(snapshot))
+	planned.OldAccess = !equality.Semantic.DeepEqual(own, s.desiredDestination(snapshot))
 	artifact := snapshot.Status.Artifact
 	if artifact == nil {
 		return
@@ -82,22 +82,22 @@ func (s *scheduleState) judge(snapshot *v1alpha2.EtcdSnapshot, planned *backup.S
 	planned.Unreadable = cannotDecrypt || !s.reader.SupportsVersion(artifact.EtcdVersion)
 }
 
-// presentAccess returns the snapshot's desired destination: its own location, with the schedule's current credentials.
-func (s *scheduleState) presentAccess(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
+// desiredDestination returns the snapshot's desired destination: its own location, with the schedule's current credentials.
+func (s *scheduleState) desiredDestination(snapshot *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	own, present := snapshot.Spec.Destination, s.schedule.Spec.Destination
 	if !task.InBucket(own) || !task.SameLocation(own, present) {
 		return own
 	}
 	at := task.WithAccessOf(own, present)
-	if at.EncryptionSecretRef != nil && s.takesPresentKeys(snapshot) {
+	if at.EncryptionSecretRef != nil && s.usesScheduleKeys(snapshot) {
 		at.EncryptionSecretRef = present.EncryptionSecretRef.DeepCopy()
 	}
 	return at
 }
 
-// takesPresentKeys reports whether a snapshot should switch to the schedule's encryption Secret: that Secret has its key, or the snapshot
+// usesScheduleKeys reports whether a snapshot should switch to the schedule's encryption Secret: that Secret has its key, or the snapshot
 // is unfinished and blocked by a missing object.
-func (s *scheduleState) takesPresentKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
+func (s *scheduleState) usesScheduleKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
 	if artifact := snapshot.Status.Artifact; artifact != nil {
 		return slices.Contains(s.reader.Keys, artifact.EncryptedFor)
 	}

@@ -32,7 +32,7 @@ type Reconciler struct {
 	Now      func() time.Time
 
 	keys sync.Map // knownKeys for each schedule
-	pvcs sync.Map // a seenPVC for each schedule
+	pvcs sync.Map // a pvcCheck for each schedule
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch

@@ -47,7 +47,7 @@ func TestTheStatusPromisesOnlyWhatTheStoreLists(t *testing.T) {
 	w.Expect(newest).To(Equal(w.snapshots()[0].Name + ".db.age"))
 	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Surveyed: true, NeedsSnapshot: 9, Unlisted: newest})
 	w.Expect(w.expect("SnapshotNotListed", 1).RestorableSince).To(BeNil())
-	clear(w.answers) // as after a restart of the operator
+	clear(w.responses) // as after a restart of the operator
 	w.Expect(w.expect("SnapshotNotListed", 1).RestorableSince).To(BeNil())
 
 	since := w.now.Truncate(time.Second)
@@ -55,7 +55,7 @@ func TestTheStatusPromisesOnlyWhatTheStoreLists(t *testing.T) {
 	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Surveyed: true, Since: since, Keys: earlier, Rival: "timeline 7"})
 	w.Expect(w.expect("PrefixShared", 1).RestorableSince.Time).To(BeTemporally("==", since))
 	w.now = w.now.Add(time.Hour)
-	clear(w.answers)
+	clear(w.responses)
 	w.settle()
 	w.Expect(w.schedule().Status.NeededKeys).To(ContainElement("age1earlier"))
 }
@@ -152,7 +152,7 @@ func TestTheEndIsNoLaterThanTheAnswerProves(t *testing.T) {
 // A gap grows when retention deletes the snapshot that has closed it.
 func TestAGapThatGrowsIsNews(t *testing.T) {
 	closedAt := func(at time.Time) string {
-		return summarize(Heard{State: &task.ArchiverState{Gaps: []v1alpha2.ArchiveGap{{ResumedAt: 9, ClosedAt: &metav1.Time{Time: at}}}}})
+		return fingerprint(Observation{State: &task.ArchiverState{Gaps: []v1alpha2.ArchiveGap{{ResumedAt: 9, ClosedAt: &metav1.Time{Time: at}}}}})
 	}
 	NewWithT(t).Expect(closedAt(eight)).To(And(Equal(closedAt(eight)), Not(Equal(closedAt(eight.Add(time.Hour))))))
 }

@@ -55,7 +55,7 @@ func (r *Reconciler) readRelated(
 	if err := s.readCluster(ctx, from); err != nil {
 		return nil, err
 	}
-	r.findReader(ctx, s)
+	r.readCapabilities(ctx, s)
 	return s, s.readSnapshots(ctx, from)
 }
 
@@ -138,7 +138,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		planned := planSnapshot(snapshot)
 		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
-		s.judge(snapshot, &planned)
+		s.checkRestorable(snapshot, &planned)
 		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })
 		s.plan.Snapshots = append(s.plan.Snapshots, planned)
 	}
@@ -155,7 +155,7 @@ func (r *Reconciler) checkStore(ctx context.Context, s *scheduleState) {
 	}
 	destination, operatorProvides := task.DestinationOf(s.schedule)
 	if destination.PVC != nil {
-		pvc := r.lookAtPVC(ctx, s, needsCheck)
+		pvc := r.checkPVC(ctx, s, needsCheck)
 		needsCheck = needsCheck || pvc.isMissing
 		s.plan.StoreCreated = pvc.created
 	}

@@ -17,7 +17,7 @@ import (
 // archiveSettings tells the agent to register the snapshot as a base of a continuous backup, or to verify that archive. It is nil for a
 // snapshot that belongs to no archive.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
-	isInArchive := resource.IsBase(s.snapshot) || s.prerequisites.besideArchive
+	isInArchive := resource.IsBase(s.snapshot) || s.prerequisites.inArchivePrefix
 	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {
 		return nil
 	}
@@ -30,8 +30,8 @@ func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 	return nil
 }
 
-// isBesideArchive reports whether a snapshot is stored in the prefix of a continuous backup of its cluster. Then it is a base too.
-func isBesideArchive(ctx context.Context, from client.Reader, snapshot *v1alpha2.EtcdSnapshot) bool {
+// isInArchivePrefix reports whether a snapshot is stored in the prefix of a continuous backup of its cluster. Then it is a base too.
+func isInArchivePrefix(ctx context.Context, from client.Reader, snapshot *v1alpha2.EtcdSnapshot) bool {
 	var all v1alpha2.EtcdSnapshotScheduleList
 	cluster := snapshot.Spec.ClusterRef
 	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(cluster.Name)); err != nil {

@@ -67,7 +67,7 @@ func deadlineOf(job *batchv1.Job) time.Time {
 
 // readOutcome adds to the attempt t what its agent reported. Without a report, it adds why the Pod waits or how it ended.
 func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *corev1.Pod) {
-	judgeByAgent(t, pod)
+	applyAgentExit(t, pod)
 	if t.State == backup.AttemptRunning {
 		t.Message = waitReason(pod)
 		if !hasStarted(pod) {
@@ -103,14 +103,14 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	t.TimedOut = hitDeadline(job)
 	if t.TimedOut {
 		t.Message = "the Job was stopped at its deadline" + describeProgress(s.snapshot.Status.Progress)
-	} else if why := endMessage(pod); why != "" {
+	} else if why := terminationMessage(pod); why != "" {
 		t.Message = why
 	}
 }
 
-// judgeByAgent ends an attempt when its agent exits, and takes the result from the agent's exit code. The state of the Job is not
+// applyAgentExit ends an attempt when its agent exits, and takes the result from the agent's exit code. The state of the Job is not
 // enough: it includes containers that others add to the Pod, and one that runs forever or fails would hide the result.
-func judgeByAgent(t *backup.Attempt, pod *corev1.Pod) {
+func applyAgentExit(t *backup.Attempt, pod *corev1.Pod) {
 	agent := helperpod.Result(pod)
 	if agent.State != kube.Ended {
 		return
@@ -168,9 +168,9 @@ func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	return text
 }
 
-// endMessage describes how a Pod terminated whose agent reported no failure. It follows a text such as "attempt 2 failed: ", and is empty
+// terminationMessage describes how a Pod terminated whose agent reported no failure. It follows a text such as "attempt 2 failed: ", and is empty
 // if the Pod's status shows no cause.
-func endMessage(pod *corev1.Pod) string {
+func terminationMessage(pod *corev1.Pod) string {
 	if pod == nil {
 		return "the Pod was deleted"
 	}

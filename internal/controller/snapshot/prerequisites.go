@@ -19,9 +19,9 @@ import (
 
 // prerequisites are what the agent (the process in a snapshot's Job) needs: a cluster to read from, and a store.
 type prerequisites struct {
-	cluster       *v1alpha2.EtcdCluster // nil if it does not exist
-	source        resource.AgentSource
-	besideArchive bool
+	cluster         *v1alpha2.EtcdCluster // nil if it does not exist
+	source          resource.AgentSource
+	inArchivePrefix bool
 
 	clusterObstacle, storeObstacle backup.Obstacle
 }
@@ -44,7 +44,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		s.prerequisites.cluster = c
 	}
 	if kind == task.Save && !s.input.Adopts {
-		s.prerequisites.besideArchive = isBesideArchive(ctx, r.Client, s.snapshot)
+		s.prerequisites.inArchivePrefix = isInArchivePrefix(ctx, r.Client, s.snapshot)
 		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = backup.Obstacle{
 				Reason: v1alpha2.ReasonClusterNotReady, Message: "cannot read the addresses and credentials of the cluster's members: " + err.Error(),
@@ -63,7 +63,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 				"shorter name or a shorter key in its destination", len(task.KeyOf(at)), task.MaxS3Key),
 		}
 	}
-	err = s.avoidOriginal(ctx, r.Client, kind)
+	err = s.rejectOriginalPrefix(ctx, r.Client, kind)
 	s.input.Cluster = s.prerequisites.clusterObstacle
 	s.input.Store = s.prerequisites.storeObstacle
 	return err

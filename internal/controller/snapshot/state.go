@@ -94,7 +94,7 @@ func (r *Reconciler) readNextAttempt(
 	}
 	switch {
 	case running && s.prerequisites.firstObstacle().Reason == "":
-		return r.compareNeeds(s, last, kind)
+		return r.compareDependencies(s, last, kind)
 	case kind == task.Delete && s.input.HasFinalizer && s.input.DeleteStored:
 		return errors.Join(r.readRestoringCluster(ctx, s), r.readNamespaceDeletion(ctx, s, last))
 	}
@@ -296,9 +296,9 @@ func (s *snapshotState) isSlow(t *backup.Attempt) bool {
 	return t.Message != "" && s.input.Now.Sub(s.jobs[t.Job].CreationTimestamp.Time) > podStartTimeout
 }
 
-// compareNeeds marks a waiting attempt as outdated if a new Job would need other Secrets, ConfigMaps, PVCs or resources. For
+// compareDependencies marks a waiting attempt as outdated if a new Job would need other Secrets, ConfigMaps, PVCs or resources. For
 // example, its Pod may wait for a CA bundle that has been replaced since.
-func (r *Reconciler) compareNeeds(s *snapshotState, t *backup.Attempt, kind task.Kind) error {
+func (r *Reconciler) compareDependencies(s *snapshotState, t *backup.Attempt, kind task.Kind) error {
 	desired, err := r.buildJob(s, backup.RunAgent{Kind: backup.AgentKind(kind), Number: t.Number, Request: t.Request})
 	if err != nil {
 		return err

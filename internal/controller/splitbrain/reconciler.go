@@ -35,8 +35,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// askInterval is how often the detector Pod is queried.
-const askInterval = 10 * time.Second
+// pollInterval is how often the detector Pod is queried.
+const pollInterval = 10 * time.Second
 
 // Reconciler manages the detector Pod, and writes the condition TwoPrimaries.
 type Reconciler struct {
@@ -44,8 +44,8 @@ type Reconciler struct {
 	Recorder events.EventRecorder
 	Metrics  *metrics.Metrics
 	Now      func() time.Time
-	// Ask queries the agent at the address of a Pod. It is nil if Pods cannot be reached.
-	Ask func(ctx context.Context, ip string) (task.FetchState, error)
+	// Query queries the agent at the address of a Pod. It is nil if Pods cannot be reached.
+	Query func(ctx context.Context, ip string) (task.FetchState, error)
 	// Agent has the image, the proxy and the choice of user IDs for the Pod.
 	Agent resource.AgentIntent
 }
@@ -76,7 +76,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if c.Status.Promotion == nil || c.Status.ClusterID == "" {
 		return reconcile.Result{}, nil
 	}
-	pod, problem, err := r.keepPod(ctx, c)
+	pod, problem, err := r.ensurePod(ctx, c)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -84,9 +84,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if at == nil {
 		return reconcile.Result{}, r.publish(ctx, c, nil)
 	}
-	state := r.ask(ctx, pod)
+	state := r.queryDetector(ctx, pod)
 	state.Problem = cmp.Or(problem, state.Problem)
-	result, isKnown := plan.TwoPrimaries(describe(c, *at, state))
+	result, isKnown := plan.TwoPrimaries(formerPrimary(c, *at, state))
 	found := &metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: metav1.ConditionUnknown}
 	found.Reason = result.Reason
 	found.Message = result.Message
@@ -96,11 +96,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	case isKnown:
 		found.Status = metav1.ConditionFalse
 	}
-	return reconcile.Result{RequeueAfter: askInterval}, r.publish(ctx, c, found)
+	return reconcile.Result{RequeueAfter: pollInterval}, r.publish(ctx, c, found)
 }
 
-// keepPod returns the detector Pod if it is current. Otherwise it creates or deletes the Pod. refusal says why Kubernetes rejected that.
-func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
+// ensurePod returns the detector Pod if it is current. Otherwise it creates or deletes the Pod. refusal says why Kubernetes rejected that.
+func (r *Reconciler) ensurePod(ctx context.Context, c *v1alpha2.EtcdCluster) (current *corev1.Pod, refusal string, err error) {
 	var desired *corev1.Pod
 	if at := resource.FormerArchive(c); at != nil {
 		desired = resource.SplitBrainDetector(c, *at, r.Agent)
@@ -122,9 +122,9 @@ func (r *Reconciler) keepPod(ctx context.Context, c *v1alpha2.EtcdCluster) (curr
 	return nil, "", client.IgnoreNotFound(err)
 }
 
-func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.SplitBrainDetectorState {
-	if helperpod.CanQuery(pod) && r.Ask != nil {
-		if answer, err := r.Ask(ctx, pod.Status.PodIP); err == nil && answer.SplitBrainDetector != nil {
+func (r *Reconciler) queryDetector(ctx context.Context, pod *corev1.Pod) task.SplitBrainDetectorState {
+	if helperpod.CanQuery(pod) && r.Query != nil {
+		if answer, err := r.Query(ctx, pod.Status.PodIP); err == nil && answer.SplitBrainDetector != nil {
 			return *answer.SplitBrainDetector
 		}
 	}
@@ -135,7 +135,7 @@ func (r *Reconciler) ask(ctx context.Context, pod *corev1.Pod) task.SplitBrainDe
 	return task.SplitBrainDetectorState{Problem: problem}
 }
 
-func describe(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) plan.FormerPrimary {
+func formerPrimary(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, state task.SplitBrainDetectorState) plan.FormerPrimary {
 	p := plan.FormerPrimary{
 		Archive: task.URI(task.FolderOf(at)), Problem: observe.OneLine(state.Problem), Paused: ptr.Deref(c.Spec.Replicas, 1) == 0,
 	}

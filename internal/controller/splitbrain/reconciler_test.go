@@ -33,7 +33,7 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	r := &Reconciler{
 		Client: kube, Recorder: &events.FakeRecorder{}, Metrics: metrics.New(prometheus.NewRegistry()),
 		Now: func() time.Time { return promotedAt },
-		Ask: func(context.Context, string) (task.FetchState, error) {
+		Query: func(context.Context, string) (task.FetchState, error) {
 			return task.FetchState{SplitBrainDetector: &state}, nil
 		},
 	}
