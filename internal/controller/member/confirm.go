@@ -15,8 +15,8 @@ import (
 // A step that was planned from the cache is confirmed against the API server. To save requests, common steps read again only the objects
 // that they depend on.
 
-// confirmPartially plans again with partialReader. It returns a nil state if a full read is needed: the step has no such reader, a failure is
-// involved, or another step is now due.
+// confirmPartially plans again with partialReader. It returns a nil state if a full read is needed: the step has no such reader, a failure
+// is involved, or another step is now due.
 func (r *Reconciler) confirmPartially(
 	ctx context.Context, req reconcile.Request, cached *memberState, next provision.Decision,
 ) (*memberState, provision.Decision) {

@@ -51,9 +51,9 @@ func (m *Monitor) Start(ctx context.Context, queue workqueue.TypedRateLimitingIn
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.pollers = map[types.NamespacedName]map[Target]*poller{}
-	m.startPoller = func(key types.NamespacedName, target Target, l *poller) context.CancelFunc {
+	m.startPoller = func(key types.NamespacedName, target Target, p *poller) context.CancelFunc {
 		ctx, stop := context.WithCancel(ctx)
-		go m.poll(ctx, target, l, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
+		go m.poll(ctx, target, p, func() { queue.Add(reconcile.Request{NamespacedName: key}) })
 		return stop
 	}
 	return nil
@@ -69,22 +69,22 @@ func (m *Monitor) Observe(key types.NamespacedName, targets []Target) map[string
 	defer m.mu.Unlock()
 	responses, kept := map[string]Observation{}, map[Target]*poller{}
 	for _, target := range targets {
-		l := m.pollers[key][target]
-		if l == nil {
-			l = &poller{observed: Observation{At: m.Clock.Now()}, trigger: make(chan struct{}, 1)}
-			l.stop = m.startPoller(key, target, l)
+		p := m.pollers[key][target]
+		if p == nil {
+			p = &poller{observed: Observation{At: m.Clock.Now()}, trigger: make(chan struct{}, 1)}
+			p.stop = m.startPoller(key, target, p)
 		}
 		// Rate-limited, because a response can trigger the next reconcile.
-		if m.Clock.Since(l.lastReadAt) >= time.Second/2 && len(l.trigger) == 0 {
-			l.trigger <- struct{}{}
+		if m.Clock.Since(p.lastReadAt) >= time.Second/2 && len(p.trigger) == 0 {
+			p.trigger <- struct{}{}
 		}
-		l.lastReadAt = m.Clock.Now()
-		kept[target] = l
-		responses[target.Pod] = l.observed
+		p.lastReadAt = m.Clock.Now()
+		kept[target] = p
+		responses[target.Pod] = p.observed
 	}
-	for target, l := range m.pollers[key] {
+	for target, p := range m.pollers[key] {
 		if kept[target] == nil {
-			l.stop()
+			p.stop()
 		}
 	}
 	m.pollers[key] = kept
@@ -94,24 +94,24 @@ func (m *Monitor) Observe(key types.NamespacedName, targets []Target) map[string
 	return responses
 }
 
-func (m *Monitor) poll(ctx context.Context, target Target, l *poller, enqueue func()) {
+func (m *Monitor) poll(ctx context.Context, target Target, p *poller, enqueue func()) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-l.trigger:
+		case <-p.trigger:
 		case <-m.Clock.After(pollInterval):
 		}
 		sentAt := m.Clock.Now()
 		state, err := m.safeQuery(ctx, target)
 		m.mu.Lock()
-		before := l.observed
+		before := p.observed
 		if err != nil {
-			l.observed.Unreachable = true
+			p.observed.Unreachable = true
 		} else {
-			l.observed = Observation{State: state, At: sentAt}
+			p.observed = Observation{State: state, At: sentAt}
 		}
-		changed := fingerprint(before) != fingerprint(l.observed)
+		changed := fingerprint(before) != fingerprint(p.observed)
 		m.mu.Unlock()
 		if changed {
 			enqueue()

@@ -168,8 +168,8 @@ func describeProgress(p *v1alpha2.SnapshotProgress) string {
 	return text
 }
 
-// terminationMessage describes how a Pod terminated whose agent reported no failure. It follows a text such as "attempt 2 failed: ", and is empty
-// if the Pod's status shows no cause.
+// terminationMessage describes how a Pod terminated whose agent reported no failure. It follows a text such as "attempt 2 failed: ", and is
+// empty if the Pod's status shows no cause.
 func terminationMessage(pod *corev1.Pod) string {
 	if pod == nil {
 		return "the Pod was deleted"

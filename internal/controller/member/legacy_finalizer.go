@@ -15,8 +15,8 @@ import (
 )
 
 // removeLegacyFinalizer removes the finalizer of version 0.5 of the operator from a deleted EtcdMember, because that version may no longer
-// run. If the cluster stays, removeLegacyFinalizer first labels the volume: once the EtcdMember is gone, only the labels show whose data the
-// volume holds.
+// run. If the cluster stays, removeLegacyFinalizer first labels the volume: once the EtcdMember is gone, only the labels show whose data
+// the volume holds.
 //
 // A member of version 0.5 that is not taken over yet keeps the finalizer while its cluster exists, because the member first has to be
 // removed from etcd. It is checked again later: when a namespace is deleted, a member may be deleted before its cluster.
