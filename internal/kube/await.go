@@ -12,23 +12,24 @@ import (
 type Poll struct {
 	Clock    clock.WithTicker
 	Interval time.Duration
-	// After Timeout, the wait ends with the error that Late returns. Without Late, only the context limits the wait.
-	Timeout time.Duration
-	Late    func() error
+	// After Timeout, the wait fails with the result of TimeoutError. If that is nil, only the context limits the wait.
+	Timeout      time.Duration
+	TimeoutError func() error
 }
 
-// Await calls isDone until it returns true or an error. An outage of the API server does not end the wait. If the time runs out during
-// one, the result includes its error.
+// Await calls isDone until it returns true or an error. It keeps polling through an API server outage. If the wait times out during an
+// outage, the result includes the last error.
 func (p Poll) Await(ctx context.Context, isDone func() (bool, error)) error {
 	ticks, end := p.Clock.NewTicker(p.Interval), p.Clock.Now().Add(p.Timeout)
 	defer ticks.Stop()
 	for {
 		done, err := isDone()
-		if done || err != nil && !IsOutage(err) {
+		failed := err != nil && !IsOutage(err)
+		if done || failed {
 			return err
 		}
-		if p.Late != nil && !p.Clock.Now().Before(end) {
-			return withOutage(p.Late(), err)
+		if p.TimeoutError != nil && !p.Clock.Now().Before(end) {
+			return withOutage(p.TimeoutError(), err)
 		}
 		select {
 		case <-ctx.Done():

@@ -11,7 +11,7 @@ import (
 )
 
 // IsRefusal reports whether Kubernetes refuses a write because of a quota, a policy, a missing permission or an invalid value. A refusal
-// lasts until a user changes the object or the rules. A namespace that is being deleted does not count: its objects go anyway.
+// lasts until a user changes the object or the rules. A namespace that is being deleted does not count: its objects are deleted anyway.
 func IsRefusal(err error) bool {
 	if err == nil || IsNamespaceTerminating(err) || IsDryRunUnsupported(err) {
 		return false
@@ -20,7 +20,7 @@ func IsRefusal(err error) bool {
 		strings.Contains(Message(err), "denied the request") // a webhook may choose any code
 }
 
-// IsWebhookDown reports whether an admission webhook does not answer. That says nothing about the object, and may pass by itself.
+// IsWebhookDown reports whether an admission webhook is unreachable. That says nothing about the object, and may be transient.
 func IsWebhookDown(err error) bool { return strings.Contains(Message(err), "failed calling webhook") }
 
 // IsBlocked reports whether a write is refused or its webhook is down. It is for callers that report the error and try again soon.
@@ -48,7 +48,7 @@ func IsOutage(err error) bool {
 		apierrors.IsServerTimeout(err) || apierrors.IsTimeout(err) || apierrors.IsInternalError(err)
 }
 
-// Message returns the words of the API server, without the context that was added to err. It is empty for other errors.
+// Message returns the API server's message, without the context that was added to err. It is empty for other errors.
 func Message(err error) string {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {

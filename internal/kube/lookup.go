@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Lookup is an option for lists. It lets the operator's cache answer from an index, with only the objects that have Key among their Keys.
+// Lookup is a List option. It lets the operator's cache use an index, and return only the objects that have Key among their Keys.
 // Other readers ignore it, so callers still have to filter the result.
 type Lookup struct {
 	Index string // identifies Keys among the indexes of one kind
@@ -31,7 +31,7 @@ func OfCluster(name string) Lookup {
 	}}
 }
 
-// Where looks up the objects with a property. has must depend on nothing but its argument.
+// Where looks up the objects with a property. The predicate must be pure, because its results are indexed.
 func Where[T client.Object](property string, has func(T) bool) Lookup {
 	return Lookup{Index: property, Key: property, Keys: func(o client.Object) []string {
 		if typed, ok := o.(T); ok && has(typed) {

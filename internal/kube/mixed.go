@@ -9,22 +9,22 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Mix returns a reader that reads the types of the examples from one reader, and everything else from another. A kind and its list are two
-// types. It saves requests where a step does not depend on all that an observation reads.
-func Mix(others, these client.Reader, examples ...runtime.Object) client.Reader {
-	return mixedReader{others, these, examples}
+// Mix returns a reader that uses override for the Go types of the examples, and base for all others. For example,
+// Mix(apiReader, cache, &corev1.Service{}) gets Services from the cache, which saves requests. ServiceList is a separate type.
+func Mix(base, override client.Reader, examples ...runtime.Object) client.Reader {
+	return mixedReader{base, override, examples}
 }
 
 type mixedReader struct {
-	others, these client.Reader
-	examples      []runtime.Object
+	base, override client.Reader
+	examples       []runtime.Object
 }
 
 func (r mixedReader) readerOf(o runtime.Object) client.Reader {
 	if slices.ContainsFunc(r.examples, func(example runtime.Object) bool { return reflect.TypeOf(example) == reflect.TypeOf(o) }) {
-		return r.these
+		return r.override
 	}
-	return r.others
+	return r.base
 }
 
 func (r mixedReader) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

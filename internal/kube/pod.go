@@ -19,11 +19,11 @@ func IsBeingPrepared(pod *corev1.Pod) bool {
 	if pod == nil || pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodPending || Unscheduled(pod) != "" {
 		return false
 	}
-	return !slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), holdsUpPod)
+	return !slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), blocksPod)
 }
 
-// holdsUpPod reports whether a container fails, or runs without being ready.
-func holdsUpPod(c corev1.ContainerStatus) bool {
+// blocksPod reports whether a container fails, or runs without being ready.
+func blocksPod(c corev1.ContainerStatus) bool {
 	switch s := c.State; {
 	case s.Waiting != nil:
 		return s.Waiting.Reason != "ContainerCreating" && s.Waiting.Reason != "PodInitializing"

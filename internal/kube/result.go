@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// State says how far a container is that runs once.
+// State is the progress of a run-to-completion container.
 type State int
 
 const (
@@ -19,11 +19,11 @@ const (
 	Ended
 	// Prevented means that an init container before it has failed.
 	Prevented
-	// Lost means that its Pod is gone, or has ended without an exit of the container, as after an eviction.
+	// Lost means that its Pod is gone, or has terminated without an exit of the container, as after an eviction.
 	Lost
 )
 
-// Result is what one container of a Pod has achieved.
+// Result is the state and the outcome of one container.
 type Result struct {
 	State State
 	// Container is the container that has exited, and Exit says how. Both are set for Ended and Prevented.
@@ -44,7 +44,7 @@ func (r Result) IsStuck() bool {
 	return r.Delayed != nil && r.Delayed.State.Waiting.Reason != "ContainerCreating"
 }
 
-// ResultOf returns the result of a container or an init container. pod may be nil. The phase of a Pod or a Job cannot replace it: service
+// ResultOf returns the result of a container or an init container. pod may be nil. The phase of a Pod or a Job is no substitute: service
 // meshes and policies add containers that run forever or fail.
 func ResultOf(pod *corev1.Pod, container string) Result {
 	if pod == nil {

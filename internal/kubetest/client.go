@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// NewScheme returns a scheme with the kinds that the operator works with, and with more. Tests cannot share one: fake clients change it.
+// NewScheme returns a scheme with the kinds of the operator, plus those that more adds. Tests cannot share one: fake clients change it.
 func NewScheme(more ...func(*runtime.Scheme) error) *runtime.Scheme {
 	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(more...)
 	kinds.Register(admissionv1.AddToScheme, appsv1.AddToScheme, batchv1.AddToScheme, coordinationv1.AddToScheme, corev1.AddToScheme,

@@ -7,15 +7,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ErrCut is the usual error of the write that Writes lets fail.
+// ErrCut is the default error of an injected write failure.
 var ErrCut = errors.New("the connection was cut off")
 
-// Writes records the writes of a controller, and lets one of them fail.
+// Writes records the writes of a controller, and makes one of them fail.
 type Writes struct {
 	Log []string // such as "create demo" or "status"
 
 	FailAt      int   // number of the write that fails, counted from 1; 0 for none
-	TakesEffect bool  // that write reaches the API server, but its answer is lost
+	TakesEffect bool  // that write reaches the API server, but its response is lost
 	Err         error // its error; nil for ErrCut
 }
 

@@ -36,9 +36,9 @@ func newArchives(r prometheus.Registerer) archives {
 			"Age of the oldest write that the archive may lack. Absent while the schedule is suspended or the cluster is paused."),
 		period:        gauge("period_seconds", "How long the archiver collects changes before it stores them."),
 		since:         gauge("restorable_since_timestamp_seconds", "The earliest time that can be restored, in seconds since 1970."),
-		gaps:          gauge("gaps", "Periods since then that cannot be restored, up to 10."),
+		gaps:          gauge("gaps", "Number of time ranges in the archive that cannot be restored, up to 10."),
 		lacksSnapshot: gauge("snapshot_needed", "1 while the newest changes cannot be restored until a snapshot is complete, else 0."),
-		proofFailed:   gauge("proof_failed", "1 if the last proof found that the archive does not lead from one snapshot to the next, else 0."),
+		proofFailed:   gauge("proof_failed", "1 if the last archive verification failed: the replay did not match the next snapshot, else 0."),
 		prefixShared:  gauge("prefix_shared", "1 while another cluster writes to the same prefix, else 0."),
 	}
 }
@@ -53,17 +53,16 @@ func (m *Metrics) SetArchive(key types.NamespacedName, a Archive) {
 		}
 		gauge.WithLabelValues(labels...).Set(value)
 	}
-	one := map[bool]float64{true: 1}
 	set(m.archives.lag, a.Expected, a.Lag.Seconds())
 	set(m.archives.period, true, a.Period.Seconds())
 	set(m.archives.since, !a.Since.IsZero(), float64(a.Since.Unix()))
 	set(m.archives.gaps, true, float64(a.Gaps))
-	set(m.archives.lacksSnapshot, true, one[a.LacksSnapshot])
-	set(m.archives.proofFailed, true, one[a.ProofFailed])
-	set(m.archives.prefixShared, true, one[a.PrefixShared])
+	set(m.archives.lacksSnapshot, true, oneIf(a.LacksSnapshot))
+	set(m.archives.proofFailed, true, oneIf(a.ProofFailed))
+	set(m.archives.prefixShared, true, oneIf(a.PrefixShared))
 }
 
-// ForgetArchive removes these gauges.
+// ForgetArchive removes the archive gauges of a schedule.
 func (m *Metrics) ForgetArchive(key types.NamespacedName) {
 	a := m.archives
 	for _, gauge := range []*prometheus.GaugeVec{a.lag, a.period, a.since, a.gaps, a.lacksSnapshot, a.proofFailed, a.prefixShared} {

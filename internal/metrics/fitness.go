@@ -11,39 +11,39 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
 
-// verdicts are the gauges of members that are slow or do not serve.
-type verdicts struct {
+// fitnessGauges are the gauges of members that are slow or do not serve.
+type fitnessGauges struct {
 	slow, notServing *prometheus.GaugeVec
 
 	mu    sync.Mutex
-	shown map[types.NamespacedName][]verdict // spares each reconcile a search through the series of all clusters
+	shown map[types.NamespacedName][]fitnessSeries // the exported series, so that a reconcile need not scan the series of all clusters
 }
 
-// verdict is one series of a cluster.
-type verdict struct {
+// fitnessSeries is one series of a cluster.
+type fitnessSeries struct {
 	gauge  *prometheus.GaugeVec
 	member string
 	cause  fitness.Cause
 }
 
-func newVerdicts(r prometheus.Registerer) *verdicts {
+func newFitnessGauges(r prometheus.Registerer) *fitnessGauges {
 	gauge := func(name, help string) *prometheus.GaugeVec {
 		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, clusterLabels("member", "cause"))
 		r.MustRegister(g)
 		return g
 	}
-	return &verdicts{
+	return &fitnessGauges{
 		slow:       gauge("etcd_operator_member_slow", "1 while a voter has a slow disk or network, or lacks CPU. Absent otherwise."),
 		notServing: gauge("etcd_operator_member_not_serving", "1 while a voter runs without serving. Absent otherwise."),
-		shown:      map[types.NamespacedName][]verdict{},
+		shown:      map[types.NamespacedName][]fitnessSeries{},
 	}
 }
 
 // set replaces the series of a cluster. A paused cluster has none.
-func (v *verdicts) set(key types.NamespacedName, c plan.Cluster) {
-	var current []verdict
+func (v *fitnessGauges) set(key types.NamespacedName, c plan.Cluster) {
+	var current []fitnessSeries
 	for _, m := range c.Members {
-		for _, one := range []verdict{{v.slow, m.Name, m.Slow}, {v.notServing, m.Name, m.Stuck}} {
+		for _, one := range []fitnessSeries{{v.slow, m.Name, m.Slow}, {v.notServing, m.Name, m.Stuck}} {
 			if one.cause != "" && c.Want > 0 {
 				current = append(current, one)
 			}
@@ -59,7 +59,8 @@ func (v *verdicts) set(key types.NamespacedName, c plan.Cluster) {
 	for _, one := range current {
 		one.gauge.WithLabelValues(valuesOf(key, one.member, string(one.cause))...).Set(1)
 	}
-	if v.shown[key] = current; len(current) == 0 {
+	v.shown[key] = current
+	if len(current) == 0 {
 		delete(v.shown, key)
 	}
 }

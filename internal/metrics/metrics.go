@@ -17,7 +17,7 @@ type Metrics struct {
 	available *prometheus.GaugeVec
 	spare     *prometheus.GaugeVec
 	standbys  standbys
-	verdicts  *verdicts
+	fitness   *fitnessGauges
 	failed    *prometheus.GaugeVec
 	risks     *prometheus.GaugeVec
 	steps     *prometheus.CounterVec
@@ -50,7 +50,7 @@ func New(r prometheus.Registerer) *Metrics {
 		members: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_members",
 			Help: "Number of a cluster's members by state: wanted (by the spec), healthy (voters), " +
-				"ready (voters with a ready Pod), broken (data lost or unusable), updated (have the settings of the spec).",
+				"ready (voters with a ready Pod), broken (data lost or unusable), updated (have the desired configuration).",
 		}, clusterLabels("state")),
 		available: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_available",
@@ -58,13 +58,13 @@ func New(r prometheus.Registerer) *Metrics {
 		}, clusterLabels()),
 		spare: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_spare_ready",
-			Help: "1 if the spare of a cluster could take the place of a lost voter at once, else 0. Absent unless the spec asks for one.",
+			Help: "1 if the spare of a cluster could replace a lost voter at once, else 0. Absent unless the spec asks for one.",
 		}, clusterLabels()),
 		standbys: newStandbys(r),
-		verdicts: newVerdicts(r),
+		fitness:  newFitnessGauges(r),
 		failed: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_rollout_failed",
-			Help: "1 if a member failed to start with the settings of the spec, else 0.",
+			Help: "1 if a member failed to start with the desired configuration, else 0.",
 		}, clusterLabels()),
 		risks: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "etcd_operator_cluster_risk",
@@ -122,10 +122,11 @@ func (m *Metrics) CountRefusal(rule, invariant string) {
 
 // SetCluster sets the gauges for the numbers of a cluster's members, for those that are slow or do not serve, and for its availability.
 func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
-	if m.setStandby(key, c.Standby); c.Standby.Wanted {
+	m.setStandby(key, c.Standby)
+	if c.Standby.Wanted {
 		c.Want = 0 // as in a pause, so that alerts about missing members stay silent
 	}
-	m.verdicts.set(key, c)
+	m.fitness.set(key, c)
 	ready, broken := 0, 0
 	for _, member := range c.Members {
 		if member.Ready && member.Role == plan.Voter {
@@ -138,11 +139,7 @@ func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	for state, n := range map[string]int{"wanted": c.Want, "healthy": c.HealthyVoters(), "ready": ready, "broken": broken} {
 		m.members.WithLabelValues(valuesOf(key, state)...).Set(float64(n))
 	}
-	available := 0.0
-	if plan.Available(c).Holds {
-		available = 1
-	}
-	m.available.WithLabelValues(valuesOf(key)...).Set(available)
+	m.available.WithLabelValues(valuesOf(key)...).Set(oneIf(plan.Available(c).Holds))
 	switch spare := plan.SpareReady(c); {
 	case spare.Holds:
 		m.spare.WithLabelValues(valuesOf(key)...).Set(1)
@@ -153,14 +150,10 @@ func (m *Metrics) SetCluster(key types.NamespacedName, c plan.Cluster) {
 	}
 }
 
-// SetRollout sets how many members of a cluster have the settings of the spec, and whether a member failed with them.
+// SetRollout sets how many members of a cluster have the desired configuration, and whether a member failed with it.
 func (m *Metrics) SetRollout(key types.NamespacedName, updated int, failed bool) {
 	m.members.WithLabelValues(valuesOf(key, "updated")...).Set(float64(updated))
-	value := 0.0
-	if failed {
-		value = 1
-	}
-	m.failed.WithLabelValues(valuesOf(key)...).Set(value)
+	m.failed.WithLabelValues(valuesOf(key)...).Set(oneIf(failed))
 }
 
 // SetRisk sets whether a check of "kubectl etcd doctor" warns about a cluster. The series exists only while the check warns.
@@ -175,18 +168,14 @@ func (m *Metrics) SetRisk(key types.NamespacedName, check string, warns bool) {
 // SetComparison sets the result and the time of the last comparison of data. A zero time removes the gauges.
 func (m *Metrics) SetComparison(key types.NamespacedName, agreement consistency.Agreement, at time.Time) {
 	if at.IsZero() {
-		if m.compared.DeleteLabelValues(valuesOf(key)...) { // a partial match goes through the series of all clusters
+		if m.compared.DeleteLabelValues(valuesOf(key)...) { // checked first, because a partial match scans the series of all clusters
 			m.agreement.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "cluster": key.Name})
 		}
 		return
 	}
 	m.compared.WithLabelValues(valuesOf(key)...).Set(float64(at.Unix()))
 	for _, a := range []consistency.Agreement{consistency.Agreed, consistency.Diverged, consistency.Unclear} {
-		value := 0.0
-		if a == agreement {
-			value = 1
-		}
-		m.agreement.WithLabelValues(valuesOf(key, string(a))...).Set(value)
+		m.agreement.WithLabelValues(valuesOf(key, string(a))...).Set(oneIf(a == agreement))
 	}
 }
 
@@ -207,7 +196,7 @@ func (m *Metrics) Forget(key types.NamespacedName) {
 	m.available.DeletePartialMatch(of)
 	m.spare.DeletePartialMatch(of)
 	m.setStandby(key, plan.Standby{})
-	m.verdicts.set(key, plan.Cluster{})
+	m.fitness.set(key, plan.Cluster{})
 	m.ForgetTwoPrimaries(key)
 	m.failed.DeletePartialMatch(of)
 	m.risks.DeletePartialMatch(of)

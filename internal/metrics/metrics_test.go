@@ -40,14 +40,14 @@ func TestGaugesShowTheStateOfACluster(t *testing.T) {
 # TYPE etcd_operator_cluster_available gauge
 etcd_operator_cluster_available{cluster="demo",etcd_cluster="demo",namespace="a"} 1
 # HELP etcd_operator_cluster_members Number of a cluster's members by state: wanted (by the spec), healthy (voters), `+
-		`ready (voters with a ready Pod), broken (data lost or unusable), updated (have the settings of the spec).
+		`ready (voters with a ready Pod), broken (data lost or unusable), updated (have the desired configuration).
 # TYPE etcd_operator_cluster_members gauge
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="broken"} 1
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="healthy"} 2
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="ready"} 1
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="updated"} 2
 etcd_operator_cluster_members{cluster="demo",etcd_cluster="demo",namespace="a",state="wanted"} 3
-# HELP etcd_operator_cluster_rollout_failed 1 if a member failed to start with the settings of the spec, else 0.
+# HELP etcd_operator_cluster_rollout_failed 1 if a member failed to start with the desired configuration, else 0.
 # TYPE etcd_operator_cluster_rollout_failed gauge
 etcd_operator_cluster_rollout_failed{cluster="demo",etcd_cluster="demo",namespace="a"} 1
 `)
@@ -138,7 +138,7 @@ func expect(t *testing.T, r prometheus.Gatherer, want string, names ...string) {
 
 func TestSpareHasASeriesOnlyWhileItIsWanted(t *testing.T) {
 	const name = "etcd_operator_cluster_spare_ready"
-	const series = "# HELP " + name + " 1 if the spare of a cluster could take the place of a lost voter at once, else 0. " +
+	const series = "# HELP " + name + " 1 if the spare of a cluster could replace a lost voter at once, else 0. " +
 		"Absent unless the spec asks for one.\n# TYPE " + name + " gauge\n" + name + `{cluster="demo",etcd_cluster="demo",namespace="a"} `
 	ready := plan.Member{Role: plan.Learner, Health: plan.Serves}
 	ready.CaughtUp, ready.Recorded, ready.VolumeMarked = true, true, true

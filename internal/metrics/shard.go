@@ -4,8 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// AddShards registers a metric by which the running shards reveal a missing one. At each scrape, leads returns the shards that should run,
-// and for each whether this process leads it.
+// AddShards registers a metric that lets an alert detect a shard without a leader. At each scrape, leads returns the shards that should
+// run, and for each whether this process leads it.
 func AddShards(r prometheus.Registerer, leads func() map[string]bool) {
 	const help = "1 for the shard that this process leads, 0 for the other shards that should run."
 	r.MustRegister(&shards{prometheus.NewDesc("etcd_operator_shard_leader", help, []string{"shard"}, nil), leads})
@@ -20,10 +20,6 @@ func (s *shards) Describe(to chan<- *prometheus.Desc) { to <- s.desc }
 
 func (s *shards) Collect(to chan<- prometheus.Metric) {
 	for name, leads := range s.leads() {
-		value := 0.0
-		if leads {
-			value = 1
-		}
-		to <- prometheus.MustNewConstMetric(s.desc, prometheus.GaugeValue, value, name)
+		to <- prometheus.MustNewConstMetric(s.desc, prometheus.GaugeValue, oneIf(leads), name)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// standbys are the gauges of standbys, and of clusters that were one.
+// standbys are the gauges of standbys, and of promoted standbys.
 type standbys struct{ lag, unfit, twoPrimaries *prometheus.GaugeVec }
 
 func newStandbys(r prometheus.Registerer) standbys {
@@ -18,9 +18,9 @@ func newStandbys(r prometheus.Registerer) standbys {
 	}
 	return standbys{
 		lag:   gauge("etcd_operator_standby_lag_seconds", "How far a standby is behind its archive. Absent for other clusters."),
-		unfit: gauge("etcd_operator_standby_unfit", "1 if a promotion of a standby would not serve, else 0. Absent for other clusters."),
+		unfit: gauge("etcd_operator_standby_unfit", "1 if a standby is not ready for promotion, else 0. Absent for other clusters."),
 		twoPrimaries: gauge("etcd_operator_cluster_two_primaries",
-			"1 if the former primary of a promoted cluster runs too, else 0. Absent for other clusters."),
+			"1 on split brain, when the former primary of a promoted cluster is still active, else 0. Absent for other clusters."),
 	}
 }
 
@@ -34,12 +34,12 @@ func (m *Metrics) setStandby(key types.NamespacedName, s plan.Standby) {
 	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(s.Unfit() != ""))
 }
 
-// SetTwoPrimaries sets whether the former primary of a promoted cluster runs.
+// SetTwoPrimaries sets whether the former primary of a promoted cluster is still active.
 func (m *Metrics) SetTwoPrimaries(key types.NamespacedName, bothRun bool) {
 	m.standbys.twoPrimaries.WithLabelValues(valuesOf(key)...).Set(oneIf(bothRun))
 }
 
-// ForgetTwoPrimaries removes that series.
+// ForgetTwoPrimaries removes the split-brain series of a cluster.
 func (m *Metrics) ForgetTwoPrimaries(key types.NamespacedName) {
 	m.standbys.twoPrimaries.DeleteLabelValues(valuesOf(key)...)
 }

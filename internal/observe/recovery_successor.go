@@ -217,7 +217,7 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 		return plan.LacksNothing
 	case kube.NoVolume.IsIn(why):
 		return plan.LacksVolume
-	case kube.NoNodeRoom.IsIn(why):
+	case kube.NoNodeCapacity.IsIn(why):
 		return plan.LacksNodeRoom
 	}
 	return plan.LacksNode

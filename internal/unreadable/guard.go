@@ -14,7 +14,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Guard returns a client that writes through c and reads from another source. It refuses marked objects, and reports them in Events.
+// Guard returns a client that writes through c and reads through from. It rejects the objects that Config has marked as
+// undecodable, and reports them in Events.
 func Guard(c client.Client, from client.Reader, recorder events.EventRecorder) client.Client {
 	return guardedClient{c, from, recorder}
 }
@@ -35,9 +36,9 @@ func (c guardedClient) Get(ctx context.Context, key client.ObjectKey, o client.O
 
 // List treats marked objects by their kind. Clusters and schedules stay in the list, so that they still protect their snapshots.
 func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	first := &attempt{}
+	first := &attempt{} // try the fast path first
 	err := c.from.List(context.WithValue(ctx, attemptKey{}, first), list, opts...)
-	if err != nil && first.answered {
+	if err != nil && first.responded {
 		err = c.from.List(ctx, list, opts...)
 	}
 	if err != nil {
@@ -51,9 +52,9 @@ func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ..
 				return c.refuse(&list.Items[i])
 			}
 		}
-	case *v1alpha2.EtcdSnapshotList: // retention must neither count nor delete it
+	case *v1alpha2.EtcdSnapshotList: // retention must nea marked snapshother count nor delete a marked snapshot
 		list.Items = slices.DeleteFunc(list.Items, func(o v1alpha2.EtcdSnapshot) bool { return isMarked(&o) })
-	case *v1alpha2.EtcdDefragList: // later ones would wait for it
+	case *v1alpha2.EtcdDefragList: // later EtcdDefrags would wait for a marked one
 		list.Items = slices.DeleteFunc(list.Items, func(o v1alpha2.EtcdDefrag) bool { return isMarked(&o) })
 	}
 	return nil
@@ -68,11 +69,11 @@ func isMarked(o client.Object) bool { return o.GetAnnotations()[mark] != "" }
 func (c guardedClient) refuse(o client.Object) error {
 	problems := o.GetAnnotations()[mark]
 	c.recorder.Eventf(o, nil, corev1.EventTypeWarning, reasons.ObjectUnreadable, "Read",
-		"the operator leaves this object alone until you correct %s", problems)
+		"this object cannot be decoded, and is not reconciled until you correct %s", problems)
 	return Error(o)
 }
 
-// Error returns why an object of a list has lost fields, or nil if it is whole.
+// Error returns which fields of an object could not be decoded, or nil if the object is complete.
 func Error(o client.Object) error {
 	problems := o.GetAnnotations()[mark]
 	if problems == "" {

@@ -35,8 +35,9 @@ func Config(cfg *rest.Config, scheme *runtime.Scheme) *rest.Config {
 	return cfg
 }
 
-// attempt in the context of a request lets its answer pass without the full check, which decodes each object once more.
-type attempt struct{ answered bool }
+// attempt in the context of a request selects the fast path: the transport skips its check, which decodes each object a second time.
+// If the server responded but the client fails to decode the list, the caller repeats the request without an attempt.
+type attempt struct{ responded bool }
 
 type attemptKey struct{}
 
@@ -58,7 +59,7 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	first, isAttempt := request.Context().Value(attemptKey{}).(*attempt)
 	if isAttempt {
-		first.answered = true
+		first.responded = true
 	}
 	response.Body = &body{
 		Closer: response.Body, from: json.NewDecoder(response.Body), scheme: t.scheme,
@@ -76,7 +77,7 @@ type body struct {
 	unread bytes.Reader
 
 	isAttempt bool
-	isWrite   bool // nothing checks the answer to a write for the mark, so it has to fail instead
+	isWrite   bool // no caller checks a write's response for the mark, so an undecodable response must fail
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -105,7 +106,7 @@ func (b *body) makeReadable(document []byte) ([]byte, error) {
 	return b.markObjects(document, mayHang)
 }
 
-// markObjects marks the unreadable objects of a list or an event. A single object is left to the client, unless it may hang there.
+// markObjects marks the unreadable objects of a list or an event. A single object is left to the client, unless decoding it could hang.
 func (b *body) markObjects(document []byte, mayHang bool) ([]byte, error) {
 	var parts struct {
 		Items  []json.RawMessage // of a list

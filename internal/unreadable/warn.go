@@ -40,16 +40,16 @@ func (c *warningClient) List(ctx context.Context, list client.ObjectList, opts .
 		return err
 	}
 	_, members := list.(*v1alpha2.EtcdMemberList)
-	var whole []runtime.Object
+	var readable []runtime.Object
 	err := meta.EachListItem(list, func(o runtime.Object) error {
 		switch err := Error(o.(client.Object)); {
 		case err == nil:
-			whole = append(whole, o)
+			readable = append(readable, o)
 		case members && selectsCluster(opts):
 			return err
 		default:
 			if _, before := c.warned.LoadOrStore(err.Error(), nil); !before {
-				fmt.Fprintln(c.warnings, "warning: an object is left out:", err)
+				fmt.Fprintln(c.warnings, "warning: skipping an unreadable object:", err)
 			}
 		}
 		return nil
@@ -57,5 +57,5 @@ func (c *warningClient) List(ctx context.Context, list client.ObjectList, opts .
 	if err != nil {
 		return err
 	}
-	return meta.SetList(list, whole)
+	return meta.SetList(list, readable)
 }

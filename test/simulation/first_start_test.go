@@ -86,7 +86,7 @@ func TestNewClusterWithAuthenticationIsNeverOpen(t *testing.T) {
 			h.user.writeSecret("root", map[string][]byte{"etcd-root-password": []byte("secret")})
 			waitsWith("has no value for the key password")
 			h.user.writeSecret("root", map[string][]byte{"password": {0xff}})
-			waitsWith("must be text")
+			waitsWith("must be valid UTF-8")
 			h.user.writePassword("root")
 			h.waitClosed("the cluster is ready", h.isSettled)
 			h.verifyAccess()

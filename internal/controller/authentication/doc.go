@@ -1,7 +1,7 @@
-// Package authentication keeps the authentication, users and roles of etcd as the spec declares them, one step per pass. It
+// Package authentication reconciles etcd's authentication, users and roles with spec.auth, one step at a time. It
 // decides with auth.Next, and reads and changes etcd with package etcdauth.
 //
-// Everything that the operator has to remember is recorded before it is done. Root's passwords, including one that is being set,
-// are in the Secret <cluster>-operator-root, which all controllers use to log in to etcd. The users and roles that the operator
+// The operator records each change before it makes it. Root's passwords, including one that is being set,
+// are in the Secret <cluster>-operator-root, which all controllers use to authenticate to etcd. The users and roles that the operator
 // manages are in status.auth, with keyed digests of the passwords that etcd acknowledged last.
 package authentication

@@ -14,31 +14,37 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// mayStartWithAuth reports whether a new cluster asks for authentication, or did so earlier.
+// This file lets a new cluster start with authentication already enabled, so that it is never open to anonymous clients.
+
+// mayStartWithAuth reports whether the spec of a new cluster enables authentication, or did so earlier.
 func mayStartWithAuth(c *v1alpha2.EtcdCluster) bool {
 	return resource.IsFormingFirst(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
 }
 
-// chooseWork decides what a reconcile does. Before a cluster has formed, the operator has to log in only if the first data has another
-// password. Otherwise it at most prepares the first start, or withdraws that while no member exists.
-func chooseWork(observed *observe.State, denied bool) (logsIn, prepares bool) {
+// chooseWork decides whether a reconcile connects to etcd, or prepares the first start. denied means that etcd rejects the operator.
+// Before a cluster has formed, the operator connects only if the initial data has a different root password. Otherwise it at most
+// prepares the first start, or undoes that preparation while no member exists.
+func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) {
 	c := observed.Cluster
-	if c.Status.ClusterID != "" || denied && (resource.StartsWithData(c) || observed.InitialAuth() != "") {
+	hasInitialAuth := observed.InitialAuth() != ""
+	hasOtherPassword := denied && (resource.StartsWithData(c) || hasInitialAuth)
+	if c.Status.ClusterID != "" || hasOtherPassword {
 		return true, false
 	}
-	isDeclared := c.Spec.Auth != nil || c.Status.Auth != nil
-	return false, observed.InitialAuth() != "" || mayStartWithAuth(c) && len(observed.Members) == 0 || observed.IsUnstarted() && isDeclared
+	isBeforeFirstMember := mayStartWithAuth(c) && len(observed.Members) == 0
+	isStandbyWithAuth := observed.IsUnstarted() && (c.Spec.Auth != nil || c.Status.Auth != nil)
+	return false, hasInitialAuth || isBeforeFirstMember || isStandbyWithAuth
 }
 
 // prepareFirstStart takes the next step towards a first start with authentication.
 func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observed *observe.State) (time.Duration, error) {
 	if password := s.passwords[s.auth.Want.Root].Reveal(); !utf8.ValidString(password) || strings.ContainsRune(password, 0) {
-		s.auth.Want.Root = "" // a variable of a container cannot hold it
-		s.problems = append(s.problems, "the password of root must be text in UTF-8, without zero bytes")
+		s.auth.Want.Root = "" // an environment variable cannot hold this password
+		s.problems = append(s.problems, "the root password must be valid UTF-8 without NUL bytes")
 	}
-	login := observed.InitialAuth()
-	s.auth.Observed.Enabled = len(observed.Members) > 0 // they cannot start without it
-	first := auth.FirstStart{Enabled: login != "", Password: login == v1alpha2.RootWithPassword, Standby: observed.IsUnstarted()}
+	method := observed.InitialAuth()
+	s.auth.Observed.Enabled = len(observed.Members) > 0 // existing members start with authentication enabled
+	first := auth.FirstStart{Enabled: method != "", Password: method == v1alpha2.RootWithPassword, Standby: observed.IsUnstarted()}
 	if first.Standby {
 		s.auth.Observed = auth.Observed{Enabled: first.Enabled, Authenticated: true}
 	}
@@ -52,17 +58,19 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 	return r.finishReconcile(ctx, s, d, changes)
 }
 
-// declaredAccess returns the spec with its passwords, for the Pod of a standby. It is nil for other clusters, and once etcd runs.
+// declaredAccess returns spec.auth with its passwords as JSON, for the standby Pod. It is nil for other clusters, and once etcd runs.
 func (s *authState) declaredAccess() []byte {
 	c, want := s.cluster, s.auth.Want
 	isStarting := s.auth.Promoted && resource.IsFormingFirst(c)
-	if c.Spec.Auth == nil || !resource.IsStandby(c) && !isStarting {
+	isNeeded := resource.IsStandby(c) || isStarting
+	if c.Spec.Auth == nil || !isNeeded {
 		return nil
 	}
-	want.Root, want.Users = s.passwords[want.Root].Reveal(), slices.Clone(want.Users)
+	want.Root = s.passwords[want.Root].Reveal()
+	want.Users = slices.Clone(want.Users)
 	for i := range want.Users {
 		want.Users[i].Password = s.passwords[want.Users[i].Password].Reveal()
 	}
-	text, _ := json.Marshal(want) //nolint:errchkjson,musttag // it has only texts and flags
+	text, _ := json.Marshal(want) //nolint:errchkjson,musttag // it has only strings and bools
 	return text
 }

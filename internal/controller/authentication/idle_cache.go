@@ -33,30 +33,29 @@ type idleEntry struct {
 	check  *quickCheck // nil if the next reconcile has to observe everything
 }
 
-// quickCheck repeats the requests to etcd of a reconcile that has found nothing to do. It needs no observation and no request to
-// Kubernetes.
+// quickCheck repeats only the etcd requests of the last reconcile, which found nothing to do. It makes no request to Kubernetes.
 type quickCheck struct {
 	isUnchanged func(context.Context) bool
 	expires     time.Time
 }
 
-// quickCheckLifetime is the least time between two whole passes of a cluster at rest. A random part of it is added, to spread them.
+// quickCheckLifetime is the minimum time between two full reconciles of an idle cluster. Jitter adds up to the same time again.
 const quickCheckLifetime = 30 * time.Minute
 
-// restFor returns how much longer a cluster needs no whole reconcile. If a recheck is due, it tries the quick one.
-func (c *idleCache) restFor(ctx context.Context, key types.NamespacedName, inputs string, now time.Time) time.Duration {
+// idleFor returns the time until a cluster needs a full reconcile. If the entry has expired, a successful quick check renews it.
+func (c *idleCache) idleFor(ctx context.Context, key types.NamespacedName, inputs string, now time.Time) time.Duration {
 	c.mu.Lock()
-	was := c.all[key]
+	entry := c.all[key]
 	c.mu.Unlock()
-	if was.inputs != inputs {
+	if entry.inputs != inputs {
 		return 0
 	}
-	if left := was.until.Sub(now); left > 0 {
+	if left := entry.until.Sub(now); left > 0 {
 		return left
 	}
 	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
 	defer cancel()
-	if was.check == nil || now.After(was.check.expires) || !was.check.isUnchanged(ctx) {
+	if entry.check == nil || now.After(entry.check.expires) || !entry.check.isUnchanged(ctx) {
 		return 0
 	}
 	c.remember(key, inputs, now.Add(progress.IdleDelay))
@@ -110,7 +109,7 @@ func (r *Reconciler) readInputs(ctx context.Context, c *v1alpha2.EtcdCluster) (s
 		c.UID, c.Status.ClusterID, c.Generation, c.Status.AuthEnabled, record, healthy, len(c.Status.Members))
 	fmt.Fprint(&b, " ", meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionAuthReady), " ", resource.OverwriteOf(c))
 	if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); c.Status.ClusterID == "" && ready != nil {
-		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require a login before it has formed
+		b.WriteString(" " + ready.Reason) // a cluster that starts from a snapshot may require credentials before it has formed
 	}
 	for _, name := range inputSecrets(c) {
 		version, err := r.secretVersion(ctx, types.NamespacedName{Namespace: c.Namespace, Name: name})
@@ -133,7 +132,7 @@ func (r *Reconciler) secretVersion(ctx context.Context, key types.NamespacedName
 	return string(secret.GetUID()) + "/" + secret.GetResourceVersion(), client.IgnoreNotFound(err)
 }
 
-// readSecret reads a Secret past the cache, nil if it does not exist.
+// readSecret reads a Secret from the API server. It returns nil if the Secret does not exist.
 func (r *Reconciler) readSecret(ctx context.Context, namespace, name string) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
 	err := r.APIReader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, secret)

@@ -35,9 +35,9 @@ const etcdTimeout = 5 * time.Second
 // Reconciler keeps the authentication of a cluster as declared, one step per reconcile.
 type Reconciler struct {
 	Client client.Client
-	// APIReader reads past the cache. It also reads the Secrets that specs name, which the cache does not hold.
+	// APIReader reads from the API server. It also reads the Secrets that specs name, which the cache does not hold.
 	APIReader client.Reader
-	// Names has the metadata of all Secrets. If it is nil, Live reads them.
+	// Names has the metadata of all Secrets. If it is nil, APIReader reads them.
 	Names    client.Reader
 	Observer *observe.Observer
 	Dialer   etcd.Dialer
@@ -54,8 +54,8 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile takes the next step. It queries etcd only if the inputs have changed or a recheck is due, because each read of users and roles
-// adds entries to etcd's raft log.
+// Reconcile takes the next step. It queries etcd only if the inputs have changed or a periodic check is due, because each read of users and
+// roles adds entries to etcd's raft log.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if err := r.Client.Get(ctx, req.NamespacedName, cluster); err != nil {
@@ -63,17 +63,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if isIdle(cluster) {
-		if mayBeOnUnnoticed(cluster) {
-			return r.noticeAuthentication(ctx, cluster)
+		if mayHideAuthEnabled(cluster) {
+			return r.detectAuthEnabled(ctx, cluster)
 		}
 		r.idle.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
-	known, err := r.readInputs(ctx, cluster)
+	inputs, err := r.readInputs(ctx, cluster)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if left := r.idle.restFor(ctx, req.NamespacedName, known, r.Now()); left > 0 {
+	if left := r.idle.idleFor(ctx, req.NamespacedName, inputs, r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
 	r.idle.forget(req.NamespacedName)
@@ -82,47 +82,47 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if next >= progress.CacheDelay {
-		r.idle.remember(req.NamespacedName, known, r.Now().Add(next))
+		r.idle.remember(req.NamespacedName, inputs, r.Now().Add(next))
 	}
 	return reconcile.Result{RequeueAfter: max(next, progress.CacheDelay)}, nil
 }
 
-// isIdle reports whether there is nothing to do: the cluster is stopped, no member runs, or nothing is
-// declared and nothing is left of an earlier spec.
+// isIdle reports whether there is nothing to do: the cluster has not formed, is stopped, or has no spec.auth and nothing to clean up.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
 	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mayStartWithAuth(c)
-	return unformed || isStopped(c) || isUndeclared(c) && isCleanedUp(c)
+	isUnmanaged := isUndeclared(c) && isCleanedUp(c)
+	return unformed || isStopped(c) || isUnmanaged
 }
 
-// isCleanedUp reports whether nothing is left of an earlier spec.auth. The condition goes last, with the operator's Secret.
+// isCleanedUp reports whether nothing is left of an earlier spec.auth. The condition is removed last, with the operator's Secret.
 func isCleanedUp(c *v1alpha2.EtcdCluster) bool {
 	hasCondition := c.Status.Auth != nil && meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAuthReady) != nil
 	return equality.Semantic.DeepEqual(c.Status.Auth, recordWithoutSpec(c)) && !hasCondition
 }
 
-// isStopped reports whether the cluster is being deleted, is paused or joins a running one.
+// isStopped reports whether the cluster is being deleted, is paused or joins an external etcd.
 func isStopped(c *v1alpha2.EtcdCluster) bool {
-	isPaused := c.Spec.Replicas != nil && *c.Spec.Replicas == 0 && !resource.IsStandby(c) // the Pod of a standby keeps running
+	isPaused := c.Spec.Replicas != nil && *c.Spec.Replicas == 0 && !resource.IsStandby(c) // a standby Pod keeps running
 	return !c.DeletionTimestamp.IsZero() || isPaused || resource.IsJoining(c) || resource.IsJoinGivenUp(c)
 }
 
-// isUndeclared reports whether nothing is declared and authentication is off.
+// isUndeclared reports whether spec.auth is unset and authentication is off.
 func isUndeclared(c *v1alpha2.EtcdCluster) bool { return c.Spec.Auth == nil && !c.Status.AuthEnabled }
 
-// recordWithoutSpec returns the value of status.auth for a cluster without spec.auth: usually nil. Only right after a restore from a
-// snapshot may the operator begin to manage users and roles that already exist in etcd. So a restored cluster keeps Adopted, which says
-// that this moment has passed. The same holds after a join.
+// recordWithoutSpec returns status.auth for a cluster without spec.auth: usually nil. The operator adopts existing users and roles only
+// right after a restore or a join. Such a cluster keeps Adopted, so that a spec.auth that is added later adopts nothing.
 func recordWithoutSpec(c *v1alpha2.EtcdCluster) *v1alpha2.AuthStatus {
 	adopted := c.Status.Auth != nil && c.Status.Auth.Adopted // spec.bootstrap may have been removed since
-	if !resource.IsRestored(c) && !resource.HasJoined(c) && !adopted || c.Status.ClusterID == "" {
+	hasImportedData := resource.IsRestored(c) || resource.HasJoined(c) || adopted
+	if !hasImportedData || c.Status.ClusterID == "" {
 		return nil
 	}
 	return &v1alpha2.AuthStatus{Adopted: true}
 }
 
-// reconcileLive reads past the cache, takes at most one step, and reports it. It returns the time until the next reconcile.
+// reconcileLive reads from the API server, takes at most one step, and reports it. It returns the time until the next reconcile.
 func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName) (time.Duration, error) {
-	// No step depends on Services or the budget, and the name of a CA bundle has the hash of its content.
+	// The cache is good enough for these kinds: no step depends on Services or the PDB, and CA bundles are named after their content.
 	from := kube.Mix(r.Observer.APIReader, r.Observer.Cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	observed, seen, err := r.Observer.ObserveFrom(ctx, from, key)
 	if err != nil {
@@ -132,8 +132,8 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	if isIdle(observed.Cluster) {
 		return progress.CacheDelay, nil
 	}
-	logsIn, prepares := chooseWork(observed, seen.LacksAccess())
-	if !logsIn && !prepares {
+	connects, prepares := chooseWork(observed, seen.LacksAccess())
+	if !connects && !prepares {
 		return progress.RepairDelay, nil
 	}
 	if isUndeclared(observed.Cluster) && observed.Cluster.Status.Auth == nil { // restored from a snapshot: only record Adopted
@@ -177,9 +177,9 @@ func (r *Reconciler) ensureSecret(ctx context.Context, s *authState) (time.Durat
 	return 0, err
 }
 
-// openEtcd reads users and roles into s.auth.Observed through the first voter that answers, and returns the client for that voter.
+// openEtcd reads users and roles into s.auth.Observed through the first voter that responds, and returns the client for that voter.
 func (r *Reconciler) openEtcd(ctx context.Context, s *authState, voters []etcd.Target) (etcd.Client, error) {
-	err := errNoVoterAnswers
+	err := errNoVoterResponds
 	for _, target := range voters {
 		s.connection = etcdauth.Connection{Dialer: r.Dialer, Target: target, Passwords: s.passwords}
 		var client etcd.Client
@@ -196,9 +196,9 @@ func (r *Reconciler) observeEtcd(ctx context.Context, s *authState) (auth.Observ
 	return s.connection.Observe(ctx, s.auth)
 }
 
-var errNoVoterAnswers = errors.New("no voting member answers")
+var errNoVoterResponds = errors.New("no voting member responds")
 
-// waitForMembers returns the decision to wait until a member answers.
+// waitForMembers returns the decision to wait until a member responds.
 func waitForMembers(err error) auth.Decision {
 	return auth.Decision{
 		Step: auth.Nothing{}, Status: progress.Waiting, Reason: v1alpha2.ReasonAwaitingWholeCluster, RequeueAfter: progress.RepairDelay,
@@ -222,11 +222,11 @@ func waitForName(name string) auth.Decision {
 	}
 }
 
-// applyStep takes the next step. A password that etcd has acknowledged is recorded at once, because etcd never shows passwords.
+// applyStep takes the next step. A password that etcd has acknowledged is recorded at once, because etcd never returns passwords.
 func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Client) (time.Duration, error) {
 	d := auth.Next(s.auth)
 	if _, isNothing := d.Step.(auth.Nothing); isNothing {
-		if d.Status == progress.Ready && s.canForget() {
+		if d.Status == progress.Ready && s.canDeleteRecord() {
 			return 0, r.deleteRecord(ctx, s)
 		}
 		if d.Status == progress.Ready {
@@ -251,7 +251,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *authState, client etcd.Cl
 	return r.finishReconcile(ctx, s, d, true)
 }
 
-// allowQuickCheck lets later reconciles only compare etcd's users and roles with those of this one.
+// allowQuickCheck lets later reconciles only check that etcd's users and roles are unchanged.
 func (r *Reconciler) allowQuickCheck(s *authState) {
 	connection, before := s.connection, s.auth
 	r.idle.allowQuickCheck(client.ObjectKeyFromObject(s.cluster), r.Now(), func(ctx context.Context) bool {
@@ -264,9 +264,11 @@ func (r *Reconciler) takeStep(ctx context.Context, s *authState, client etcd.Cli
 	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
 	defer cancel()
 	err := s.connection.TakeStep(ctx, client, d.Step)
-	log.FromContext(ctx).Info(d.Message, "rule", d.Rule, "error", err)
+	logger := log.FromContext(ctx).WithValues("rule", d.Rule, "detail", d.Message)
 	if err != nil {
+		logger.Info("step failed", "error", err.Error())
 		return fmt.Errorf("%s: %w", d.Message, err)
 	}
+	logger.Info("step succeeded")
 	return nil
 }

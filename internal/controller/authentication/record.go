@@ -23,7 +23,7 @@ import (
 
 const digestKeySize = 32 // bytes
 
-// ownsSecret reports whether the Secret with the name of the operator's Secret belongs to this cluster (owned) or to another owner
+// ownsSecret reports whether the Secret <cluster>-operator-root belongs to this cluster (owned) or to another owner
 // (foreign). Both are false if the Secret is missing or left behind. The operator never writes to a foreign Secret.
 func (s *authState) ownsSecret() (owned, foreign bool) {
 	if s.secret == nil {
@@ -39,13 +39,13 @@ func (s *authState) isSecretLeftBehind() bool {
 	return s.secret != nil && resource.IsLeftBehind(s.secret, s.cluster.Name, s.cluster.UID)
 }
 
-// ensureDigestKey generates the key for the digests of passwords and writes it to the operator's Secret. It creates a missing Secret and
+// ensureDigestKey generates the password digest key and writes it to the operator's Secret. It creates a missing Secret and
 // replaces one that was left behind. Otherwise the Secret keeps its passwords.
 func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 	root := s.root
 	root.Digest = make([]byte, digestKeySize)
 	if _, err := io.ReadFull(r.Random, root.Digest); err != nil {
-		return fmt.Errorf("create the key for the digests of passwords: %w", err)
+		return fmt.Errorf("create the password digest key: %w", err)
 	}
 	secret := resource.RootSecret(s.cluster, root)
 	switch {

@@ -31,7 +31,7 @@ type authState struct {
 }
 
 // readState reads the users and roles that the spec declares, and the operator's record of those that it manages. allHealthy says whether
-// all wanted members are healthy voters.
+// all desired members are healthy voters.
 func (r *Reconciler) readState(ctx context.Context, observed *observe.State, allHealthy bool) (*authState, error) {
 	c := observed.Cluster
 	s := &authState{cluster: c, passwords: etcdauth.Passwords{}, auth: auth.State{
@@ -51,7 +51,8 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	if !s.isSecretLeftBehind() {
 		s.root = resource.ParseRoot(s.secret)
 	}
-	s.auth.Record, s.auth.KeyID = s.planRecord(), etcdauth.KeyID(s.root.Digest)
+	s.auth.Record = s.planRecord()
+	s.auth.KeyID = etcdauth.KeyID(s.root.Digest)
 	if h := c.Status.AuthHistory; h != nil {
 		s.auth.History = auth.History{Users: h.Users, Roles: h.Roles, DataReplaced: h.ClusterID != c.Status.ClusterID}
 	}
@@ -61,7 +62,7 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	return s, r.readSpec(ctx, s)
 }
 
-// hasRestoredMember reports whether a member has started from a snapshot. It is still known when spec.bootstrap has been removed.
+// hasRestoredMember reports whether a member has started from a snapshot. This also works after spec.bootstrap has been removed.
 func hasRestoredMember(observed *observe.State) bool {
 	return slices.ContainsFunc(observed.Members, func(m *observe.Member) bool { return m.Object.Spec.Restore != nil })
 }
@@ -93,7 +94,8 @@ func (s *authState) passwordDigest(password string) string {
 func (r *Reconciler) readSpec(ctx context.Context, s *authState) (err error) {
 	spec, want := s.cluster.Spec.Auth, &s.auth.Want
 	want.Enabled = spec.Enabled
-	if want.RootByCertificate = spec.Enabled && spec.RootCredentialsSecretRef == nil; want.RootByCertificate {
+	want.RootByCertificate = spec.Enabled && spec.RootCredentialsSecretRef == nil
+	if want.RootByCertificate {
 		want.Root = s.passwords.AddUndisclosed(s.root.Digest, resource.RootUser)
 	}
 	if ref := spec.RootCredentialsSecretRef; ref != nil {
@@ -128,8 +130,9 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	if err != nil {
 		return "", err
 	}
-	if key = resource.PasswordKey(key); key != corev1.BasicAuthPasswordKey {
-		username = "" // the Secret's username belongs to the key password
+	key = resource.PasswordKey(key)
+	if key != corev1.BasicAuthPasswordKey {
+		username = "" // the Secret's key "username" describes only its key "password"
 	}
 	var problem string
 	switch {
@@ -175,9 +178,9 @@ var accessTypes = map[v1alpha2.AuthAccess]etcd.Access{
 	v1alpha2.AuthRead: etcd.Read, v1alpha2.AuthWrite: etcd.Write, v1alpha2.AuthReadWrite: etcd.ReadWrite,
 }
 
-// canForget reports whether the operator may delete its record and its Secret: spec.auth is not set, authentication is off, and the record
-// has no roles and no users except root.
-func (s *authState) canForget() bool {
+// canDeleteRecord reports whether the operator may delete its record and its Secret: spec.auth is not set, authentication is off, and the
+// record has no roles and no users except root.
+func (s *authState) canDeleteRecord() bool {
 	users := len(s.auth.Record.Users)
 	if _, root := s.auth.Record.Users[resource.RootUser]; root {
 		users--

@@ -15,16 +15,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// mayBeOnUnnoticed reports whether others could enable authentication without any effect on the operator, whose certificate makes it root.
-func mayBeOnUnnoticed(c *v1alpha2.EtcdCluster) bool {
+// mayHideAuthEnabled reports whether a user could enable authentication without the operator noticing. With mutual TLS, the operator's
+// certificate authenticates it as root, so its requests would keep working.
+func mayHideAuthEnabled(c *v1alpha2.EtcdCluster) bool {
 	return !isStopped(c) && c.Status.ClusterID != "" && resource.StageOf(c, resource.ClientPlane) == v1alpha2.TLSMutual
 }
 
-// noticeAuthentication sets status.authEnabled if others have enabled authentication. Ordinary passes follow from then on. It asks with a
-// login without a name, because a request for the state of authentication would add an entry to etcd's raft log.
-func (r *Reconciler) noticeAuthentication(ctx context.Context, c *v1alpha2.EtcdCluster) (reconcile.Result, error) {
+// detectAuthEnabled sets status.authEnabled if a user has enabled authentication directly in etcd. Normal reconciles then follow.
+// It probes by authenticating with an empty user name, because an AuthStatus request would add an entry to the Raft log.
+func (r *Reconciler) detectAuthEnabled(ctx context.Context, c *v1alpha2.EtcdCluster) (reconcile.Result, error) {
 	key := client.ObjectKeyFromObject(c)
-	if left := r.idle.restFor(ctx, key, c.Status.ClusterID, r.Now()); left > 0 {
+	if left := r.idle.idleFor(ctx, key, c.Status.ClusterID, r.Now()); left > 0 {
 		return reconcile.Result{RequeueAfter: left}, nil
 	}
 	r.idle.forget(key)
@@ -33,9 +34,9 @@ func (r *Reconciler) noticeAuthentication(ctx context.Context, c *v1alpha2.EtcdC
 		return reconcile.Result{}, client.IgnoreNotFound(fmt.Errorf("read the state of the cluster: %w", err))
 	}
 	defer observed.Close()
-	login, cancel := context.WithTimeout(ctx, etcdTimeout)
+	probeCtx, cancel := context.WithTimeout(ctx, etcdTimeout)
 	defer cancel()
-	if voter := observed.VoterClient(); voter != nil && errors.Is(voter.LogIn(login), etcd.ErrAuthFailed) {
+	if voter := observed.VoterClient(); voter != nil && errors.Is(voter.LogIn(probeCtx), etcd.ErrAuthFailed) {
 		after := c.DeepCopy()
 		after.Status.AuthEnabled = true
 		return reconcile.Result{}, kube.PatchStatus(ctx, r.Client, c, after)

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// maxAdditionalCAs keeps out the bundle of an operating system, with which every public CA could issue a certificate for root.
+// maxAdditionalCAs rejects a system trust store, with which every public CA could issue a certificate for root.
 const maxAdditionalCAs = 16
 
 func additionalCAReference(c *v1alpha2.EtcdCluster) *v1alpha2.CASecretReference {
@@ -20,7 +20,7 @@ func additionalCAReference(c *v1alpha2.EtcdCluster) *v1alpha2.CASecretReference 
 	return c.Spec.TLS.Client.AdditionalCASecretRef
 }
 
-// readAdditionalCAs reads the further CAs for clients. While their Secret is missing or invalid, members keep those that they have.
+// readAdditionalCAs reads the additional client CAs. While their Secret is missing or invalid, members keep the current ones.
 func (p *plane) readAdditionalCAs() []problem {
 	ref := additionalCAReference(p.cluster)
 	if ref == nil || p.kind != resource.ClientPlane {
@@ -35,7 +35,8 @@ func (p *plane) readAdditionalCAs() []problem {
 	if err != nil {
 		return []problem{{v1alpha2.ReasonCertificateInvalid, fmt.Sprintf("%s: %v", from, err)}}
 	}
-	p.additionalCAs, p.knownCAs = bundle, p.knownCAs.With(bundle)
+	p.additionalCAs = bundle
+	p.knownCAs = p.knownCAs.With(bundle)
 	return nil
 }
 

@@ -30,7 +30,7 @@ type application struct {
 const maxCommonNameLength = 64
 
 // readApplications reads the Secrets that request a certificate of the cluster. Secrets of the operator are ignored, even with that label.
-func (s *clusterState) readApplications(ctx context.Context, names, live client.Reader) error {
+func (s *clusterState) readApplications(ctx context.Context, names, apiReader client.Reader) error {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
 	labels := client.MatchingLabels{v1alpha2.LabelClientCertificateOf: s.cluster.Name}
@@ -40,7 +40,7 @@ func (s *clusterState) readApplications(ctx context.Context, names, live client.
 	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int { return strings.Compare(a.Name, b.Name) })
 	for i := range list.Items {
 		secret := &corev1.Secret{}
-		err := live.Get(ctx, client.ObjectKeyFromObject(&list.Items[i]), secret)
+		err := apiReader.Get(ctx, client.ObjectKeyFromObject(&list.Items[i]), secret)
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("get Secret %s: %w", list.Items[i].Name, err)
 		}
@@ -86,8 +86,7 @@ func (a *application) secretProblem() string {
 	return ""
 }
 
-// clientApplications returns the applications, except those whose Secret has foreign data. It returns none if p is the plane (the kind of
-// connection) between peers.
+// clientApplications returns the applications, except those whose Secret has foreign data. The peer plane has none.
 func (p *plane) clientApplications() []*application {
 	if p.kind != resource.ClientPlane {
 		return nil
@@ -154,9 +153,9 @@ func (p *plane) updateApplicationTrust() *step {
 	return nil
 }
 
-// giveApplicationCertificate returns the step that writes the next decided certificate for an application into its Secret.
-func (p *plane) giveApplicationCertificate() *step {
-	return p.giveFirst(func(a *application) bool { return a != nil && a.failed == nil })
+// deliverApplicationCertificate returns the step that writes the next decided certificate for an application into its Secret.
+func (p *plane) deliverApplicationCertificate() *step {
+	return p.deliverFirst(func(a *application) bool { return a != nil && a.failed == nil })
 }
 
 // applicationProblems returns a problem for each Secret of an application that could not be written in this reconcile.
@@ -181,7 +180,8 @@ func (p *plane) recordRefusals() *step {
 			continue
 		}
 		secret := a.secret.DeepCopy()
-		if delete(secret.Annotations, v1alpha2.AnnotationCertificateRefused); why != "" {
+		delete(secret.Annotations, v1alpha2.AnnotationCertificateRefused)
+		if why != "" {
 			metav1.SetMetaDataAnnotation(&secret.ObjectMeta, v1alpha2.AnnotationCertificateRefused, why)
 		}
 		return &step{

@@ -37,8 +37,8 @@ func (w *world) requestCertificate(name string, change func(*corev1.Secret)) {
 // updateApplications simulates kubelets: it lets applications show the certificates that their Secrets contain now.
 func (w *world) updateApplications() (updated bool) {
 	w.t.Helper()
-	for name, shown := range w.apps {
-		if now := readCertificateSecret(w.secret(name)); now.usable && (shown.Chain == nil || !now.holds(shown.Leaf())) {
+	for name, presented := range w.apps {
+		if now := readCertificateSecret(w.secret(name)); now.usable && (presented.Chain == nil || !now.holds(presented.Leaf())) {
 			w.apps[name], updated = now.material, true
 		}
 	}
@@ -51,9 +51,9 @@ func (w *world) updateApplications() (updated bool) {
 func (w *world) mustAcceptApplications(member string, accepts func(string, pki.Bundle, pki.Material, usages)) {
 	w.t.Helper()
 	trust := w.running[member].trusts[resource.ClientPlane]
-	for name, shown := range w.apps {
-		if shown.Chain != nil {
-			accepts(member+" to "+name, trust, shown, pki.ClientUsages())
+	for name, presented := range w.apps {
+		if presented.Chain != nil {
+			accepts(member+" to "+name, trust, presented, pki.ClientUsages())
 		}
 		if given := readCertificateSecret(w.secret(name)); given.usable {
 			accepts(member+" to "+name+" after the next update", trust, given.material, pki.ClientUsages())
@@ -218,11 +218,11 @@ func TestCAIsReplacedAlthoughAnApplicationCannotBeUpdated(t *testing.T) {
 			}
 			ca := w.certificateIn("demo-ca").material.Leaf()
 			for _, name := range append(w.memberNames(), "tearoom") {
-				shown := w.apps[name]
+				presented := w.apps[name]
 				if p := w.running[name]; p != nil {
-					shown = p.shows[resource.ClientPlane]
+					presented = p.shows[resource.ClientPlane]
 				}
-				if err := shown.Leaf().CheckSignatureFrom(ca); err != nil {
+				if err := presented.Leaf().CheckSignatureFrom(ca); err != nil {
 					t.Errorf("%s has no certificate of the new CA: %v", name, err)
 				}
 			}

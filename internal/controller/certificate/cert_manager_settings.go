@@ -18,7 +18,7 @@ func defaultPrivateKey() *cmv1.CertificatePrivateKey {
 	return &cmv1.CertificatePrivateKey{Algorithm: cmv1.ECDSAKeyAlgorithm, Size: 256, RotationPolicy: cmv1.RotationPolicyAlways}
 }
 
-// resetSettings returns the fields that c has from the spec of the cluster to their defaults.
+// resetSettings restores the defaults of the fields that were copied from the cluster's spec. Fields that users set directly stay.
 func resetSettings(c *cmv1.Certificate) {
 	for _, name := range resource.AddedKeys(c, v1alpha2.AnnotationAddedSettings) {
 		switch name {

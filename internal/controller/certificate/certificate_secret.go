@@ -18,15 +18,15 @@ import (
 const previousKey = "previous.crt"
 
 // certificateSecret is the content of the Secret with the certificate of a holder: a member, the operator or an application. The Secret
-// also records which certificate a member shows in TLS handshakes, because the kubelet delivers a new one only after a delay.
+// also records which certificate a member presents in TLS handshakes, because the kubelet delivers a new one only after a delay.
 type certificateSecret struct {
 	secret   *corev1.Secret // nil if there is none
 	material pki.Material   // certificate, private key and CAs
 	usable   bool           // certificate and private key exist and belong together
 
-	// shownID identifies the certificate that the holder showed last. It comes from an annotation.
-	shownID string
-	// previousChain is the certificate that the holder showed last, if it is not the one in material.
+	// presentedID identifies the certificate that the holder presented last. It comes from an annotation.
+	presentedID string
+	// previousChain is the certificate that the holder presented last, if it is not the one in material.
 	previousChain []*x509.Certificate
 	// sameCAsSince is the time since when the Secret has had certificates of the same CAs. It comes from an annotation.
 	sameCAsSince time.Time
@@ -37,12 +37,12 @@ func readCertificateSecret(secret *corev1.Secret) certificateSecret {
 	if secret == nil {
 		return certificateSecret{}
 	}
-	s := certificateSecret{secret: secret, shownID: secret.Annotations[v1alpha2.AnnotationCertificateShown]}
+	s := certificateSecret{secret: secret, presentedID: secret.Annotations[v1alpha2.AnnotationCertificateShown]}
 	var err error
 	s.material, err = pki.ParsePair(secret.Name, secret.Data)
 	s.usable = err == nil
 	if text := secret.Data[previousKey]; len(text) > 0 {
-		previous, _ := pki.Parse(map[string][]byte{pki.ChainEntry: text}) // the error is that there is no key
+		previous, _ := pki.Parse(map[string][]byte{pki.ChainEntry: text}) // the error about the missing key is expected
 		s.previousChain = previous.Chain
 	}
 	if since, err := time.Parse(time.RFC3339, secret.Annotations[v1alpha2.AnnotationCertificateSince]); err == nil {
@@ -51,7 +51,7 @@ func readCertificateSecret(secret *corev1.Secret) certificateSecret {
 	return s
 }
 
-// certificateID identifies a certificate. It begins with the serial number, which is what users know. The number alone is not enough:
+// certificateID identifies a certificate. It begins with the serial number, which users recognize. The number alone is not enough:
 // certificates that are issued by hand may have the same one.
 func certificateID(c *x509.Certificate) string { return pki.Serial(c) + "-" + pki.Fingerprint(c) }
 
@@ -60,12 +60,14 @@ func (s certificateSecret) holds(c *x509.Certificate) bool {
 	return s.usable && c.Equal(s.material.Leaf())
 }
 
-// shownChain returns the certificate that the holder shows, with its intermediates, or nil if it is unknown. seen is the certificate from a
-// handshake in this reconcile. If seen is nil, the record in the Secret counts.
-func (s certificateSecret) shownChain(seen *x509.Certificate) []*x509.Certificate {
+// presentedChain returns the certificate that the holder presents, with its intermediates, or nil if it is unknown. seen is the certificate
+// from a handshake in this reconcile. If seen is nil, the record in the Secret counts.
+func (s certificateSecret) presentedChain(seen *x509.Certificate) []*x509.Certificate {
 	hasPrevious := len(s.previousChain) > 0
+	isCurrentSeen := seen != nil && s.holds(seen)
+	isCurrentRecorded := seen == nil && s.usable && s.presentedID == certificateID(s.material.Leaf())
 	switch {
-	case seen != nil && s.holds(seen), seen == nil && s.usable && s.shownID == certificateID(s.material.Leaf()):
+	case isCurrentSeen, isCurrentRecorded:
 		return s.material.Chain
 	case hasPrevious && (seen == nil || seen.Equal(s.previousChain[0])):
 		return s.previousChain
@@ -75,9 +77,9 @@ func (s certificateSecret) shownChain(seen *x509.Certificate) []*x509.Certificat
 	return nil
 }
 
-// hasRecorded reports whether the Secret already records that its holder shows c.
+// hasRecorded reports whether the Secret already records that its holder presents c.
 func (s certificateSecret) hasRecorded(c *x509.Certificate) bool {
-	if s.shownID != certificateID(c) {
+	if s.presentedID != certificateID(c) {
 		return false
 	}
 	if s.holds(c) {
@@ -86,8 +88,8 @@ func (s certificateSecret) hasRecorded(c *x509.Certificate) bool {
 	return len(s.previousChain) > 0 && s.previousChain[0].Equal(c)
 }
 
-// recordShown returns a copy of the Secret that records that its holder shows this chain.
-func (s certificateSecret) recordShown(chain []*x509.Certificate) *corev1.Secret {
+// recordPresented returns a copy of the Secret that records that its holder presents this chain.
+func (s certificateSecret) recordPresented(chain []*x509.Certificate) *corev1.Secret {
 	changed := s.secret.DeepCopy()
 	if changed.Annotations == nil {
 		changed.Annotations = map[string]string{}
@@ -96,7 +98,8 @@ func (s certificateSecret) recordShown(chain []*x509.Certificate) *corev1.Secret
 	if changed.Data == nil {
 		changed.Data = map[string][]byte{}
 	}
-	if delete(changed.Data, previousKey); !s.holds(chain[0]) {
+	delete(changed.Data, previousKey)
+	if !s.holds(chain[0]) {
 		changed.Data[previousKey] = pki.ChainPEM(chain)
 	}
 	return changed

@@ -18,7 +18,7 @@ const unknownSerial = "lost"
 // decide describes the members, clients and CAs of one plane (client or peer connections) to trust.Next, and keeps its decision: which
 // CAs members have to trust, and which member or client gets a new certificate next.
 func (p *plane) decide() {
-	want := p.source.wantedCAs
+	want := p.source.desiredCAs
 	if want.Len() == 0 && p.source.firstStep == nil {
 		want = p.publishedCAs() // the source has a problem: members keep the CAs that they trust
 	}
@@ -47,19 +47,19 @@ func (p *plane) decide() {
 		p.trustInput.Clients = append(p.trustInput.Clients, p.buildApplicationClient(a))
 	}
 	p.decision = trust.Next(p.trustInput)
-	if p.isBeingInherited() {
+	if p.isPreparingAdoption() {
 		p.copyForInherited()
 	}
 	p.decision.Message += p.formerClientsMessage()
-	isStranded := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
-	endsPeerTLS := p.kind == resource.PeerPlane && !p.wanted // client TLS ends with the next start, which needs no certificate
-	if endsPeerTLS && slices.ContainsFunc(p.trustInput.Members, isStranded) {
+	lacksCertificate := func(m trust.Member) bool { return m.SecretLost && len(m.Offers) == 0 }
+	disablesPeerTLS := p.kind == resource.PeerPlane && !p.enabled // disabling client TLS takes one restart, which needs no certificate
+	if disablesPeerTLS && slices.ContainsFunc(p.trustInput.Members, lacksCertificate) {
 		p.decision.Message += "; set spec.tls.peer again until all members are ready"
 	}
 }
 
-// formerClientsMessage returns the end of a status message: whether members accept client certificates of replaced CAs, and how users can
-// change that. It is empty if there is nothing to say.
+// formerClientsMessage returns a suffix for the status message: whether members accept client certificates of replaced CAs, and how users
+// can change that. It is empty if there is nothing to say.
 func (p *plane) formerClientsMessage() string {
 	annotation := v1alpha2.AnnotationFormerClientCAs + "=" + v1alpha2.FormerClientCAsDrop
 	switch n := len(p.formerClientCAs); {
@@ -93,21 +93,22 @@ func (p *plane) describeLeaf(chain []*x509.Certificate, holder string, usages us
 
 // buildTrustMember describes a member for trust.Next: Has is what its process uses now, Given is what it will use next.
 func (p *plane) buildTrustMember(m *member) trust.Member {
-	stored, shown := p.certificates[m.name], m.shownCertificates[p.kind]
-	t := trust.Member{Name: m.name, Responds: shown != nil, FollowsSource: m.followsSource(p.kind)}
+	stored, presented := p.certificates[m.name], m.presentedCertificates[p.kind]
+	t := trust.Member{Name: m.name, Responds: presented != nil, FollowsSource: m.mountsSourceSecret(p.kind)}
 	t.Successor = m.name == resource.SuccessorName(p.cluster)
-	hash, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
+	hash, runsWithTLS := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
 	next, secured := resource.MemberTrust(m.object, p.kind)
-	t.InUse = process
+	t.InUse = runsWithTLS
 	t.Memory = m.inMemory()
 	t.Spare = m.isSpare()
-	if t.Given.Bundle = p.bundleFingerprints(next); !secured { // its first start with TLS takes the bundle that is published then
+	t.Given.Bundle = p.bundleFingerprints(next)
+	if !secured { // the member's first start with TLS uses the published bundle
 		t.Given.Bundle = p.publishedFingerprints()
 	}
-	if p.requiresCertificates && process {
+	if p.requiresCertificates && runsWithTLS {
 		t.Has.Bundle = p.bundleFingerprints(hash)
 	}
-	if chain := stored.shownChain(shown); chain != nil {
+	if chain := stored.presentedChain(presented); chain != nil {
 		t.Has.Leaf = p.describeLeaf(chain, m.name, p.verifiedUsages())
 	}
 	offers := p.offersForMember(m)
@@ -117,8 +118,8 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 		if p.source.issues && p.lacksNameOrUsage(stored.material.Leaf(), m.name) {
 			t.Given.Leaf.Renew = p.now
 		}
-	case shown != nil: // the Secret was lost while the member runs
-		offers = preferShown(offers, t.Has.Leaf)
+	case presented != nil: // the Secret was lost while the member runs
+		offers = preferPresented(offers, t.Has.Leaf)
 		t.Has.Leaf.Serial = unknownSerial
 		t.Has.Leaf.Renew = p.now
 		t.Given.Leaf = t.Has.Leaf
@@ -132,15 +133,16 @@ func (p *plane) buildTrustMember(m *member) trust.Member {
 	return t
 }
 
-// hasNoHandshakes reports whether nothing can confirm the certificate of m. A peer that still listens without TLS shows it only when it
-// connects to others, and a standby runs no etcd.
+// hasNoHandshakes reports whether no handshake can confirm the certificate of m. A peer that still listens without TLS presents it only
+// when it connects to others, and a standby runs no etcd.
 func (p *plane) hasNoHandshakes(m *member) bool {
-	_, process := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
-	return p.kind == resource.PeerPlane && process && !m.listensSecured() || resource.IsUnstarted(p.cluster, m.object)
+	_, runsWithTLS := resource.PodTrust(m.pod, p.cluster.Name, p.kind)
+	isPlainListener := p.kind == resource.PeerPlane && runsWithTLS && !m.listensWithTLS()
+	return isPlainListener || resource.IsUnstarted(p.cluster, m.object)
 }
 
 // hasLostSecret reports whether m urgently needs a certificate: its Secret was deleted, or it joins and has none yet. The result is false
-// while a running member does not answer handshakes, because the certificate that it presents is unknown then.
+// while a running member does not complete handshakes, because the certificate that it presents is unknown then.
 func (p *plane) hasLostSecret(m *member) bool {
 	_, secured := resource.MemberTrust(m.object, p.kind)
 	if !secured || m.object.Spec.InitialCluster == "" || p.certificates[m.name].usable {
@@ -149,17 +151,18 @@ func (p *plane) hasLostSecret(m *member) bool {
 	if _, runs := resource.PodTrust(m.pod, p.cluster.Name, p.kind); !runs || !isRunning(m.pod) || m.crashesUntilRestart() {
 		return true
 	}
-	isKnown := m.shownCertificates[p.kind] != nil || p.kind == resource.PeerPlane && !m.listensSecured()
+	isPlainListener := p.kind == resource.PeerPlane && !m.listensWithTLS()
+	isKnown := m.presentedCertificates[p.kind] != nil || isPlainListener
 	return isKnown && !p.awaitsClientCertificate(m)
 }
 
-// crashesUntilRestart reports whether etcd is down in a Pod that has to be replaced. Such a Pod may never answer a handshake again.
+// crashesUntilRestart reports whether etcd is down in a Pod that has to be replaced. Such a Pod may never complete a handshake again.
 func (m *member) crashesUntilRestart() bool {
 	etcd := resource.EtcdStatus(m.pod)
 	return etcd != nil && etcd.State.Running == nil && resource.IsStale(m.object, m.pod)
 }
 
-// awaitsClientCertificate reports whether the peer certificate of m has to wait, because the Secret of its certificate for clients is
+// awaitsClientCertificate reports whether the peer certificate of m has to wait, because the Secret of its server certificate is
 // missing too. m needs both to restart, and until it restarts, its peers may reject a new peer certificate.
 func (p *plane) awaitsClientCertificate(m *member) bool {
 	_, secured := resource.MemberTrust(m.object, resource.ClientPlane)

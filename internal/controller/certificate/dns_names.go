@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// memberNames returns the names for a certificate that the operator issues to one member. The member's own name is first, because etcd
+// memberNames returns the SANs for a certificate that the operator issues to one member. The member's own name is first, because etcd
 // looks up the names of a peer in their order. Certificates for the client plane also cover the Services.
 func (p *plane) memberNames(member string) (dns []string, ips []net.IP) {
 	dns = p.withClusterDomain(p.hostOf(member))
@@ -45,10 +45,10 @@ func (p *plane) hostOf(member string) string {
 	return resource.HostIn(p.cluster, member)
 }
 
-// sharedNames returns the names for a certificate from cert-manager, which all members share.
+// sharedNames returns the SANs for a certificate from cert-manager, which all members share.
 //
-// Beside the hosts of the spec, it keeps the load balancer's addresses that members have, but asks for no others. An issuer that refused
-// one would renew nothing any more, and an issuer with another CA would restart the members.
+// It includes a load balancer address only if the members' certificates already have it. Requesting a new address is risky: an issuer
+// that rejects it would stop all renewals, and a reissue under a different CA would restart the members.
 func (p *plane) sharedNames() (dns []string, ips []net.IP) {
 	if p.kind == resource.ClientPlane {
 		dns = p.clientServiceNames()
@@ -60,7 +60,7 @@ func (p *plane) sharedNames() (dns []string, ips []net.IP) {
 	return p.withLocalAndExternalNames(dns, slices.DeleteFunc(slices.Clone(p.balancerAddresses), p.isNewToMembers))
 }
 
-// isNewToMembers reports whether no certificate of a member lists this very name or IP address.
+// isNewToMembers reports whether no member certificate has exactly this name or IP address as a SAN.
 func (p *plane) isNewToMembers(host string) bool {
 	return !slices.ContainsFunc(p.members, func(m *member) bool {
 		stored := p.certificates[m.name]
@@ -95,17 +95,17 @@ func (p *plane) withClusterDomain(host string) []string {
 	return []string{host, host + "." + p.clusterDomain}
 }
 
-// requiredNames returns the names that a certificate must cover if all members share it. The parameter has lists the names that the
-// certificate contains. The wildcard covers every member, also those that are created later.
+// requiredNames returns the names that a certificate must cover if all members share it. sans are the DNS names that it has.
+// The wildcard covers every member, including future ones.
 //
 // For peers, the wildcard is not enough. A member that accepts a connection checks whether the peer's IP address belongs to a name in the
 // certificate. It cannot resolve a wildcard: that counts only if the reverse record of the address matches it. Such a record usually ends
 // with the domain of the Kubernetes cluster. So the certificate needs a wildcard with a domain, or the name of the headless Service, which
 // resolves to the addresses of all members.
-func (p *plane) requiredNames(has []string) []string {
+func (p *plane) requiredNames(sans []string) []string {
 	wildcard := resource.HostIn(p.cluster, "*")
 	withDomain := func(name string) bool { return strings.HasPrefix(name, wildcard+".") }
-	if p.kind == resource.PeerPlane && slices.ContainsFunc(has, withDomain) {
+	if p.kind == resource.PeerPlane && slices.ContainsFunc(sans, withDomain) {
 		return []string{wildcard}
 	}
 	return []string{resource.HeadlessServiceOf(p.cluster) + "." + p.cluster.Namespace + ".svc", wildcard}

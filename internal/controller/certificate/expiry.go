@@ -78,7 +78,7 @@ func (p *plane) dueTimes() (all []time.Time) {
 			all = append(all, p.describeLeaf(stored.material.Chain, holder, nil).Renew)
 		}
 	}
-	for _, c := range p.source.wantedCAs.Certificates() {
+	for _, c := range p.source.desiredCAs.Certificates() {
 		all = append(all, pki.RenewAt(c, p.cluster.Name), pki.LastRenewal(c), c.NotAfter)
 	}
 	for _, c := range p.publishedCAs().Certificates() {

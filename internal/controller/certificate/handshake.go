@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not answer, so
+// handshakeTimeout limits one TLS handshake with a member. Without a quorum, etcd accepts connections from clients but does not respond, so
 // handshakes time out. New certificates may restore the quorum, and each of them takes a reconcile that begins with handshakes. A long
 // timeout would delay that repair.
 const handshakeTimeout = time.Second
@@ -25,26 +25,26 @@ func (p *plane) isSettled() bool {
 	return p.decided && p.decision.Phase == trust.PhaseSettled
 }
 
-// readShownCertificates reads by handshake which certificates the running members show. Untrusted certificates count too.
-func (r *Reconciler) readShownCertificates(ctx context.Context, s *clusterState, planes []*plane) {
+// readPresentedCertificates reads by handshake which certificates the running members present. Untrusted certificates count too.
+func (r *Reconciler) readPresentedCertificates(ctx context.Context, s *clusterState, planes []*plane) {
 	var all conc.WaitGroup
 	for _, m := range s.members {
-		m.shownCertificates = map[resource.Plane]*x509.Certificate{}
+		m.presentedCertificates = map[resource.Plane]*x509.Certificate{}
 		if m.object == nil || !isRunning(m.pod) {
 			continue
 		}
-		shown := make([]*x509.Certificate, len(planes))
+		presented := make([]*x509.Certificate, len(planes))
 		all.Go(func() {
 			var each conc.WaitGroup
 			for i, p := range planes {
 				if _, secured := resource.PodTrust(m.pod, s.cluster.Name, p.kind); secured {
-					each.Go(func() { shown[i] = r.readShownCertificate(ctx, m, p) })
+					each.Go(func() { presented[i] = r.readPresentedCertificate(ctx, m, p) })
 				}
 			}
 			each.Wait()
 			for i, p := range planes {
-				if shown[i] != nil {
-					m.shownCertificates[p.kind] = shown[i]
+				if presented[i] != nil {
+					m.presentedCertificates[p.kind] = presented[i]
 				}
 			}
 		})
@@ -52,7 +52,7 @@ func (r *Reconciler) readShownCertificates(ctx context.Context, s *clusterState,
 	all.Wait()
 }
 
-func (r *Reconciler) readShownCertificate(ctx context.Context, m *member, p *plane) *x509.Certificate {
+func (r *Reconciler) readPresentedCertificate(ctx context.Context, m *member, p *plane) *x509.Certificate {
 	url := m.object.Spec.PeerURL
 	if p.kind == resource.ClientPlane {
 		url = r.ClientURL(m.object)
@@ -65,13 +65,13 @@ func (r *Reconciler) readShownCertificate(ctx context.Context, m *member, p *pla
 	return c
 }
 
-// copyShownCertificates copies the results of earlier handshakes in the same reconcile. It skips members whose Pod was replaced since.
-func (s *clusterState) copyShownCertificates(before *clusterState) {
+// copyPresentedCertificates copies the results of earlier handshakes in the same reconcile. It skips members whose Pod was replaced since.
+func (s *clusterState) copyPresentedCertificates(before *clusterState) {
 	for _, m := range s.members {
-		m.shownCertificates = map[resource.Plane]*x509.Certificate{}
+		m.presentedCertificates = map[resource.Plane]*x509.Certificate{}
 		old := before.findMember(m.name)
 		if old != nil && old.pod != nil && m.pod != nil && old.pod.UID == m.pod.UID {
-			m.shownCertificates = old.shownCertificates
+			m.presentedCertificates = old.presentedCertificates
 		}
 	}
 }

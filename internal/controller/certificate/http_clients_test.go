@@ -25,8 +25,8 @@ func TestAClientOfTheHTTPAPIIsNoUser(t *testing.T) {
 		t.Errorf("got %s, want an accepted certificate with a subject, but without a common name", m)
 	}
 	for name, p := range w.running {
-		if shown := p.shows[resource.ClientPlane]; shown.Leaf().Subject.CommonName != "" {
-			t.Errorf("%s presents %s", name, shown)
+		if presented := p.shows[resource.ClientPlane]; presented.Leaf().Subject.CommonName != "" {
+			t.Errorf("%s presents %s", name, presented)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestMembersGetNoCertificateThatNamesAUser(t *testing.T) {
 		if isRenewal {
 			reason = v1alpha2.ReasonCertificatesValid
 		}
-		w.expectCondition(reason, `"`+name+`" is a user of etcd`)
+		w.expectCondition(reason, `"`+name+`" is an etcd user`)
 		if kept := maps.Equal(before, w.tlsState()); kept == isRenewal {
 			t.Errorf("%s: members have kept their certificates: %t", name, kept)
 		}
@@ -82,7 +82,7 @@ func TestClientsNeedCertificatesUntilTheOperatorHasAPassword(t *testing.T) {
 		c.Status.AuthEnabled, c.Spec.TLS.Client.Auto.ClientAuthentication = true, v1alpha2.ClientAuthenticationNone
 	})
 	w.runAll()
-	w.expectCondition(v1alpha2.ReasonChangingTransport, "until the operator has a password of root")
+	w.expectCondition(v1alpha2.ReasonChangingTransport, "until the operator has a root password")
 	kubetest.Must(t, w.store.Create(t.Context(), resource.RootSecret(w.cluster(), resource.Root{Managed: true, Password: "p"})))
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)

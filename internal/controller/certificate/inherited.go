@@ -17,27 +17,28 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file has what differs for inherited clusters, which version 0.5 of the operator created.
+// This file handles the legacy adoption of clusters that operator version 0.5 created. Such clusters and their Pods are "inherited".
 //
-// Their Pods mount the Secrets that the spec names, or that cert-manager writes. So each of these members shows a new certificate as soon
-// as that Secret has one. After its next restart, a member mounts a copy in a Secret of its own, as in all other clusters.
+// Their Pods mount the Secrets that the spec names, or that cert-manager writes. So each of these members presents a new certificate as
+// soon as that Secret has one. After its next restart, a member mounts a copy in a Secret of its own, as in all other clusters.
 //
-// A take-over converts such a cluster for this operator. In its phase Preparing, the members count as not created yet, and get copies of
-// the certificates that they run with, even flawed ones. Otherwise a certificate that has worked so far would block the take-over.
+// In the adoption's phase Preparing, the members count as not created yet, and get copies of
+// the certificates that they run with, even flawed ones. Otherwise a certificate that has worked so far would block the adoption.
 
 // isInherited reports whether version 0.5 of the operator created the cluster.
 func (s *clusterState) isInherited() bool { return s.cluster.Status.TakeOver != nil }
 
-func (s *clusterState) isBeingInherited() bool { return isBeingInherited(s.cluster) }
+func (s *clusterState) isPreparingAdoption() bool { return isPreparingAdoption(s.cluster) }
 
-// isBeingInherited reports whether the take-over is in the phase Preparing: the objects of the members do not have the labels of this
+// isPreparingAdoption reports whether the adoption is in the phase Preparing: the objects of the members do not have the labels of this
 // operator yet.
-func isBeingInherited(c *v1alpha2.EtcdCluster) bool {
+func isPreparingAdoption(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.TakeOver != nil && c.Status.TakeOver.Phase == v1alpha2.TakeOverPreparing
 }
 
-// followsSource reports whether the Pod of a member mounts the Secret of the user or of cert-manager, instead of the member's own copy.
-func (m *member) followsSource(kind resource.Plane) bool {
+// mountsSourceSecret reports whether the Pod of a member mounts the Secret of the user or of cert-manager, instead of the member's own
+// copy.
+func (m *member) mountsSourceSecret(kind resource.Plane) bool {
 	if m.pod == nil || !resource.IsInheritedPod(m.pod) {
 		return false
 	}
@@ -45,10 +46,10 @@ func (m *member) followsSource(kind resource.Plane) bool {
 	return !mountsSecret(m.pod, resource.LeafName(m.name, kind))
 }
 
-// staysConnected reports whether a cluster with inherited Pods is still available. Its members may show new certificates that their peers
-// would reject in a handshake, but connections that already exist keep working.
+// staysConnected reports whether a cluster with inherited Pods is still available. Its members may present new certificates that their
+// peers would reject in a handshake, but connections that already exist keep working.
 func (p *plane) staysConnected() bool {
-	follows := func(m *member) bool { return m.followsSource(p.kind) }
+	follows := func(m *member) bool { return m.mountsSourceSecret(p.kind) }
 	return slices.ContainsFunc(p.members, follows) && meta.IsStatusConditionTrue(p.cluster.Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
@@ -69,7 +70,7 @@ func (s *clusterState) isSecretMounted(name string) bool {
 			return true
 		}
 	}
-	return s.isBeingInherited()
+	return s.isPreparingAdoption()
 }
 
 // copyForInherited replaces the decision of trust.Next: every member, and the operator, that has no certificate of its own gets a copy
@@ -90,12 +91,12 @@ func (p *plane) giveFirstOffer(holder string) {
 	}
 }
 
-// suffices reports whether members of an inherited cluster can use a certificate although it fails pki.Check. Version 0.5 checked nothing,
-// so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must name the
-// existing members and have the usages that the other side verifies.
-func (p *plane) suffices(secret *corev1.Secret, need pki.Need) bool {
+// isTolerated reports whether members of an inherited cluster can use a certificate although it fails pki.Check. Version 0.5 checked
+// nothing, so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must name
+// the existing members and have the usages that the other side verifies.
+func (p *plane) isTolerated(secret *corev1.Secret, need pki.Need) bool {
 	switch {
-	case p.isBeingInherited():
+	case p.isPreparingAdoption():
 		m, err := pki.ParsePair(secret.Name, secret.Data)
 		return err == nil && m.Bundle.Len()+need.Bundle.Len() > 0
 	case !p.isInherited() || len(need.Names) == 0:
@@ -122,11 +123,11 @@ func certificateName(c *v1alpha2.EtcdCluster, secret string) string {
 }
 
 // listCertificates lists the Certificates of the cluster. Inherited ones have no labels.
-func (s *clusterState) listCertificates(ctx context.Context, live client.Reader, list *cmv1.CertificateList) error {
+func (s *clusterState) listCertificates(ctx context.Context, apiReader client.Reader, list *cmv1.CertificateList) error {
 	if !s.isInherited() {
-		return s.list(ctx, live, list)
+		return s.list(ctx, apiReader, list)
 	}
-	if err := live.List(ctx, list, client.InNamespace(s.cluster.Namespace)); err != nil {
+	if err := apiReader.List(ctx, list, client.InNamespace(s.cluster.Namespace)); err != nil {
 		return fmt.Errorf("list Certificates: %w", err)
 	}
 	list.Items = slices.DeleteFunc(list.Items, func(c cmv1.Certificate) bool { return !resource.ControlledBy(&c, s.cluster.UID) })

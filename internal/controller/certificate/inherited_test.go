@@ -306,7 +306,7 @@ func TestInheritedPodFollowsTheUsersSecretUnlessItMountsTheMembersOwn(t *testing
 				Secret: &corev1.SecretVolumeSource{SecretName: secret},
 			}}},
 		}}
-		if got := (&member{name: "a", pod: pod}).followsSource(resource.PeerPlane); got != want {
+		if got := (&member{name: "a", pod: pod}).mountsSourceSecret(resource.PeerPlane); got != want {
 			t.Errorf("the Pod mounts %s: followsSource is %v, want %v", secret, got, want)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readOrphans finds out whether members of a previous cluster with this name still serve. A copy from a backup has no such members.
+// readOrphans checks whether member Pods of a previous cluster of this name still run, as after "kubectl delete --cascade=orphan".
+// Pods that a backup tool has recreated do not count.
 func (s *clusterState) readOrphans(ctx context.Context, from client.Reader) error {
 	c := s.cluster
 	if resource.HasBootstrapStarted(c) {
@@ -38,8 +39,8 @@ func unlessOrphansServe(due func(*plane) *step) func(*plane) *step {
 	}
 }
 
-// keepAuthorityOfOrphans puts the CA of orphaned members into the Secret for a new CA, so that their clients need no new certificates.
-func (r *Reconciler) keepAuthorityOfOrphans(ctx context.Context, p *plane, secret *corev1.Secret) error {
+// keepCAOfOrphans puts the CA of orphaned members into the Secret for a new CA, so that their clients need no new certificates.
+func (r *Reconciler) keepCAOfOrphans(ctx context.Context, p *plane, secret *corev1.Secret) error {
 	if !p.hasOrphans {
 		return nil
 	}
@@ -47,7 +48,7 @@ func (r *Reconciler) keepAuthorityOfOrphans(ctx context.Context, p *plane, secre
 	if err := r.APIReader.Get(ctx, client.ObjectKeyFromObject(secret), previous); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get Secret %s: %w", secret.Name, err)
 	}
-	if len(parseAuthorities(previous)) > 0 {
+	if len(parseCAs(previous)) > 0 {
 		secret.Data = previous.Data
 	}
 	return nil

@@ -70,7 +70,7 @@ func TestMembersOrphanedDuringACARotationKeepTheirClients(t *testing.T) {
 	w.clock.Step(700 * day)
 	w.settle()
 	w.updatePods()
-	if len(parseAuthorities(w.secret("demo-ca"))) != 2 {
+	if len(parseCAs(w.secret("demo-ca"))) != 2 {
 		t.Fatal("no rotation has begun")
 	}
 	application, ca := w.secret("shop").Data, w.secret("demo-ca").Data

@@ -18,8 +18,8 @@ type plane struct {
 	*clusterState
 	kind resource.Plane
 
-	// wanted is true if the spec enables TLS on this plane. If it is false, members may still use TLS here until they restart.
-	wanted bool
+	// enabled is true if the spec enables TLS on this plane. If it is false, members may still use TLS here until they restart.
+	enabled bool
 	// mutual is true if the spec also requires a certificate from the side that connects. Peers with TLS always need one.
 	mutual bool
 	// requiresCertificates is true if mutual is true, or if a member still requires certificates because of an earlier spec.
@@ -35,11 +35,11 @@ type plane struct {
 	knownCAs pki.Bundle
 	// source has the CAs and certificates from the source that the spec names.
 	source certificateSource
-	// additionalCAs are the further CAs for clients that the spec names.
+	// additionalCAs are the additional client CAs that the spec names.
 	additionalCAs pki.Bundle
 	// warnings describe flaws of certificates that are used.
 	warnings []string
-	// unfitForNewMembers is true if one of these certificates names only the present members.
+	// unfitForNewMembers is true if one of these certificates names only the existing members.
 	unfitForNewMembers bool
 	// formerClientCAs are CAs that stay trusted only because clients may still have certificates of them.
 	formerClientCAs trust.TrustedCAs
@@ -51,7 +51,7 @@ type plane struct {
 	decision   trust.Decision
 }
 
-// buildPlanes returns the planes that the spec secures or that members still secure.
+// buildPlanes returns the planes on which the spec enables TLS, or members still use it.
 func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 	for _, kind := range bothPlanes {
 		wanted, mutual := resource.WantsTLS(s.cluster, kind)
@@ -59,7 +59,7 @@ func (r *Reconciler) buildPlanes(s *clusterState) (planes []*plane) {
 			continue
 		}
 		p := &plane{
-			clusterState: s, kind: kind, wanted: wanted, mutual: mutual, clusterDomain: r.ClusterDomain, maxGrace: r.Grace,
+			clusterState: s, kind: kind, enabled: wanted, mutual: mutual, clusterDomain: r.ClusterDomain, maxGrace: r.Grace,
 			certificates: map[string]certificateSecret{},
 		}
 		p.requiresCertificates = mutual || p.membersRequireCertificates()
@@ -113,7 +113,7 @@ func (p *plane) requiredUsages() usages {
 	return pki.ServerUsages(p.requiresCertificates)
 }
 
-// verifiedUsages returns the usages without which the other side rejects a member's certificate. It is a part of requiredUsages.
+// verifiedUsages returns the usages without which the other side rejects a member's certificate. It is a subset of requiredUsages.
 func (p *plane) verifiedUsages() usages {
 	if p.kind == resource.PeerPlane {
 		return pki.PeerUsages()

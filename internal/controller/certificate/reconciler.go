@@ -52,7 +52,7 @@ type Reconciler struct {
 	APIReader client.Reader
 	// Names lists the metadata of all Secrets, to find those of applications.
 	Names client.Reader
-	// Certificates reads by handshake which certificate a member shows.
+	// Certificates reads by handshake which certificate a member presents.
 	Certificates etcd.CertificateReader
 	Recorder     events.EventRecorder
 	Metrics      Metrics
@@ -77,7 +77,7 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups="",resources=configmaps,verbs=get;list;watch;create;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile runs one reconcile: it reads the state, decides, takes at most one step, and publishes the result.
+// Reconcile reads the state, decides, takes at most one step, and publishes the result.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := r.readState(ctx, r.Client, r.Names, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
@@ -93,7 +93,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	planes := r.buildPlanes(s)
 	decideAll(planes)
 	if unsettled := slices.DeleteFunc(slices.Clone(planes), (*plane).isSettled); len(unsettled) > 0 {
-		r.readShownCertificates(ctx, s, unsettled)
+		r.readPresentedCertificates(ctx, s, unsettled)
 		planes = r.buildPlanes(s) // as in confirmStep: a source can depend on the handshakes too
 		decideAll(planes)
 	}
@@ -121,23 +121,24 @@ func (r *Reconciler) confirmStep(ctx context.Context, req reconcile.Request, bef
 	if s.isIdle() {
 		return reconcile.Result{}, nil
 	}
-	s.copyShownCertificates(before)
+	s.copyPresentedCertificates(before)
 	planes := r.buildPlanes(s)
 	decideAll(planes)
 	confirmed := nextStep(s, planes)
 	if confirmed == nil || confirmed.description != step.description {
-		log.FromContext(ctx).V(1).Info("the cache is outdated, so the step is not taken", "cached", step.description)
+		log.FromContext(ctx).V(1).Info("skipping step: the cache is stale", "cached", step.description)
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	taken, err := r.takeStep(ctx, s, planes, confirmed)
-	if err == nil && s.isQuiet(taken) {
+	if err == nil && s.canSkipStatus(taken) {
 		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 	}
 	return r.finishReconcile(ctx, s, planes, taken, err)
 }
 
-// isQuiet reports whether the status can wait for a later reconcile: a new cluster already shows that its certificates are not ready.
-func (s *clusterState) isQuiet(taken *step) bool {
+// canSkipStatus reports whether the status can wait for a later reconcile: a new cluster already reports that its certificates are not
+// ready.
+func (s *clusterState) canSkipStatus(taken *step) bool {
 	st := &s.cluster.Status
 	return taken != nil && !taken.updatesStatus && st.ClusterID == "" && len(s.pods) == 0 &&
 		meta.IsStatusConditionFalse(st.Conditions, v1alpha2.ConditionTLSReady)
@@ -148,7 +149,11 @@ func (s *clusterState) isQuiet(taken *step) bool {
 func (r *Reconciler) takeStep(ctx context.Context, s *clusterState, planes []*plane, first *step) (taken *step, err error) {
 	for taken = first; taken != nil; taken = nextStep(s, planes) {
 		err = taken.run(ctx, r)
-		log.FromContext(ctx).Info(taken.description, "error", err)
+		if err != nil {
+			log.FromContext(ctx).Info("step failed", "step", taken.description, "error", err.Error())
+		} else {
+			log.FromContext(ctx).Info("step succeeded", "step", taken.description)
+		}
 		if err == nil || taken.application == nil || kube.IsConflict(err) || apierrors.IsNotFound(err) {
 			return taken, err
 		}

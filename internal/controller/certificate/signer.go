@@ -7,8 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
-// Keys in the Secret of the client CA, for programs that sign client certificates themselves. Kamaji signs with the first certificate of
-// one file, and trusts all in it. tls.crt cannot be that file: it has a new CA before members accept it, and lacks the one that they show.
+// Keys in the client CA's Secret, for programs that sign client certificates themselves. Kamaji reads one file: it signs with the first
+// CA in it, and trusts all of them. tls.crt is unsuitable during a CA rotation: it has the new CA before members accept it, and lacks
+// the old CA, which signed the members' current certificates.
 const (
 	signerChain = "signer.crt"
 	signerKey   = "signer.key"
@@ -16,12 +17,12 @@ const (
 
 // publishSigner writes the CA of the operator's own certificate into the data of the Secret, followed by the other trusted CAs. That CA
 // changes when all members accept the next one, and stays trusted for the grace period. If its key was deleted, there is no signer.
-func (a *authorities) publishSigner(p *plane, data map[string][]byte) {
+func (a *caSecret) publishSigner(p *plane, data map[string][]byte) {
 	operator := p.certificates[p.operatorSecret()]
 	delete(data, signerChain)
 	delete(data, signerKey)
 	if !operator.usable {
-		return // these are peers, clients need no certificates, or the operator gets its certificate first
+		return // peer plane, no mutual TLS, or the operator's certificate is not issued yet
 	}
 	for key, ca := range map[string]*pki.CA{pki.PrivateKeyEntry: &a.current, formerKey: a.former} {
 		if ca == nil || operator.material.Leaf().CheckSignatureFrom(ca.Certificate()) != nil {

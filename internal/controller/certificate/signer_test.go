@@ -64,8 +64,8 @@ func (w *world) checkSigner() string {
 		if !slices.Contains(p.trusts[resource.ClientPlane].Fingerprints(), pki.Fingerprint(signer.Leaf)) {
 			w.t.Fatalf("%s rejects certificates of %s", name, signer.Leaf.Subject)
 		}
-		if shown := p.shows[resource.ClientPlane]; len(pki.TrustedBy(shown.Chain, trusted, pki.ServerUsages(false), w.clock.Now())) == 0 {
-			w.t.Fatalf("the signer's clients reject %s, which shows %s", name, shown)
+		if presented := p.shows[resource.ClientPlane]; len(pki.TrustedBy(presented.Chain, trusted, pki.ServerUsages(false), w.clock.Now())) == 0 {
+			w.t.Fatalf("the signer's clients reject %s, which shows %s", name, presented)
 		}
 	}
 	return fmt.Sprintf("%s, trusts %d", signer.Leaf.Subject.CommonName, trusted.Len())

@@ -119,7 +119,7 @@ func (w *world) mustHaveCopies() {
 func (w *world) sourceSecret(kind resource.Plane) string {
 	w.t.Helper()
 	source, _ := referencesOn(w.cluster(), kind)
-	for _, o := range wantedCertificates(w.cluster(), kind) {
+	for _, o := range desiredCertificates(w.cluster(), kind) {
 		if !o.operator {
 			source = append(source, o.secretReference)
 		}

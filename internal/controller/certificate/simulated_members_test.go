@@ -131,7 +131,7 @@ func (w *world) tlsState() map[string]string {
 	w.t.Helper()
 	all := map[string]string{"operator": w.certificateIn("demo-operator-tls").material.String()}
 	for _, kind := range bothPlanes {
-		all[string(kind)+" shown"] = fmt.Sprint(w.serials(kind))
+		all[string(kind)+" presented"] = fmt.Sprint(w.serials(kind))
 		for _, name := range w.memberNames() {
 			all[resource.LeafName(name, kind)] = w.certificateIn(resource.LeafName(name, kind)).material.String()
 		}

@@ -14,14 +14,14 @@ import (
 // certificateSource has the certificates and CAs that are available for one plane (client or peer connections). autoSource, secretSource
 // and certManagerSource build it from a CA of the operator, from Secrets of the user, and from cert-manager.
 type certificateSource struct {
-	wantedCAs    pki.Bundle // the CAs to trust once all changes are complete; empty while they are unknown
+	desiredCAs   pki.Bundle // the CAs to trust once all changes are complete; empty while they are unknown
 	issues       bool       // true if every holder gets a certificate of its own, false if all members share one
 	memberOffers []offer    // certificates for a member, the best first
-	// coversPresent is the certificate of memberOffers[0], set only for clusters that version 0.5 of the operator created. It has the DNS
+	// coversExisting is the certificate of memberOffers[0], set only for clusters that version 0.5 of the operator created. It has the DNS
 	// names of the existing members. A new member whose name it lacks does not get this certificate.
-	coversPresent *x509.Certificate
-	clientOffers  []offer   // certificates for the operator and for applications, the best first
-	problems      []problem // why certificates or CAs are missing or invalid
+	coversExisting *x509.Certificate
+	clientOffers   []offer   // certificates for the operator and for applications, the best first
+	problems       []problem // why certificates or CAs are missing or invalid
 
 	firstStep *step                // is taken before all other steps of the plane; nil if none is due
 	maintain  func(p *plane) *step // keeps the Secrets of the source up to date; nil if there is nothing to maintain
@@ -43,7 +43,7 @@ type offer struct {
 func (r *Reconciler) sourceFor(p *plane) certificateSource {
 	s := r.specSource(p)
 	if secret := p.secrets[resource.CASecretName(p.cluster.Name, p.kind)]; secret != nil && !s.issues {
-		for _, ca := range parseAuthorities(secret) {
+		for _, ca := range parseCAs(secret) {
 			p.knownCAs = p.knownCAs.With(pki.NewBundle(ca.Certificate()))
 			s.addOffers(p, ca, v1alpha2.AutoCertificates{})
 		}
@@ -54,7 +54,7 @@ func (r *Reconciler) sourceFor(p *plane) certificateSource {
 func (r *Reconciler) specSource(p *plane) certificateSource {
 	tls := p.cluster.Spec.TLS
 	switch {
-	case !p.wanted:
+	case !p.enabled:
 		return r.formerSource(p)
 	case p.kind == resource.ClientPlane && tls.Client.Auto != nil:
 		return r.autoSource(p, tls.Client.Auto.AutoCertificates)
@@ -63,7 +63,7 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 	case p.kind == resource.ClientPlane && tls.Client.ServerSecretRef != nil,
 		p.kind == resource.PeerPlane && tls.Peer.SecretRef != nil:
 		return secretSource(p)
-	case len(wantedCertificates(p.cluster, p.kind)) > 0:
+	case len(desiredCertificates(p.cluster, p.kind)) > 0:
 		return certManagerSource(p)
 	}
 	return certificateSource{problems: []problem{{
@@ -74,14 +74,14 @@ func (r *Reconciler) specSource(p *plane) certificateSource {
 // formerSource returns the source for a plane on which the spec no longer enables TLS, while members still use it. A CA of the operator
 // continues to issue. The spec no longer names any other source, so members keep the certificates that they have.
 func (r *Reconciler) formerSource(p *plane) certificateSource {
-	if p.secrets[resource.CASecretName(p.cluster.Name, p.kind)] == nil && !p.missesDeletedAuthority() {
+	if p.secrets[resource.CASecretName(p.cluster.Name, p.kind)] == nil && !p.needsDeletedCA() {
 		return certificateSource{}
 	}
 	return r.autoSource(p, v1alpha2.AutoCertificates{})
 }
 
-// missesDeletedAuthority reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
-func (p *plane) missesDeletedAuthority() bool {
+// needsDeletedCA reports whether a member cannot start without a new certificate, in a cluster that had a CA of the operator.
+func (p *plane) needsDeletedCA() bool {
 	isOwn := func(ca *x509.Certificate) bool { return pki.IsCAOf(p.cluster.Name, ca) }
 	successor := resource.SuccessorName(p.cluster)
 	successorWaits := successor != "" && !p.certificates[successor].usable && resource.StageOf(p.cluster, p.kind) != v1alpha2.TLSPlain
@@ -130,7 +130,7 @@ func (p *plane) offerCopy(m pki.Material, from string, usages usages) offer {
 // While the source has no valid certificate, a member's own is its best offer, so nothing is replaced.
 func (p *plane) offersForMember(m *member) []offer {
 	offers := slices.Clone(p.source.memberOffers)
-	if p.source.coversPresent != nil && p.source.coversPresent.VerifyHostname(p.hostOf(m.name)) != nil {
+	if p.source.coversExisting != nil && p.source.coversExisting.VerifyHostname(p.hostOf(m.name)) != nil {
 		offers = offers[1:]
 	}
 	own := p.certificates[m.name]
@@ -155,14 +155,14 @@ func (p *plane) offersForMember(m *member) []offer {
 	return offers
 }
 
-// preferShown sorts the offers for a running member whose Secret was lost. The certificate that it shows comes first, then those that are
-// accepted wherever the shown one is.
-func preferShown(offers []offer, shown trust.Leaf) []offer {
+// preferPresented sorts the offers for a running member whose Secret was lost. The certificate that it presents comes first, then those
+// that are accepted wherever the presented one is.
+func preferPresented(offers []offer, presented trust.Leaf) []offer {
 	rank := func(o offer) int {
 		switch {
-		case o.leaf.Serial == shown.Serial:
+		case o.leaf.Serial == presented.Serial:
 			return 0
-		case !slices.ContainsFunc(shown.TrustedBy, func(ca string) bool { return !slices.Contains(o.leaf.TrustedBy, ca) }):
+		case !slices.ContainsFunc(presented.TrustedBy, func(ca string) bool { return !slices.Contains(o.leaf.TrustedBy, ca) }):
 			return 1
 		}
 		return 2

@@ -31,8 +31,8 @@ const (
 // rootUser is the etcd user with all permissions, and the common name of the operator's certificate.
 const rootUser = "root"
 
-// authorities are the CAs in one Secret.
-type authorities struct {
+// caSecret holds the CAs of one Secret.
+type caSecret struct {
 	secret      *corev1.Secret
 	current     pki.CA
 	former      *pki.CA // the previous CA; nil if there is none or it has expired
@@ -40,13 +40,13 @@ type authorities struct {
 }
 
 // autoSource reads the CA from its Secret and offers certificates of it. If the Secret is missing or the CA is old, the first step of the
-// pass creates a new CA.
+// reconcile creates a new CA.
 func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) certificateSource {
 	s := certificateSource{issues: true}
 	name := resource.CASecretName(p.cluster.Name, p.kind)
 	secret := p.secrets[name]
 	if secret == nil {
-		s.firstStep = p.createAuthority(nil, durations)
+		s.firstStep = p.createCA(nil, durations)
 		return s
 	}
 	current, err := pki.ParseCA(secret.Data)
@@ -55,16 +55,16 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 			fmt.Sprintf("Secret %s: %v; to get a new CA, delete the Secret", name, err)}}
 		return s
 	}
-	a := &authorities{secret: secret, current: current, notYetValid: p.now.Before(current.Certificate().NotBefore)}
+	a := &caSecret{secret: secret, current: current, notYetValid: p.now.Before(current.Certificate().NotBefore)}
 	former, err := pki.ParseCA(map[string][]byte{pki.ChainEntry: secret.Data[formerChain], pki.PrivateKeyEntry: secret.Data[formerKey]})
 	if err == nil && p.now.Before(former.Certificate().NotAfter) {
 		a.former = &former
 	}
 	if a.isReplacementDue(p) {
-		s.firstStep = p.createAuthority(a, durations)
+		s.firstStep = p.createCA(a, durations)
 	}
-	s.wantedCAs = p.keepFormerClientCAs(pki.NewBundle(current.Certificate()))
-	p.knownCAs = p.knownCAs.With(s.wantedCAs)
+	s.desiredCAs = p.keepFormerClientCAs(pki.NewBundle(current.Certificate()))
+	p.knownCAs = p.knownCAs.With(s.desiredCAs)
 	s.addOffers(p, current, durations)
 	if a.former != nil {
 		p.knownCAs = p.knownCAs.With(pki.NewBundle(a.former.Certificate()))
@@ -74,8 +74,8 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 	return s
 }
 
-// parseAuthorities returns the CAs in a Secret, the current one before the previous one. It skips what does not parse.
-func parseAuthorities(secret *corev1.Secret) (all []pki.CA) {
+// parseCAs returns the CAs in a Secret, the current one before the previous one. It skips what does not parse.
+func parseCAs(secret *corev1.Secret) (all []pki.CA) {
 	for _, keys := range [][2]string{{pki.ChainEntry, pki.PrivateKeyEntry}, {formerChain, formerKey}} {
 		data := map[string][]byte{pki.ChainEntry: secret.Data[keys[0]], pki.PrivateKeyEntry: secret.Data[keys[1]]}
 		if ca, err := pki.ParseCA(data); err == nil {
@@ -87,18 +87,20 @@ func parseAuthorities(secret *corev1.Secret) (all []pki.CA) {
 
 // isReplacementDue reports whether the CA has to be replaced, after two thirds of its lifetime. If a previous replacement is not complete
 // yet, the next one waits for it, but no longer than for half of the remaining time.
-func (a *authorities) isReplacementDue(p *plane) bool {
+func (a *caSecret) isReplacementDue(p *plane) bool {
 	c := a.current.Certificate()
 	renew := pki.RenewAt(c, p.cluster.Name)
 	if resource.IsJoining(p.cluster) || a.secret.Annotations[pki.AnnotationCopiedCA] == pki.Fingerprint(c) {
-		renew = pki.LastRenewal(c) // outside members and their clients trust no other CA
+		renew = pki.LastRenewal(c) // external members and their clients trust no other CA
 	}
 	urgent := renew.Add(c.NotAfter.Sub(renew) / 2)
-	return a.notYetValid || !p.now.Before(renew) && (a.former == nil || !p.now.Before(urgent))
+	isOld := !p.now.Before(renew)
+	awaitsPrevious := a.former != nil && p.now.Before(urgent)
+	return a.notYetValid || (isOld && !awaitsPrevious)
 }
 
-// createAuthority returns the step that creates the CA, or replaces the one in before. A replaced CA stays in the Secret while it is valid.
-func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCertificates) *step {
+// createCA returns the step that creates the CA, or replaces the one in before. A replaced CA stays in the Secret while it is valid.
+func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) *step {
 	name := resource.CASecretName(p.cluster.Name, p.kind)
 	description := "create CA in Secret " + name
 	if before != nil {
@@ -119,7 +121,7 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		if before == nil {
 			secret := resource.CertificateSecret(p.cluster, name, "")
 			secret.Data = data
-			if err := r.keepAuthorityOfOrphans(ctx, p, secret); err != nil {
+			if err := r.keepCAOfOrphans(ctx, p, secret); err != nil {
 				return err
 			}
 			return r.create(ctx, secret)
@@ -127,7 +129,8 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 		if before.notYetValid {
 			before.keepFormer(data)
 		} else if p.now.Before(before.current.Certificate().NotAfter) {
-			data[formerChain], data[formerKey] = before.secret.Data[pki.ChainEntry], before.secret.Data[pki.PrivateKeyEntry]
+			data[formerChain] = before.secret.Data[pki.ChainEntry]
+			data[formerKey] = before.secret.Data[pki.PrivateKeyEntry]
 		}
 		secret := before.secret.DeepCopy()
 		secret.Data = data
@@ -137,7 +140,7 @@ func (p *plane) createAuthority(before *authorities, durations v1alpha2.AutoCert
 
 // keepFormer copies the previous CA into the new data of the Secret. It is used when the current CA is replaced before it became valid, so
 // that the previous CA stays the one that members rely on.
-func (a *authorities) keepFormer(data map[string][]byte) {
+func (a *caSecret) keepFormer(data map[string][]byte) {
 	for _, key := range []string{formerChain, formerKey} {
 		if text, exists := a.secret.Data[key]; exists {
 			data[key] = text
@@ -147,7 +150,7 @@ func (a *authorities) keepFormer(data map[string][]byte) {
 
 // maintainSecret returns the step that writes the decided CAs into ca.crt of the CA's Secret, and removes the previous CA once no member or
 // client needs it. It returns nil if the Secret is up to date.
-func (a *authorities) maintainSecret(p *plane) *step {
+func (a *caSecret) maintainSecret(p *plane) *step {
 	secret := a.secret.DeepCopy()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name
 	secret.Data[pki.BundleEntry] = p.clientBundle().PEM()

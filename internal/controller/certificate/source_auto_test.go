@@ -135,7 +135,7 @@ func TestCertificatesAreRenewedOneAtATimeWithoutRestart(t *testing.T) {
 	}
 	for _, serial := range slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane)) {
 		if slices.Contains(before, serial) {
-			t.Errorf("%s is still shown", serial)
+			t.Errorf("%s is still presented", serial)
 		}
 	}
 	if w.restarts > 0 {

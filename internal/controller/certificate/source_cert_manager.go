@@ -29,30 +29,30 @@ import (
 
 // +kubebuilder:rbac:groups=cert-manager.io,resources=certificates,verbs=list;create;update;delete
 
-// wantedCertificate is a Certificate that the spec requires. Its name is that of the Secret that cert-manager writes; certificateName
+// desiredCertificate is a Certificate that the spec requires. Its name is that of the Secret that cert-manager writes; certificateName
 // derives the name of the Certificate from it.
-type wantedCertificate struct {
+type desiredCertificate struct {
 	secretReference
 	issuer   v1alpha2.IssuerReference
 	settings v1alpha2.CertManagerCertificates
 	operator bool // true for the operator's client certificate, false for the certificate that all members share
 }
 
-// wantedCertificates returns the Certificates that the spec requires for a plane.
-func wantedCertificates(c *v1alpha2.EtcdCluster, kind resource.Plane) (all []wantedCertificate) {
+// desiredCertificates returns the Certificates that the spec requires for a plane.
+func desiredCertificates(c *v1alpha2.EtcdCluster, kind resource.Plane) (all []desiredCertificate) {
 	tls := c.Spec.TLS
 	switch {
 	case tls == nil:
 	case kind == resource.PeerPlane && tls.Peer != nil && tls.Peer.CertManager != nil:
 		name := secretReference{resource.LeafName(c.Name, kind), "peer.certManager.issuerRef"}
-		all = append(all, wantedCertificate{name, tls.Peer.CertManager.IssuerRef, tls.Peer.CertManager.CertManagerCertificates, false})
+		all = append(all, desiredCertificate{name, tls.Peer.CertManager.IssuerRef, tls.Peer.CertManager.CertManagerCertificates, false})
 	case kind == resource.ClientPlane && tls.Client != nil && tls.Client.CertManager != nil:
 		settings := tls.Client.CertManager.CertManagerCertificates
 		name := secretReference{resource.LeafName(c.Name, kind), "client.certManager.serverIssuerRef"}
-		all = append(all, wantedCertificate{name, tls.Client.CertManager.ServerIssuerRef, settings, false})
+		all = append(all, desiredCertificate{name, tls.Client.CertManager.ServerIssuerRef, settings, false})
 		if issuer := tls.Client.CertManager.OperatorClientIssuerRef; issuer != nil {
 			name := secretReference{resource.IssuedClientName(c.Name), "client.certManager.operatorClientIssuerRef"}
-			all = append(all, wantedCertificate{name, *issuer, settings, true})
+			all = append(all, desiredCertificate{name, *issuer, settings, true})
 		}
 	}
 	return all
@@ -66,17 +66,17 @@ type certManagerState struct {
 
 // readCertificates lists the Certificates of the cluster, but only if the spec or a Secret suggests that there are some. Each request for a
 // kind that does not exist makes the client discover all kinds again.
-func (s *clusterState) readCertificates(ctx context.Context, live client.Reader) error {
+func (s *clusterState) readCertificates(ctx context.Context, apiReader client.Reader) error {
 	expected := false
 	for _, kind := range bothPlanes {
-		expected = expected || len(wantedCertificates(s.cluster, kind)) > 0 ||
+		expected = expected || len(desiredCertificates(s.cluster, kind)) > 0 ||
 			slices.ContainsFunc(certificateNames(s.cluster, kind), func(name string) bool { return s.secrets[name] != nil })
 	}
 	if !expected {
 		return nil
 	}
 	var list cmv1.CertificateList
-	err := s.listCertificates(ctx, live, &list)
+	err := s.listCertificates(ctx, apiReader, &list)
 	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) { // NotFound: the kind was removed after the client had discovered it
 		s.certManager.notInstalled = true
 		return nil
@@ -100,15 +100,15 @@ func certificateNames(c *v1alpha2.EtcdCluster, kind resource.Plane) []string {
 // both are trusted.
 func certManagerSource(p *plane) (s certificateSource) {
 	incomplete := false
-	for _, o := range wantedCertificates(p.cluster, p.kind) {
+	for _, o := range desiredCertificates(p.cluster, p.kind) {
 		problems, request := p.certificateProgress(o)
 		if s.lastStep == nil {
 			s.lastStep = request
 		}
-		usages, need := p.verifiedUsages(), p.needOfMembers(o.secretReference)
+		usages, need := p.verifiedUsages(), p.memberRequirements(o.secretReference)
 		if o.operator {
 			usages = pki.ClientUsages()
-			need = p.needOfOperator(o, s.wantedCAs)
+			need = p.operatorRequirements(o, s.desiredCAs)
 		}
 		m, err := p.issuedMaterial(o, need)
 		if s.lastStep == nil {
@@ -122,7 +122,7 @@ func certManagerSource(p *plane) (s certificateSource) {
 			incomplete = true
 			continue
 		}
-		s.wantedCAs = s.wantedCAs.With(m.Bundle)
+		s.desiredCAs = s.desiredCAs.With(m.Bundle)
 		p.knownCAs = p.knownCAs.With(m.Bundle)
 		into := &s.memberOffers
 		if o.operator {
@@ -130,14 +130,14 @@ func certManagerSource(p *plane) (s certificateSource) {
 		}
 		*into = []offer{p.offerCopy(m, o.String(), usages)}
 	}
-	s.wantedCAs = p.combineWithPublished(incomplete, s.wantedCAs)
+	s.desiredCAs = p.combineWithPublished(incomplete, s.desiredCAs)
 	s.maintain = (*plane).addSecretOwners
 	return s
 }
 
-// needOfOperator returns the requirements for the operator's client certificate. If its Secret has no ca.crt, the certificate must verify
-// against the CAs of the members.
-func (p *plane) needOfOperator(o wantedCertificate, members pki.Bundle) pki.Need {
+// operatorRequirements returns the requirements for the operator's client certificate. If its Secret has no ca.crt, the certificate must
+// verify against the CAs of the members.
+func (p *plane) operatorRequirements(o desiredCertificate, members pki.Bundle) pki.Need {
 	need := pki.Need{Usages: pki.ClientUsages(), Now: p.now}
 	if secret := p.specSecrets[o.name]; secret != nil && len(secret.Data[pki.BundleEntry]) == 0 {
 		need.Bundle = members
@@ -162,15 +162,17 @@ func (p *plane) combineWithPublished(incomplete bool, delivered pki.Bundle) pki.
 const reissueInterval = 5 * time.Minute
 
 // reissueBeforeCAExpires returns a step that lets cert-manager reissue a certificate whose CA expires before it. cert-manager considers
-// only the certificate's own end, but it issues a new one when the Secret is deleted.
+// only the certificate's own expiry, but it issues a new one when the Secret is deleted.
 //
 // The issuer may still have the same CA then. So the step is repeated: after two thirds of the remaining time, and every few minutes once
 // the CA has expired. The creation time of the Secret tells when the last certificate was issued. NotBefore may be earlier than that.
-func (p *plane) reissueBeforeCAExpires(o wantedCertificate, m pki.Material) *step {
+func (p *plane) reissueBeforeCAExpires(o desiredCertificate, m pki.Material) *step {
 	if len(m.Chain) == 0 || p.isSecretMounted(o.name) {
 		return nil
 	}
-	secret, c, end := p.specSecrets[o.name], m.Leaf(), pki.UsableUntil(m.Chain, p.knownCAs.With(m.Bundle))
+	secret := p.specSecrets[o.name]
+	c := m.Leaf()
+	end := pki.UsableUntil(m.Chain, p.knownCAs.With(m.Bundle))
 	early := p.now.Before(end) && p.now.Before(pki.RenewBefore(end, c, o.String()))
 	if !end.Before(c.NotAfter) || early || p.now.Sub(secret.CreationTimestamp.Time) < reissueInterval {
 		return nil
@@ -181,9 +183,9 @@ func (p *plane) reissueBeforeCAExpires(o wantedCertificate, m pki.Material) *ste
 }
 
 // certificateProgress returns why a Certificate is not ready yet, and the next request to cert-manager.
-func (p *plane) certificateProgress(o wantedCertificate) (problems []problem, request *step) {
+func (p *plane) certificateProgress(o desiredCertificate) (problems []problem, request *step) {
 	if p.certManager.notInstalled {
-		message := fmt.Sprintf("spec.tls.%s needs cert-manager, but the API server knows no Certificates of %s: install cert-manager",
+		message := fmt.Sprintf("spec.tls.%s needs cert-manager, but the Certificate CRD (%s) is not installed: install cert-manager",
 			o.field, cmv1.SchemeGroupVersion)
 		return []problem{{v1alpha2.ReasonCertManagerMissing, message}}, nil
 	}
@@ -200,7 +202,8 @@ func (p *plane) certificateProgress(o wantedCertificate) (problems []problem, re
 			certManagerRequest("create", c, func(ctx context.Context, r *Reconciler) error { return r.create(ctx, c) })
 	}
 	want := existing.DeepCopy()
-	if p.setCertificateSpec(want, o); !equality.Semantic.DeepEqual(want, existing) {
+	p.setCertificateSpec(want, o)
+	if !equality.Semantic.DeepEqual(want, existing) {
 		request = certManagerRequest("update", want, func(ctx context.Context, r *Reconciler) error { return r.update(ctx, want) })
 	}
 	if message, ready := certificateMessage(existing); !ready {
@@ -212,7 +215,7 @@ func (p *plane) certificateProgress(o wantedCertificate) (problems []problem, re
 // setCertificateSpec sets the fields that members depend on, and those that the spec of the cluster has. Users may change the others.
 //
 // An inherited Certificate keeps its names and usages: members work with them, and its issuer may refuse others.
-func (p *plane) setCertificateSpec(c *cmv1.Certificate, o wantedCertificate) {
+func (p *plane) setCertificateSpec(c *cmv1.Certificate, o desiredCertificate) {
 	s := &c.Spec
 	s.SecretName = o.name
 	s.IssuerRef = cmmeta.IssuerReference{
@@ -236,7 +239,7 @@ func (p *plane) setCertificateSpec(c *cmv1.Certificate, o wantedCertificate) {
 	maps.Copy(s.SecretTemplate.Labels, resource.CertificateSecret(p.cluster, o.name, "").Labels)
 }
 
-func (p *plane) setNamesAndUsages(s *cmv1.CertificateSpec, o wantedCertificate) {
+func (p *plane) setNamesAndUsages(s *cmv1.CertificateSpec, o desiredCertificate) {
 	s.CommonName = rootUser
 	s.DNSNames = nil
 	s.IPAddresses = nil
@@ -271,7 +274,7 @@ func certificateMessage(c *cmv1.Certificate) (message string, ready bool) {
 }
 
 // issuedMaterial reads the certificate that cert-manager has issued, and checks whether it may be copied.
-func (p *plane) issuedMaterial(o wantedCertificate, need pki.Need) (pki.Material, *problem) {
+func (p *plane) issuedMaterial(o desiredCertificate, need pki.Need) (pki.Material, *problem) {
 	if secret := p.specSecrets[o.name]; secret != nil && !p.isIssued(secret) {
 		conflict := &nameConflict{object: "Secret " + o.name}
 		return pki.Material{}, new(conflict.problem())
@@ -289,17 +292,18 @@ func (s *clusterState) isIssued(secret client.Object) bool {
 }
 
 // addSecretOwners makes the cluster and the Certificate owners of an issued Secret, so that Kubernetes deletes the Secret, with its key,
-// once both are gone. cert-manager would leave it behind. If the Secret went before the Certificate, cert-manager would write it again. If
-// only the Certificate is deleted, the Secret stays.
+// once both are gone. cert-manager would leave it behind. If the Secret were deleted before the Certificate, cert-manager would write it
+// again. If only the Certificate is deleted, the Secret stays.
 func (p *plane) addSecretOwners() *step {
-	for _, o := range wantedCertificates(p.cluster, p.kind) {
+	for _, o := range desiredCertificates(p.cluster, p.kind) {
 		secret, c := p.specSecrets[o.name], p.certManager.certificates[certificateName(p.cluster, o.name)]
 		if secret == nil || !p.isIssued(secret) || c == nil {
 			continue
 		}
 		owned := secret.DeepCopy()
 		resource.AddOwner(owned, v1alpha2.GroupVersion.WithKind("EtcdCluster"), p.cluster)
-		if resource.AddOwner(owned, cmv1.SchemeGroupVersion.WithKind(cmv1.CertificateKind), c); equality.Semantic.DeepEqual(owned, secret) {
+		resource.AddOwner(owned, cmv1.SchemeGroupVersion.WithKind(cmv1.CertificateKind), c)
+		if equality.Semantic.DeepEqual(owned, secret) {
 			continue
 		}
 		return &step{
@@ -310,10 +314,10 @@ func (p *plane) addSecretOwners() *step {
 	return nil
 }
 
-// deleteUnwantedCertificates deletes the Certificates that the spec no longer requires, and their Secrets, once all members use other
+// deleteUndesiredCertificates deletes the Certificates that the spec no longer requires, and their Secrets, once all members use other
 // certificates. The Certificate is deleted first, because cert-manager would write a deleted Secret again.
-func (p *plane) deleteUnwantedCertificates() *step {
-	if p.wanted && (!p.isSettled() || len(p.source.problems) > 0) {
+func (p *plane) deleteUndesiredCertificates() *step {
+	if p.enabled && (!p.isSettled() || len(p.source.problems) > 0) {
 		return nil
 	}
 	for _, name := range certificateNames(p.cluster, p.kind) {
@@ -333,8 +337,9 @@ func (p *plane) deleteUnwantedCertificates() *step {
 // isCertificateWanted reports whether the spec requires the Certificate for this Secret. The operator's client Certificate also stays while
 // members still require client certificates.
 func (p *plane) isCertificateWanted(name string) bool {
-	return name == resource.IssuedClientName(p.cluster.Name) && p.operatorSecret() == "" && p.membersRequireCertificates() ||
-		slices.ContainsFunc(wantedCertificates(p.cluster, p.kind), func(o wantedCertificate) bool { return o.name == name })
+	isStillUsed := name == resource.IssuedClientName(p.cluster.Name) && p.operatorSecret() == "" && p.membersRequireCertificates()
+	return isStillUsed ||
+		slices.ContainsFunc(desiredCertificates(p.cluster, p.kind), func(o desiredCertificate) bool { return o.name == name })
 }
 
 // rejection is the error of the API server, or of cert-manager's webhook, about a Certificate.

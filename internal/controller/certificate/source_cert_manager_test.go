@@ -97,7 +97,7 @@ func TestRenewedCertificatesAreCopiedWithoutRestart(t *testing.T) {
 	m.expectCondition(v1alpha2.ReasonCertificatesValid)
 	for _, serial := range slices.Concat(m.serials(resource.ClientPlane), m.serials(resource.PeerPlane)) {
 		if slices.Contains(before, serial) {
-			t.Errorf("%s is still shown", serial)
+			t.Errorf("%s is still presented", serial)
 		}
 	}
 	if leaf := m.certificateIn("demo-operator-tls").material.Leaf(); leaf.NotBefore.Before(noon.Add(59 * day)) {

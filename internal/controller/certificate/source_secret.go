@@ -56,7 +56,7 @@ func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 		for _, n := range append(members, operator...) {
 			names = append(names, n.name)
 		}
-		for _, o := range wantedCertificates(c, kind) {
+		for _, o := range desiredCertificates(c, kind) {
 			names = append(names, o.name)
 		}
 	}
@@ -67,21 +67,21 @@ func referencedSecrets(c *v1alpha2.EtcdCluster) (names []string) {
 func secretSource(p *plane) (s certificateSource) {
 	members, operator := referencesOn(p.cluster, p.kind)
 	for _, n := range members {
-		m, err := p.checkSecret(n, p.needOfMembers(n))
+		m, err := p.checkSecret(n, p.memberRequirements(n))
 		if err != nil {
 			s.problems = append(s.problems, *err)
 			continue
 		}
-		s.wantedCAs = m.Bundle
+		s.desiredCAs = m.Bundle
 		p.knownCAs = p.knownCAs.With(m.Bundle)
 		s.memberOffers = []offer{p.offerCopy(m, n.String(), p.verifiedUsages())}
-		if p.isInherited() && !p.isBeingInherited() {
-			s.coversPresent = m.Leaf()
+		if p.isInherited() && !p.isPreparingAdoption() {
+			s.coversExisting = m.Leaf()
 			s.problems = append(s.problems, p.checkNewMembers(n, m.Leaf())...)
 		}
 	}
 	for _, n := range operator {
-		need := pki.Need{Usages: pki.ClientUsages(), Bundle: s.wantedCAs.With(p.publishedCAs()), Now: p.now}
+		need := pki.Need{Usages: pki.ClientUsages(), Bundle: s.desiredCAs.With(p.publishedCAs()), Now: p.now}
 		if need.Bundle.Len() == 0 {
 			continue // without CAs it cannot be checked; the problem of the members' Secret is already reported
 		}
@@ -99,15 +99,15 @@ func secretSource(p *plane) (s certificateSource) {
 	}
 	switch {
 	case len(operator) > len(s.clientOffers) && len(p.publishedFingerprints()) == 0:
-		s.wantedCAs = pki.Bundle{} // members must not start before the operator can connect to them
-	case s.wantedCAs.Len() > 0:
-		s.wantedCAs = p.keepFormerClientCAs(s.wantedCAs)
+		s.desiredCAs = pki.Bundle{} // members must not start before the operator can connect to them
+	case s.desiredCAs.Len() > 0:
+		s.desiredCAs = p.keepFormerClientCAs(s.desiredCAs)
 	}
 	return s
 }
 
-// needOfMembers returns the names and usages that the certificate in this Secret must have. All members of the plane share it.
-func (p *plane) needOfMembers(n secretReference) pki.Need {
+// memberRequirements returns the names and usages that the certificate in this Secret must have. All members of the plane share it.
+func (p *plane) memberRequirements(n secretReference) pki.Need {
 	var names []string
 	if secret := p.specSecrets[n.name]; secret != nil {
 		if m, _ := pki.Parse(secret.Data); len(m.Chain) > 0 { // checkSecret reports the error
@@ -127,7 +127,7 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 	switch {
 	case err == nil:
 		return m, p.checkGatewayName(n, m, need)
-	case p.suffices(secret, need):
+	case p.isTolerated(secret, need):
 		p.warnings = append(p.warnings, fmt.Sprintf("%v: %s", err, trust.UnfitForNewMembers))
 		p.unfitForNewMembers = true
 		return m, nil
@@ -148,7 +148,7 @@ func (p *plane) checkNewMembers(n secretReference, c *x509.Certificate) []proble
 }
 
 // checkRootName checks that the operator's certificate has the common name root if authentication is on, because etcd takes that name for
-// the user. Clusters of version 0.5 of the operator are exempt: there the operator always logs in with a password.
+// the user. Clusters of version 0.5 of the operator are exempt: there the operator always authenticates with a password.
 func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 	auth := p.cluster.Spec.Auth
 	if name := m.Leaf().Subject.CommonName; auth != nil && auth.Enabled && name != rootUser && !p.isInherited() {
@@ -158,20 +158,21 @@ func (p *plane) checkRootName(n secretReference, m pki.Material) *problem {
 	return nil
 }
 
-// checkGatewayName checks that the members' certificate names no user. etcd's HTTP gateway calls its member with it, so HTTP clients would
-// be that user without a password. If members have that name already, it only warns: their certificates must not expire.
+// checkGatewayName checks that the common name of the server certificate is not an etcd user. etcd's gRPC gateway connects to its own
+// member with that certificate, so HTTP clients would act as the user without a password. If the members' certificates already have
+// that name, it only warns: blocking their renewal would let them expire.
 func (p *plane) checkGatewayName(n secretReference, m pki.Material, need pki.Need) *problem {
 	name := m.Leaf().Subject.CommonName
 	if p.kind != resource.ClientPlane || !p.mutual || !slices.Contains(need.Usages, x509.ExtKeyUsageServerAuth) || !p.isUser(name) {
 		return nil
 	}
-	message := fmt.Sprintf("%s: the common name %q is a user of etcd, whose rights clients of the HTTP API get without a password: "+
+	message := fmt.Sprintf("%s: the common name %q is an etcd user, so HTTP API clients get its permissions without a password: "+
 		"issue the certificate with another common name, or with none", n, name)
 	hasName := func(m *member) bool {
 		stored := p.certificates[m.name]
 		return stored.usable && stored.material.Leaf().Subject.CommonName == name
 	}
-	if p.isBeingInherited() || slices.ContainsFunc(p.members, hasName) {
+	if p.isPreparingAdoption() || slices.ContainsFunc(p.members, hasName) {
 		p.warnings = append(p.warnings, message)
 		return nil
 	}

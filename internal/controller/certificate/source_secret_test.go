@@ -125,7 +125,7 @@ func TestNewCertificateOfTheSameCACausesNoRestart(t *testing.T) {
 	w.expectCondition(v1alpha2.ReasonCertificatesValid)
 	for _, serial := range slices.Concat(w.serials(resource.ClientPlane), w.serials(resource.PeerPlane)) {
 		if slices.Contains(before, serial) {
-			t.Errorf("%s is still shown", serial)
+			t.Errorf("%s is still presented", serial)
 		}
 	}
 	if w.restarts > 0 {
@@ -309,8 +309,8 @@ func TestJoiningMemberGetsTheSharedCertificateWhileTheSecretIsMissing(t *testing
 	w.startPod(w.memberNames()[3])
 	w.runAll()
 	w.expectCondition(v1alpha2.ReasonSecretMissing)
-	if shown := slices.Compact(w.serials(resource.PeerPlane)); len(shown) != 1 {
-		t.Errorf("the members show different certificates: %v", shown)
+	if presented := slices.Compact(w.serials(resource.PeerPlane)); len(presented) != 1 {
+		t.Errorf("the members show different certificates: %v", presented)
 	}
 }
 

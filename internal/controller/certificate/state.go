@@ -36,17 +36,17 @@ type clusterState struct {
 	applications []*application                                  // ordered by the names of their Secrets
 	connection   *corev1.ConfigMap                               // <cluster>-connection, where clients read the CAs; nil if it is missing
 
-	balancerAddresses []string // names and IP addresses that a load balancer has given the Service for clients
+	balancerAddresses []string // names and IP addresses that a load balancer has given the client Service
 	hasOrphans        bool     // members of a previous cluster with this name still serve
 }
 
-// member is a member, whose EtcdMember may have yet to be created.
+// member is one etcd member. Its EtcdMember may not exist yet.
 type member struct {
-	name              string
-	object            *v1alpha2.EtcdMember                 // nil if it is not created yet
-	pod               *corev1.Pod                          // nil if there is none
-	returnsSecured    bool                                 // it has lost its EtcdMember, and will listen for peers with TLS again
-	shownCertificates map[resource.Plane]*x509.Certificate // from handshakes in this reconcile; absent if the member did not answer
+	name                  string
+	object                *v1alpha2.EtcdMember                 // nil if it is not created yet
+	pod                   *corev1.Pod                          // nil if there is none
+	returnsWithTLS        bool                                 // it has lost its EtcdMember, and will listen for peers with TLS again
+	presentedCertificates map[resource.Plane]*x509.Certificate // from handshakes in this reconcile; absent if the member did not respond
 }
 
 // readState reads the objects of a cluster through from, which is the cache or the API server. names lists the metadata of all Secrets.
@@ -65,7 +65,8 @@ func (r *Reconciler) readState(ctx context.Context, from, names client.Reader, k
 
 // isIdle reports whether there is nothing to do: the cluster is being deleted, or has neither spec.tls nor status.tls.
 func (s *clusterState) isIdle() bool {
-	return !s.cluster.DeletionTimestamp.IsZero() || s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil
+	hasNoTLS := s.cluster.Spec.TLS == nil && s.cluster.Status.TLS == nil
+	return hasNoTLS || !s.cluster.DeletionTimestamp.IsZero()
 }
 
 func (s *clusterState) list(ctx context.Context, from client.Reader, into client.ObjectList) error {
@@ -88,14 +89,14 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 	}
 	// Initial members get certificates before their EtcdMembers exist. Once the cluster has formed, an initial member without an EtcdMember
 	// has left the cluster.
-	if s.cluster.Status.ClusterID == "" || s.isBeingInherited() {
+	if s.cluster.Status.ClusterID == "" || s.isPreparingAdoption() {
 		for _, name := range s.cluster.Status.InitialMembers {
 			if s.findMember(name) == nil {
 				s.members = append(s.members, &member{name: name})
 			}
 		}
 	}
-	if name := resource.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // so does the first new member of a recovery
+	if name := resource.SuccessorName(s.cluster); name != "" && s.findMember(name) == nil { // likewise the first new member of a recovery
 		s.members = append(s.members, &member{name: name})
 	}
 	if err := s.addAdoptable(ctx, from); err != nil {
@@ -111,7 +112,7 @@ func (s *clusterState) readMembers(ctx context.Context, from client.Reader) erro
 }
 
 // addAdoptable adds the members that have lost their EtcdMember, but may return with their volume. They need their certificates then:
-// during a change of CA, the others would reject new ones.
+// during a CA rotation, the others would reject new ones.
 func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) error {
 	if s.cluster.Status.ClusterID == "" {
 		return nil
@@ -125,13 +126,13 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 		name := pvc.Labels[v1alpha2.LabelMember]
 		isKept := !resource.IsAside(pvc) && pvc.DeletionTimestamp == nil
 		if resource.IsPVCOf(name, pvc) && isKept && s.findMember(name) == nil {
-			s.members = append(s.members, &member{name: name, returnsSecured: resource.ListenedSecured(pvc)})
+			s.members = append(s.members, &member{name: name, returnsWithTLS: resource.ListenedSecured(pvc)})
 		}
 	}
 	return nil
 }
 
-// readSuccessor adds the Pod of the first new member of a recovery. It lacks the labels of a member, but all that it mounts has to stay.
+// readSuccessor adds the Pod of the first new member of a recovery. It lacks the labels of a member, but its Secrets must stay.
 func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) error {
 	m := s.findMember(resource.SuccessorName(s.cluster))
 	if m == nil || m.pod != nil {
@@ -196,11 +197,11 @@ func (s *clusterState) readBalancer(ctx context.Context, from client.Reader) err
 	return err
 }
 
-func (s *clusterState) readSpecSecrets(ctx context.Context, live client.Reader) error {
+func (s *clusterState) readSpecSecrets(ctx context.Context, apiReader client.Reader) error {
 	s.specSecrets = map[string]*corev1.Secret{}
 	for _, name := range referencedSecrets(s.cluster) {
 		secret := &corev1.Secret{}
-		err := live.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: name}, secret)
+		err := apiReader.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: name}, secret)
 		if apierrors.IsNotFound(err) {
 			continue
 		}
@@ -244,7 +245,7 @@ func (s *clusterState) isPlaneInUse(kind resource.Plane) bool {
 	certifiesPeers := kind == resource.PeerPlane && resource.StageOf(s.cluster, kind) != v1alpha2.TLSSelfSigned
 	for _, m := range s.members {
 		_, secured := resource.MemberTrust(m.object, kind)
-		if secured || (m.returnsSecured && certifiesPeers) {
+		if secured || (m.returnsWithTLS && certifiesPeers) {
 			return true
 		}
 	}

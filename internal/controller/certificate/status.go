@@ -213,7 +213,8 @@ var phaseReasons = map[trust.Phase]string{
 }
 
 func (r *Reconciler) recordPhaseEvent(c *v1alpha2.EtcdCluster, kind resource.Plane, was, is *v1alpha2.PlaneTLSStatus) {
-	if is == nil || is.Phase == "" || was != nil && was.Phase == is.Phase {
+	isUnchanged := was != nil && is != nil && was.Phase == is.Phase
+	if is == nil || is.Phase == "" || isUnchanged {
 		return
 	}
 	severity := corev1.EventTypeNormal
@@ -229,10 +230,11 @@ func (r *Reconciler) warnPlainClients(c *v1alpha2.EtcdCluster, was, is *v1alpha2
 		return s == nil || s.Stage == "" || s.Stage == v1alpha2.TLSPlain
 	}
 	tls := c.Spec.TLS
-	running := c.Status.ClusterID != "" && !isBeingInherited(c) // inherited members use TLS already, although the status does not say so yet
+	running := c.Status.ClusterID != "" && !isPreparingAdoption(c) // inherited members use TLS already
 	if !running || !plain(was) || plain(is) || tls == nil || tls.Client == nil || tls.Client.AcceptPlaintext {
 		return
 	}
-	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.PlainClientsRefused, "Rotate", "members restart with TLS, one at a time, and then "+
-		"reject clients without TLS; to accept such clients until they use TLS, set spec.tls.client.acceptPlaintext=true")
+	r.Recorder.Eventf(c, nil, corev1.EventTypeWarning, reasons.PlainClientsRefused, "Rotate",
+		"members restart with TLS, one at a time, and then "+
+			"reject clients without TLS; to accept such clients until they use TLS, set spec.tls.client.acceptPlaintext=true")
 }

@@ -50,13 +50,13 @@ func (c *nameConflict) problem() problem {
 	return problem{v1alpha2.ReasonNameTaken, c.Error()}
 }
 
-// nextStep returns the first write that is due, or nil. It asks a list of methods, each of which returns its next write for a plane (client
-// or peer connections) as a step, or nil if it has nothing to do. Their order keeps connections alive:
+// nextStep returns the first write that is due, or nil. It calls a list of methods, each of which returns its next write for a plane
+// (client or peer connections) as a step, or nil if it has nothing to do. Their order keeps connections alive:
 //
-//   - The certificates that members show are recorded before a decision relies on them.
+//   - The certificates that members present are recorded before a decision relies on them.
 //   - A CA bundle exists before status.tls names it.
 //   - Clients can read a CA before status.tls starts its grace period.
-//   - Members get certificates of a CA only after that.
+//   - Members get certificates signed by a CA only after that.
 //   - Certificates of members do not wait for Secrets of applications, which users can protect against changes.
 func nextStep(s *clusterState, planes []*plane) *step {
 	if resource.IsDisabled(s.cluster) {
@@ -64,13 +64,13 @@ func nextStep(s *clusterState, planes []*plane) *step {
 	}
 	for _, due := range []func(*plane) *step{
 		func(p *plane) *step { return p.source.firstStep },
-		(*plane).recordShownCertificates,
+		(*plane).recordPresentedCertificates,
 		(*plane).createBundle,
 		unlessOrphansServe((*plane).updateClientTrust),
-		(*plane).giveCertificate,
+		(*plane).deliverCertificate,
 		unlessOrphansServe((*plane).updateApplicationTrust),
 		(*plane).publishBundle,
-		unlessOrphansServe((*plane).giveApplicationCertificate),
+		unlessOrphansServe((*plane).deliverApplicationCertificate),
 		(*plane).recordRefusals,
 		(*plane).updateMemberTrust,
 		func(p *plane) *step { return p.source.lastStep },
@@ -87,16 +87,16 @@ func nextStep(s *clusterState, planes []*plane) *step {
 	return s.updateMetadata()
 }
 
-// recordShownCertificates writes into the certificate Secret of a member which certificate the member shows.
-func (p *plane) recordShownCertificates() *step {
+// recordPresentedCertificates writes into the certificate Secret of a member which certificate the member presents.
+func (p *plane) recordPresentedCertificates() *step {
 	for _, m := range p.members {
-		shown, stored := m.shownCertificates[p.kind], p.certificates[m.name]
-		if shown == nil || stored.secret == nil || stored.hasRecorded(shown) {
+		presented, stored := m.presentedCertificates[p.kind], p.certificates[m.name]
+		if presented == nil || stored.secret == nil || stored.hasRecorded(presented) {
 			continue
 		}
-		secret := stored.recordShown(stored.shownChain(shown))
+		secret := stored.recordPresented(stored.presentedChain(presented))
 		return &step{
-			description: fmt.Sprintf("record that member %s presents certificate %s on %s connections", m.name, certificateID(shown), p.kind),
+			description: fmt.Sprintf("record that member %s presents certificate %s on %s connections", m.name, certificateID(presented), p.kind),
 			onlyRecords: true,
 			run:         func(ctx context.Context, r *Reconciler) error { return r.update(ctx, secret) },
 		}
@@ -199,17 +199,17 @@ func (p *plane) isBundlePublished() bool {
 		slices.Equal(resource.ClientsOnlyCAs(p.cluster, p.kind), bundle.Only(p.decision.ClientsOnly).Fingerprints())
 }
 
-// giveCertificate writes the next decided certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
-func (p *plane) giveCertificate() *step {
+// deliverCertificate writes the next decided certificate for a member or the operator into its Secret, once status.tls has the decided CAs.
+func (p *plane) deliverCertificate() *step {
 	if !p.decided || !p.isBundlePublished() {
 		return nil
 	}
-	return p.giveFirst(func(a *application) bool { return a == nil })
+	return p.deliverFirst(func(a *application) bool { return a == nil })
 }
 
-// giveFirst returns the step that writes the first certificate in decision.Give whose holder mayGet accepts. mayGet receives nil if the
+// deliverFirst returns the step that writes the first certificate in decision.Give whose holder mayGet accepts. mayGet receives nil if the
 // holder is not an application.
-func (p *plane) giveFirst(mayGet func(*application) bool) *step {
+func (p *plane) deliverFirst(mayGet func(*application) bool) *step {
 	i := slices.IndexFunc(p.decision.Give, func(g trust.GivenLeaf) bool { return mayGet(p.findApplication(g.To)) })
 	if i < 0 {
 		return nil
@@ -217,13 +217,14 @@ func (p *plane) giveFirst(mayGet func(*application) bool) *step {
 	next := p.decision.Give[i]
 	o := p.offers[next.To][next.Offer]
 	return &step{
-		description: fmt.Sprintf("give %s %s for %s connections", next.To, o.description, p.kind), application: p.findApplication(next.To),
-		run: func(ctx context.Context, r *Reconciler) error { return p.writeCertificate(ctx, r, next.To, o) },
+		description: fmt.Sprintf("give %s %s for %s connections", next.To, o.description, p.kind),
+		application: p.findApplication(next.To),
+		run:         func(ctx context.Context, r *Reconciler) error { return p.writeCertificate(ctx, r, next.To, o) },
 	}
 }
 
 // writeCertificate writes the certificate o and the decided CAs into the Secret of its holder: a member, the operator or an application.
-// The certificate that a member shows stays in the Secret under another key, because the member uses it until it has loaded the new one.
+// The certificate that a member presents stays in the Secret under another key, because the member uses it until it has loaded the new one.
 func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder string, o offer) error {
 	m, err := o.material(holder, r.Random)
 	if err != nil {
@@ -239,11 +240,12 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 		return fmt.Errorf("encode the certificate for %s: %w", holder, err)
 	}
 	before, secret := p.certificates[holder], p.secretToWrite(holder)
-	if secret.Data = data; p.findApplication(holder) != nil {
+	secret.Data = data
+	if p.findApplication(holder) != nil {
 		secret.Data = keepOtherData(data, before.secret.Data)
 		delete(secret.Annotations, v1alpha2.AnnotationCertificateRefused)
 	}
-	if chain := before.shownChain(nil); chain != nil && !chain[0].Equal(m.Leaf()) {
+	if chain := before.presentedChain(nil); chain != nil && !chain[0].Equal(m.Leaf()) {
 		secret.Data[previousKey] = pki.ChainPEM(chain)
 	}
 	secret.Annotations[v1alpha2.AnnotationCertificate] = pki.Serial(m.Leaf())
@@ -255,7 +257,7 @@ func (p *plane) writeCertificate(ctx context.Context, r *Reconciler, holder stri
 }
 
 // sameCAsSince returns since when the holder of m has had certificates of the same CAs. If the holder had no usable certificate before, it
-// cannot still show an old one, so the result is early enough for its grace period to be over.
+// cannot still present an old one, so the result is early enough for its grace period to be over.
 func (p *plane) sameCAsSince(before certificateSecret, m pki.Material, usages usages) time.Time {
 	trustedBy := func(m pki.Material) trust.TrustedCAs { return p.describeLeaf(m.Chain, "", usages).TrustedBy }
 	switch {
@@ -269,11 +271,11 @@ func (p *plane) sameCAsSince(before certificateSecret, m pki.Material, usages us
 
 // deleteUnneeded returns the step that deletes the first object that nothing needs any more, or nil.
 func (s *clusterState) deleteUnneeded(planes []*plane) *step {
-	if s.isBeingInherited() {
+	if s.isPreparingAdoption() {
 		return nil // the members are not known yet
 	}
 	for _, p := range s.allPlanes(planes) {
-		if !p.wanted && s.isPlaneInUse(p.kind) {
+		if !p.enabled && s.isPlaneInUse(p.kind) {
 			continue // a member still uses TLS on this plane
 		}
 		if step := p.deleteUnneededOnPlane(); step != nil {
@@ -294,7 +296,7 @@ func (p *plane) deleteUnneededOnPlane() *step {
 			return deleteStep(p.bundles[p.kind][hash], "ConfigMap")
 		}
 	}
-	return p.deleteUnwantedCertificates()
+	return p.deleteUndesiredCertificates()
 }
 
 // isUnneeded reports whether a Secret belongs to this plane and nothing needs it any more.
@@ -306,7 +308,8 @@ func (p *plane) isUnneeded(name string) bool {
 	case name == resource.OperatorClientName(p.cluster.Name) && p.kind == resource.ClientPlane:
 		return p.operatorSecret() == "" && !p.membersRequireCertificates()
 	case name == resource.CASecretName(p.cluster.Name, p.kind):
-		return !p.wanted || !p.source.issues && p.isSettled() && len(p.source.problems) == 0
+		isSourceReplaced := !p.source.issues && p.isSettled() && len(p.source.problems) == 0
+		return !p.enabled || isSourceReplaced
 	}
 	return false
 }
@@ -330,7 +333,7 @@ func (p *plane) membersRequireCertificates() bool {
 
 // isBundleNeeded reports whether a member is started with this CA bundle, or may be later.
 func (p *plane) isBundleNeeded(hash string) bool {
-	if p.wanted && (p.recordedStatus(p.kind).Bundle == hash || !p.decided || p.memberBundle().Hash() == hash) {
+	if p.enabled && (p.recordedStatus(p.kind).Bundle == hash || !p.decided || p.memberBundle().Hash() == hash) {
 		return true
 	}
 	for _, m := range p.members {

@@ -12,18 +12,18 @@ import (
 )
 
 // nextStage returns the stage at which members have to be started on this plane (client or peer connections). TLS is turned on and off in
-// stages, so that restarted members still understand the others: Plain, Prepared (peers have certificates but listen without TLS), Secured,
-// and Mutual (clients need certificates too).
+// stages, so that restarted members can still connect to the others: Plain, Prepared (peers have certificates but listen without TLS),
+// Secured, and Mutual (clients need certificates too).
 func (p *plane) nextStage() trust.Stage { return trust.NextStage(p.transportState()) }
 
 func (p *plane) transportState() trust.Transport {
 	t := trust.Transport{
-		Peers: p.kind == resource.PeerPlane, Wanted: p.wanted, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
+		Peers: p.kind == resource.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
 		Now: trust.Stage(resource.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
 		Restoring: resource.IsFormingFirst(p.cluster) && resource.IsRestored(p.cluster),
 	}
-	if p.isBeingInherited() && t.Now != trust.StageSelfSigned {
+	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
 		t.Now = trust.StagePlain // an earlier release recorded a stage without giving certificates to the members
 	}
 	for _, m := range p.members {
@@ -31,27 +31,31 @@ func (p *plane) transportState() trust.Transport {
 			t.Members = append(t.Members, trust.TransportMember{HasCertificate: p.certificates[m.name].usable, Prepared: true})
 			continue
 		}
-		t.Forming = t.Forming || (p.cluster.Status.ClusterID == "" || resource.IsJoining(p.cluster)) && m.object != nil
+		isForming := p.cluster.Status.ClusterID == "" || resource.IsJoining(p.cluster)
+		if isForming && m.object != nil {
+			t.Forming = true
+		}
 		t.Members = append(t.Members, trust.TransportMember{
-			HasCertificate: p.certificates[m.name].usable, Prepared: p.isPrepared(m), Secured: m.listensSecured(),
+			HasCertificate: p.certificates[m.name].usable, Prepared: p.isPrepared(m), Secured: m.listensWithTLS(),
 		})
 	}
 	return t
 }
 
-// usesPasswords reports whether clients log in with passwords, or will soon because the operator is turning authentication on.
+// usesPasswords reports whether clients authenticate with passwords, or will soon because the operator is turning authentication on.
 func usesPasswords(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.AuthEnabled || c.Status.Auth != nil && c.Status.Auth.KeptOn
+	isEnabling := c.Status.Auth != nil && c.Status.Auth.KeptOn
+	return c.Status.AuthEnabled || isEnabling
 }
 
-// lacksPassword reports whether authentication is on, and etcd has acknowledged no password of root to the operator.
+// lacksPassword reports whether authentication is on, and the operator has no root password that etcd has acknowledged.
 func (p *plane) lacksPassword() bool {
 	return p.cluster.Status.AuthEnabled && resource.ParseRoot(p.secrets[resource.OperatorRootName(p.cluster.Name)]).Password == ""
 }
 
 // isOperatorAccepted reports whether the operator has a certificate that newly started members accept.
 func (p *plane) isOperatorAccepted() bool {
-	if p.isBeingInherited() {
+	if p.isPreparingAdoption() {
 		return p.certificates[p.operatorSecret()].usable
 	}
 	return len(p.trustInput.Clients) > 0 && slices.ContainsFunc(p.trustInput.Clients[0].Given.TrustedBy, func(ca string) bool {
@@ -77,10 +81,10 @@ func (m *member) inMemory() bool {
 
 func (m *member) isSpare() bool { return m.object != nil && resource.IsSpare(m.object) }
 
-// listensSecured reports whether other members need TLS to connect to m, now or after its next start.
-func (m *member) listensSecured() bool {
+// listensWithTLS reports whether other members need TLS to connect to m, now or after its next start.
+func (m *member) listensWithTLS() bool {
 	hasSecureURL := m.object != nil && resource.IsSecure(m.object.Spec.PeerURL)
-	return hasSecureURL || m.returnsSecured || resource.RequiresTLSFromPeers(m.pod)
+	return hasSecureURL || m.returnsWithTLS || resource.RequiresTLSFromPeers(m.pod)
 }
 
 // countAtStage returns how many members run at a stage, and how many have a Pod at all.
@@ -154,15 +158,15 @@ func (p *plane) stageProgress() string {
 	return message + p.remainingStages(stage, final)
 }
 
-// remainingStages returns the end of that message: the final stage, or what keeps members from it.
+// remainingStages returns the suffix of the progress message: the final stage, or what blocks it.
 func (p *plane) remainingStages(stage, final v1alpha2.TLSStage) string {
 	switch {
 	case stage == final:
 		return ""
-	case !p.wanted && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
+	case !p.enabled && usesPasswords(p.cluster) && p.kind == resource.ClientPlane:
 		return "; TLS is not turned off while authentication is on"
 	case stage == v1alpha2.TLSMutual && p.lacksPassword():
-		return "; clients need certificates until the operator has a password of root: see spec.auth.rootCredentialsSecretRef"
+		return "; client certificates stay required until the operator has a root password: set spec.auth.rootCredentialsSecretRef"
 	}
 	return fmt.Sprintf("; the final stage is %s", final)
 }

@@ -188,7 +188,7 @@ func (w *world) mustAccept() {
 	}
 	accepts := func(who string, trust pki.Bundle, m pki.Material, usages usages) {
 		if trust.Len() > 0 && len(pki.TrustedBy(m.Chain, trust, usages, w.clock.Now())) == 0 {
-			w.t.Fatalf("after %v: %s trusts %v and is shown %s", w.writes.Log[max(0, len(w.writes.Log)-5):], who, trust.Fingerprints(), m)
+			w.t.Fatalf("after %v: %s trusts %v and is presented %s", w.writes.Log[max(0, len(w.writes.Log)-5):], who, trust.Fingerprints(), m)
 		}
 	}
 	operator := readCertificateSecret(w.secret("demo-operator-tls"))

@@ -49,7 +49,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if s.have != nil && !s.isOurs() {
 		if !s.isOfPreviousCluster() {
 			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, v1alpha2.ReasonNameTaken, "Connect",
-				"ConfigMap %s exists and does not belong to this cluster, so the operator cannot publish the addresses for clients: "+
+				"ConfigMap %s exists and does not belong to this cluster, so the operator cannot publish the client endpoints: "+
 					"delete the ConfigMap",
 				s.want.Name)
 		}
@@ -62,7 +62,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("write ConfigMap %s: %w", s.want.Name, err)
 	}
-	log.FromContext(ctx).Info("updated the ConfigMap for clients", "endpoints", s.want.Data[resource.ConnectionEndpoints])
+	log.FromContext(ctx).Info("updated the connection ConfigMap", "endpoints", s.want.Data[resource.ConnectionEndpoints])
 	return reconcile.Result{}, nil
 }
 
@@ -83,7 +83,10 @@ type connectionState struct {
 
 // isCurrent reports whether there is nothing to write.
 func (s *connectionState) isCurrent() bool {
-	return s.want == nil || s.have != nil && s.isOurs() && resource.IsCurrent(s.want, s.have)
+	if s.want == nil {
+		return true
+	}
+	return s.have != nil && s.isOurs() && resource.IsCurrent(s.want, s.have)
 }
 
 // isOurs reports whether the ConfigMap belongs to this cluster, and not to a previous one of the same name or to something else. A
@@ -149,7 +152,7 @@ func (r *Reconciler) trustedCAs(ctx context.Context, from client.Reader, s *conn
 	return withoutClientCAs(s.cluster, m.Data[resource.ConnectionTrust])
 }
 
-// withoutClientCAs removes the CAs that only vouch for clients from the members' bundle.
+// withoutClientCAs removes the CAs that only sign client certificates from the members' bundle.
 func withoutClientCAs(c *v1alpha2.EtcdCluster, text string) (string, error) {
 	clientsOnly := resource.ClientsOnlyCAs(c, resource.ClientPlane)
 	if len(clientsOnly) == 0 {

@@ -11,8 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Builder watches the ConfigMap <cluster>-connection, and the EtcdClusters and EtcdMembers that its content depends on. Clusters
-// that version 0.5 of the operator created are left alone until they have been taken over completely.
+// Builder watches the ConfigMap <cluster>-connection, and the EtcdClusters and EtcdMembers that its content depends on.
 func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("connection").

@@ -72,7 +72,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			r.scans.end(req.NamespacedName)
 			return reconcile.Result{RequeueAfter: delay}, nil
 		}
-		if isPaged(cluster) && !r.scans.hasPlace(req.NamespacedName, known) {
+		if isPaged(cluster) && !r.scans.hasSlot(req.NamespacedName, known) {
 			return r.postpone(ctx, cluster, progress.IdleDelay)
 		}
 	}
@@ -113,7 +113,7 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 		return r.postpone(ctx, state.Cluster, consistency.CompareRetry)
 	}
 	r.Observer.ReadRaftSnapshots(ctx, state)
-	outcome, begun := r.compare(hang.Ignore(ctx), state, observed, known) // the workers limit how many databases are read at once
+	outcome, begun := r.compare(hang.Ignore(ctx), state, observed, known) // stay on the worker: workers limit concurrent comparisons
 	if ctx.Err() != nil {
 		return reconcile.Result{}, fmt.Errorf("compare the data of the members: %w", ctx.Err())
 	}
@@ -133,8 +133,9 @@ func (r *Reconciler) runComparison(ctx context.Context, key types.NamespacedName
 
 // knownComparisons collects what Kubernetes objects show about the comparisons of a cluster.
 func (r *Reconciler) knownComparisons(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember) consistency.Comparisons {
+	isPaused := ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0
 	known := consistency.Comparisons{
-		Off: c.Status.ClusterID == "" || ptr.Deref(c.Spec.Replicas, 1) == 0 && c.Status.ReadyMembers == 0 || !c.DeletionTimestamp.IsZero() ||
+		Off: c.Status.ClusterID == "" || isPaused || !c.DeletionTimestamp.IsZero() ||
 			resource.IsDisabled(c) || resource.IsLearning(c),
 		Period: r.comparisonPeriod(c),
 		Now:    r.Now(),
@@ -208,7 +209,7 @@ func hasDivergedLeft(c *v1alpha2.EtcdCluster) bool {
 	})
 }
 
-// isDivergedReplaced reports whether a new voter serves in the place of such a member. One comparison then corrects the verdict.
+// isDivergedReplaced reports whether a new voter has replaced a diverged member. One comparison then corrects the verdict.
 func isDivergedReplaced(c *v1alpha2.EtcdCluster) bool {
 	return hasDivergedLeft(c) && slices.ContainsFunc(c.Status.Members, func(m v1alpha2.MemberSummary) bool {
 		return m.Role == v1alpha2.MemberRoleVoter && m.Healthy && !slices.Contains(c.Status.Consistency.Compared, m.MemberID)
@@ -227,7 +228,7 @@ func inconsistentSince(members []v1alpha2.EtcdMember) (since time.Time) {
 	return since
 }
 
-// hasDisputeChanged reports whether the data differed without a majority, and other voters would be compared now.
+// hasDisputeChanged reports whether the data differed without a majority, and the set of voters has changed since.
 func hasDisputeChanged(c *v1alpha2.EtcdCluster) bool {
 	last := c.Status.Consistency
 	return last != nil && len(last.Groups) > 0 && !coversVoters(&v1alpha2.ConsistencyCheck{Compared: last.Compared}, c.Status.Members)
@@ -237,6 +238,7 @@ func isRequested(c *v1alpha2.EtcdCluster) bool {
 	return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionComparisonRequested)
 }
 
+// isPaged reports whether the database is too large for one HashKV call, and needs a paginated scan.
 func isPaged(c *v1alpha2.EtcdCluster) bool {
 	return !plan.MayHashAtOnce(observe.BytesInUse(c)).Allowed()
 }

@@ -16,20 +16,20 @@ import (
 )
 
 const (
-	// A scan begins while fewer than so many are open. That limits the traffic of a fleet, and the memory for answers.
+	// A scan starts only while fewer than this many are running; urgent scans have higher limits. This bounds traffic and memory.
 	maxRegularScans = 2
 	maxAwaitedScans = 4
 	maxSuspectScans = 6
-	// scanSlice is how long one reconcile reads pages. After scanPause, the next one observes the cluster again and goes on.
+	// scanSlice is how long one reconcile reads pages. After scanPause, the next one observes the cluster again and continues.
 	scanSlice = 10 * time.Second
 	scanPause = time.Second
-	// maxScanIdle frees the place of a scan whose cluster was paused, deleted or handed to another shard.
+	// maxScanIdle frees the slot of a scan whose cluster was paused, deleted or handed to another shard.
 	maxScanIdle = 5 * time.Minute
-	// maxScanTime ends a scan of members whose keys never end.
+	// maxScanTime aborts a scan that never reaches the last key.
 	maxScanTime = 6 * time.Hour
 )
 
-// scans are the comparisons in pages that have begun. A new operator begins them again.
+// scans tracks the paginated comparisons in progress. They start over after a restart of the operator.
 type scans struct {
 	mu   sync.Mutex
 	open map[types.NamespacedName]openScan
@@ -41,11 +41,11 @@ type openScan struct {
 	begun, lastReconcile time.Time
 }
 
-// admit gives a cluster a place, if it has one or one is free.
+// admit returns the scan of a cluster, if the cluster has a concurrency slot or one is free.
 func (s *scans) admit(key types.NamespacedName, known consistency.Comparisons) (openScan, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.hasPlaceLocked(key, known) {
+	if !s.hasSlotLocked(key, known) {
 		return openScan{}, false
 	}
 	if s.open == nil {
@@ -57,13 +57,13 @@ func (s *scans) admit(key types.NamespacedName, known consistency.Comparisons) (
 	return scan, true
 }
 
-func (s *scans) hasPlace(key types.NamespacedName, known consistency.Comparisons) bool {
+func (s *scans) hasSlot(key types.NamespacedName, known consistency.Comparisons) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.hasPlaceLocked(key, known)
+	return s.hasSlotLocked(key, known)
 }
 
-func (s *scans) hasPlaceLocked(key types.NamespacedName, known consistency.Comparisons) bool {
+func (s *scans) hasSlotLocked(key types.NamespacedName, known consistency.Comparisons) bool {
 	maps.DeleteFunc(s.open, func(_ types.NamespacedName, o openScan) bool { return known.Now.Sub(o.lastReconcile) > maxScanIdle })
 	_, isOpen := s.open[key]
 	switch {
@@ -106,7 +106,7 @@ func (r *Reconciler) compare(
 		r.scans.save(key, scan)
 	}
 	if now.Sub(scan.begun) > maxScanTime {
-		return consistency.Result{Agreement: consistency.Unclear, Message: fmt.Sprint("the comparison was given up after ", maxScanTime)}, now
+		return consistency.Result{Agreement: consistency.Unclear, Message: fmt.Sprint("the comparison timed out after ", maxScanTime)}, now
 	}
 	outcome, done := state.ContinueScan(ctx, observed, scan.Scan, func() bool { return r.Now().Sub(now) < scanSlice })
 	if !done {

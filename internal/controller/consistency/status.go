@@ -56,7 +56,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, found c
 	return nil
 }
 
-// disputedGroups keeps the earlier groups after a comparison that shows nothing: a member that is down may still be the correct one.
+// disputedGroups keeps the earlier groups after an inconclusive comparison: a member that is down may still be the correct one.
 func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyCheck) (groups [][]string) {
 	if before != nil && outcome.Agreement == consistency.Unclear && !outcome.Differs() {
 		return before.Groups
@@ -67,7 +67,7 @@ func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyChec
 	return groups
 }
 
-// postpone ends a reconcile without the result that is due. If the last one has expired, the status no longer says that the voters agree.
+// postpone requeues a comparison that is due but cannot finish now. If the last verdict was Agreed and has expired, it becomes Unclear.
 func (r *Reconciler) postpone(ctx context.Context, c *v1alpha2.EtcdCluster, delay time.Duration) (reconcile.Result, error) {
 	last := c.Status.Consistency
 	agrees := last != nil && last.Verdict == v1alpha2.ConsistencyAgreed

@@ -23,7 +23,7 @@ import (
 // Reconciler carries out EtcdDefrags, with one write per reconcile.
 type Reconciler struct {
 	Client client.Client
-	// ObserveCluster reads a cluster past the cache, and queries its members.
+	// ObserveCluster reads a cluster from the API server, and queries its members.
 	ObserveCluster func(context.Context, types.NamespacedName) (plan.Cluster, error)
 	Recorder       events.EventRecorder
 	Now            func() time.Time
@@ -47,14 +47,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if !etcdDefrag.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
-	if hasEnded(etcdDefrag) {
+	if isFinished(etcdDefrag) {
 		return r.deleteExpired(ctx, etcdDefrag)
 	}
 	next, err := r.advance(ctx, etcdDefrag)
 	return reconcile.Result{RequeueAfter: next}, client.IgnoreNotFound(err)
 }
 
-func hasEnded(etcdDefrag *v1alpha2.EtcdDefrag) bool {
+func isFinished(etcdDefrag *v1alpha2.EtcdDefrag) bool {
 	return etcdDefrag.Status.Phase == v1alpha2.EtcdDefragPhaseComplete || etcdDefrag.Status.Phase == v1alpha2.EtcdDefragPhaseFailed
 }
 
@@ -73,14 +73,15 @@ func (r *Reconciler) deleteExpired(ctx context.Context, etcdDefrag *v1alpha2.Etc
 	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Delete(ctx, etcdDefrag, client.Preconditions{UID: ptr.To(etcdDefrag.UID)}))
 }
 
-// advance takes the next step, and returns when to look again.
+// advance takes the next step, and returns the requeue delay.
 func (r *Reconciler) advance(ctx context.Context, before *v1alpha2.EtcdDefrag) (time.Duration, error) {
 	s, err := r.readState(ctx, before)
 	if err != nil {
 		return 0, err
 	}
 	next, after := defrag.Next(s.run), before.DeepCopy()
-	if r.setStatus(after, next); !equality.Semantic.DeepEqual(before.Status, after.Status) {
+	r.setStatus(after, next)
+	if !equality.Semantic.DeepEqual(before.Status, after.Status) {
 		return progress.CacheDelay, r.publish(ctx, before, after, next.Condition)
 	}
 	if next.Request != "" {

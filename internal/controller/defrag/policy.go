@@ -67,46 +67,46 @@ func (r *PolicyReconciler) defragsOf(ctx context.Context, policy *v1alpha2.EtcdD
 	return ours, nil
 }
 
-// advance updates the status, and creates or deletes at most one EtcdDefrag. It returns when to look again.
+// advance updates the status, and creates or deletes at most one EtcdDefrag. It returns the requeue delay.
 func (r *PolicyReconciler) advance(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, defrags []v1alpha2.EtcdDefrag,
 ) (time.Duration, error) {
 	st := &policy.Status
 	st.ObservedGeneration = policy.Generation
 	st.Active = nil
-	var ended []v1alpha2.EtcdDefrag
+	var finished []v1alpha2.EtcdDefrag
 	for i := range defrags {
 		o := &defrags[i]
 		switch {
-		case !hasEnded(o):
+		case !isFinished(o):
 			st.Active = append(st.Active, corev1.LocalObjectReference{Name: o.Name})
 		case o.Status.Phase == v1alpha2.EtcdDefragPhaseComplete && !o.Status.CompletedAt.Before(st.LastSuccessfulTime):
 			st.LastSuccessfulTime = o.Status.CompletedAt
 			fallthrough
 		default:
-			ended = append(ended, *o)
+			finished = append(finished, *o)
 		}
 	}
-	lastFailed := len(ended) > 0 && ended[len(ended)-1].Status.Phase == v1alpha2.EtcdDefragPhaseFailed
+	lastFailed := len(finished) > 0 && finished[len(finished)-1].Status.Phase == v1alpha2.EtcdDefragPhaseFailed
 	limit := int(ptr.Deref(policy.Spec.HistoryLimit, 3))
 	if lastFailed {
 		limit = max(limit, 1) // the failed EtcdDefrag is the only record of the failure, which delays the next attempt
 	}
-	if len(ended) > limit {
-		oldest := &ended[0]
+	if len(finished) > limit {
+		oldest := &finished[0]
 		err := client.IgnoreNotFound(r.Client.Delete(ctx, oldest, client.Preconditions{UID: ptr.To(oldest.UID)}))
 		return progress.CacheDelay, err
 	}
-	standing, next, err := r.runIfDue(ctx, policy, lastFailed)
-	if standing.Status == progress.Ready && lastFailed {
-		standing = progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+ended[len(ended)-1].Name+" failed: see its status")
+	ready, next, err := r.runIfDue(ctx, policy, lastFailed)
+	if ready.Status == progress.Ready && lastFailed {
+		ready = progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "EtcdDefrag "+finished[len(finished)-1].Name+" failed: see its status")
 	}
-	condition.NewWriter(&st.Conditions, policy.Generation, r.Now()).SetKStatus(standing)
+	condition.NewWriter(&st.Conditions, policy.Generation, r.Now()).SetKStatus(ready)
 	return next, err
 }
 
 // runIfDue creates an EtcdDefrag if its time has come and the rule selects a member. It returns the state for the conditions of the policy,
-// and when to look again.
+// and the requeue delay.
 func (r *PolicyReconciler) runIfDue(
 	ctx context.Context, policy *v1alpha2.EtcdDefragPolicy, lastFailed bool,
 ) (progress.Condition, time.Duration, error) {
@@ -116,13 +116,13 @@ func (r *PolicyReconciler) runIfDue(
 	}
 	state.LastFailed = lastFailed
 	due := state.OpenWindow()
-	if standing, wait := state.WhyNotNow(due); wait {
-		return standing, state.UntilNextWindow(), nil
+	if ready, wait := state.WhyNotNow(due); wait {
+		return ready, state.UntilNextWindow(), nil
 	}
 	key := client.ObjectKey{Namespace: policy.Namespace, Name: policy.Spec.ClusterRef.Name}
 	cluster, err := r.ObserveCluster(ctx, key)
 	if apierrors.IsNotFound(err) {
-		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "there is no EtcdCluster "+key.Name), defrag.PolicyRequeue, nil
+		return progress.Waiting.Because(v1alpha2.ReasonClusterMissing, "EtcdCluster "+key.Name+" does not exist"), defrag.PolicyRequeue, nil
 	}
 	if err != nil {
 		return progress.Condition{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
@@ -137,7 +137,8 @@ func (r *PolicyReconciler) runIfDue(
 	}
 	err = r.Client.Create(ctx, created)
 	if kube.IsBlocked(err) {
-		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, "Kubernetes refuses new EtcdDefrags: "+err.Error()), defrag.PolicyRequeue, nil
+		message := "cannot create an EtcdDefrag: " + err.Error()
+		return progress.Waiting.Because(v1alpha2.ReasonDefragFailed, message), defrag.PolicyRequeue, nil
 	}
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return progress.Condition{}, 0, fmt.Errorf("create EtcdDefrag %s: %w", created.Name, err)

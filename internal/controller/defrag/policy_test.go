@@ -83,7 +83,7 @@ func (w *world) defrags() []v1alpha2.EtcdDefrag {
 func (w *world) end(phase v1alpha2.EtcdDefragPhase) {
 	w.t.Helper()
 	for _, o := range w.defrags() {
-		if !hasEnded(&o) {
+		if !isFinished(&o) {
 			o.Status.Phase, o.Status.CompletedAt = phase, &metav1.Time{Time: w.now}
 			kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), &o))
 		}

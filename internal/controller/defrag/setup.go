@@ -60,7 +60,7 @@ func (r *Reconciler) unfinishedDefrags(ctx context.Context, o client.Object) (re
 		return nil // the cache has not started yet; when it does, it reports every EtcdDefrag anyway
 	}
 	for i := range defrags.Items {
-		if !hasEnded(&defrags.Items[i]) {
+		if !isFinished(&defrags.Items[i]) {
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&defrags.Items[i])})
 		}
 	}

@@ -32,7 +32,7 @@ func (r *Reconciler) readState(ctx context.Context, etcdDefrag *v1alpha2.EtcdDef
 		s.run.Deadline = s.run.Created.Add(time.Duration(*seconds) * time.Second)
 	}
 	for _, m := range etcdDefrag.Status.Members {
-		s.run.MemberRuns = append(s.run.MemberRuns, turnOf(m))
+		s.run.MemberRuns = append(s.run.MemberRuns, memberRunOf(m))
 	}
 	if s.run.Unfinished, err = r.readUnfinished(ctx, key); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (r *Reconciler) readUnfinished(ctx context.Context, cluster client.ObjectKe
 		return nil, fmt.Errorf("list EtcdDefrags: %w", err)
 	}
 	for i := range all.Items {
-		if o := &all.Items[i]; o.Spec.ClusterRef.Name == cluster.Name && !hasEnded(o) && o.DeletionTimestamp.IsZero() {
+		if o := &all.Items[i]; o.Spec.ClusterRef.Name == cluster.Name && !isFinished(o) && o.DeletionTimestamp.IsZero() {
 			unfinished = append(unfinished, refOf(o))
 		}
 	}
@@ -100,7 +100,7 @@ func progressOf(record *v1alpha2.MemberDefragmentation, request string) defrag.P
 	}}
 }
 
-// readObstacles reads what the next member may wait for. Only the message needs that, so errors do not count.
+// readObstacles reads what may block the next member. Errors are ignored, because only the status message needs the result.
 func (r *Reconciler) readObstacles(ctx context.Context, key client.ObjectKey, run *defrag.Run) {
 	cluster := &v1alpha2.EtcdCluster{}
 	if r.Client.Get(ctx, key, cluster) != nil {

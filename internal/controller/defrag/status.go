@@ -20,7 +20,7 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 	st.Members = nil
 	st.Defragmented = 0
 	for _, t := range d.MemberRuns {
-		st.Members = append(st.Members, entryOf(t))
+		st.Members = append(st.Members, memberStatusOf(t))
 		if t.Outcome == defrag.Done {
 			st.Defragmented++
 		}
@@ -38,30 +38,30 @@ func (r *Reconciler) setStatus(etcdDefrag *v1alpha2.EtcdDefrag, d defrag.Decisio
 	default:
 		st.Phase = v1alpha2.EtcdDefragPhasePending
 	}
-	if hasEnded(etcdDefrag) && st.CompletedAt == nil {
+	if isFinished(etcdDefrag) && st.CompletedAt == nil {
 		st.CompletedAt = &metav1.Time{Time: r.Now()}
 	}
 	condition.NewWriter(&st.Conditions, etcdDefrag.Generation, r.Now()).SetKStatus(d.Condition)
 }
 
-func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, standing progress.Condition) error {
+func (r *Reconciler) publish(ctx context.Context, before, after *v1alpha2.EtcdDefrag, ready progress.Condition) error {
 	if err := kube.PatchStatus(ctx, r.Client, before, after.DeepCopy()); err != nil {
 		return err
 	}
-	if hasEnded(after) {
+	if isFinished(after) {
 		kind := corev1.EventTypeNormal
-		if standing.Status == progress.Stalled {
+		if ready.Status == progress.Stalled {
 			kind = corev1.EventTypeWarning
 		}
-		r.Recorder.Eventf(before, nil, kind, standing.Reason, "Defragment", "%s", standing.Message)
+		r.Recorder.Eventf(before, nil, kind, ready.Reason, "Defragment", "%s", ready.Message)
 	}
 	return nil
 }
 
 const roleLeader, roleFollower = "leader", "follower"
 
-// entryOf returns a turn as the status records it.
-func entryOf(t defrag.MemberRun) v1alpha2.MemberDefragStatus {
+// memberStatusOf converts the defragmentation of one member to its entry in the status.
+func memberStatusOf(t defrag.MemberRun) v1alpha2.MemberDefragStatus {
 	m := v1alpha2.MemberDefragStatus{
 		Name: t.Member, Role: roleFollower, Outcome: v1alpha2.DefragOutcome(t.Outcome), Reason: t.Reason, Message: t.Message,
 		DBSizeBefore: t.SizeBefore, DBSizeAfter: t.SizeAfter, ReclaimedBytes: t.Reclaimed(),
@@ -75,8 +75,8 @@ func entryOf(t defrag.MemberRun) v1alpha2.MemberDefragStatus {
 	return m
 }
 
-// turnOf is the reverse of entryOf.
-func turnOf(m v1alpha2.MemberDefragStatus) defrag.MemberRun {
+// memberRunOf is the reverse of memberStatusOf.
+func memberRunOf(m v1alpha2.MemberDefragStatus) defrag.MemberRun {
 	return defrag.MemberRun{
 		Member: m.Name, Leader: m.Role == roleLeader, Outcome: defrag.Outcome(m.Outcome),
 		Result: defrag.Result{

@@ -1,5 +1,8 @@
-// Package leftover deletes the addresses, keys and agents of an original that a backup tool has restored beside its copy.
-// The cluster controller deletes the copies of members. Objects that the copy needs under the same name are overwritten instead.
+// Package leftover cleans up after a backup tool such as Velero has recreated an EtcdCluster. The tool also restores ConfigMaps, Secrets,
+// Jobs and agent Pods with the endpoints and credentials of the original cluster. This package deletes them, so that nothing connects
+// to the original by mistake.
+//
+// The cluster controller deletes restored members. Objects that the new cluster needs under the same name are overwritten instead.
 package leftover
 
 import (
@@ -29,10 +32,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Reconciler deletes all leftovers in one reconcile, because restored applications start meanwhile, and the order is free.
+// Reconciler deletes all leftovers in one reconcile, because restored applications are already starting. The order does not matter.
 type Reconciler struct {
 	Client    client.Client
-	APIReader client.Reader // reads past the cache, which lacks the Pods of Jobs
+	APIReader client.Reader // needed because the cache lacks Job Pods
 }
 
 // +kubebuilder:rbac:groups="",resources=configmaps;pods;secrets,verbs=list;watch;delete
@@ -53,7 +56,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 
-// Reconcile asks the API server only if the cache shows a leftover.
+// Reconcile reads from the API server only if the cache shows a leftover.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	found, inUse, err := findLeftovers(ctx, r.Client, req.NamespacedName)
 	if len(found) > 0 && !inUse {
@@ -71,7 +74,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{}, err
 }
 
-// delete fails if another controller has taken the object over since it was read.
+// delete fails if another controller has adopted the object since it was read.
 func (r *Reconciler) delete(ctx context.Context, o client.Object) error {
 	unchanged := client.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}
 	withPods := client.PropagationPolicy(metav1.DeletePropagationBackground)

@@ -16,12 +16,12 @@ import (
 // state is what a reconcile has read.
 type state struct {
 	cluster *v1alpha2.EtcdCluster
-	pods    []corev1.Pod                 // of the members
-	have    []networkingv1.NetworkPolicy // all of the namespace
+	pods    []corev1.Pod                 // the member Pods
+	have    []networkingv1.NetworkPolicy // all policies in the namespace
 	want    []*networkingv1.NetworkPolicy
 }
 
-// decision is at most one write, or else the condition. Without both, the condition goes.
+// decision is either one write or a value for the condition NetworkPolicyReady. The zero value removes the condition.
 type decision struct {
 	create, update, remove *networkingv1.NetworkPolicy
 	progress.Condition
@@ -58,8 +58,8 @@ func (s *state) decide() decision {
 	return decision{Condition: progress.Ready.Because(v1alpha2.ReasonPoliciesCurrent, "the NetworkPolicies match spec.networkPolicy")}
 }
 
-// decideRemoval keeps the policies while another one applies to the members. That one denies all that it does not name, so the members
-// could lose each other.
+// decideRemoval keeps our policies while a foreign policy selects the members. That policy denies all traffic that it does not allow,
+// so without ours, the members could be cut off from each other.
 func (s *state) decideRemoval() decision {
 	var d decision
 	var ours, others []string
@@ -74,8 +74,8 @@ func (s *state) decideRemoval() decision {
 		}
 	}
 	if ours != nil && others != nil {
-		return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster stay, because others (%s) might cut the "+
-			"members off without them. If yours allow all connections of the cluster, run: kubectl delete networkpolicy --namespace %s %s",
+		return stall(v1alpha2.ReasonPoliciesStillNeeded, "the NetworkPolicies of this cluster are kept, because other policies (%s) "+
+			"could isolate the members. If those allow all traffic of the cluster, run: kubectl delete networkpolicy --namespace %s %s",
 			progress.JoinNames(others), s.cluster.Namespace, strings.Join(ours, " "))
 	}
 	return d

@@ -1,3 +1,3 @@
-// Package network keeps the NetworkPolicies of a cluster as spec.networkPolicy asks, and reports them in the condition
+// Package network reconciles the NetworkPolicies of a cluster with spec.networkPolicy, and reports them in the condition
 // NetworkPolicyReady.
 package network

@@ -39,7 +39,7 @@ type Reconciler struct {
 // +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=list;watch;create;update;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// Reconcile takes one step, or publishes the condition. A cluster without the field and the condition causes no request.
+// Reconcile takes one step, or publishes the condition. Without spec.networkPolicy and the condition, it makes no API request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var c *v1alpha2.EtcdCluster
 	for _, from := range []client.Reader{r.Client, r.APIReader} {
@@ -69,7 +69,7 @@ func needsReconcile(c *v1alpha2.EtcdCluster) bool {
 	return c.DeletionTimestamp == nil && (c.Spec.NetworkPolicy != nil || isRecorded(c))
 }
 
-// isRecorded reports whether policies may exist. The condition comes before the first one, and goes after the last.
+// isRecorded reports whether policies may exist. The condition is set before the first is created, and removed after the last is deleted.
 func isRecorded(c *v1alpha2.EtcdCluster) bool {
 	return meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionNetworkPolicyReady) != nil
 }
@@ -80,7 +80,7 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 		return decision{}, nil
 	case r.Operator == nil:
 		return stall(v1alpha2.ReasonPoliciesNotAllowed,
-			"this operator writes no NetworkPolicies, and existing ones stay in force: "+
+			"NetworkPolicy management is disabled in the operator, and existing policies stay in force: "+
 				"an administrator has to set networkPolicy.forClusters in the operator's chart"), nil
 	case !isRecorded(c):
 		return decision{Condition: progress.Progressing.Because(v1alpha2.ReasonPoliciesPending, "creating the NetworkPolicies")}, nil
@@ -96,7 +96,8 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster) (decis
 	s := state{cluster: c, pods: pods.Items, have: policies.Items, want: resource.NetworkPolicies(c, *r.Operator)}
 	d := s.decide()
 	if d.writes() && resource.IsDisabled(c) {
-		d = stall(v1alpha2.ReasonPoliciesPending, "the NetworkPolicies differ from the spec: remove the annotation %s",
+		d = stall(v1alpha2.ReasonPoliciesPending,
+			"the NetworkPolicies differ from the spec, but reconciling is disabled: remove the annotation %s",
 			v1alpha2.AnnotationReconcile)
 	}
 	return d, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Builder watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a take-over,
+// Builder watches EtcdClusters, and their policies unless that informer is nil. The controller does not wait for a legacy adoption,
 // because the operator may need the policies to reach the members.
 func (r *Reconciler) Builder(mgr ctrl.Manager, workers int, policies cache.Informer) *ctrl.Builder {
 	b := ctrl.NewControllerManagedBy(mgr).

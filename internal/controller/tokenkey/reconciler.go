@@ -1,4 +1,4 @@
-// Package tokenkey keeps the Secrets with the keys for signed tokens. It never calls etcd, so it also works before a cluster has formed,
+// Package tokenkey manages the Secrets with the JWT signing keys. It never calls etcd, so it also works before a cluster has formed,
 // during a pause and without a quorum. The cluster controller restarts the members that need another key.
 package tokenkey
 
@@ -27,10 +27,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/watch"
 )
 
-// Reconciler keeps the keys of a cluster, with one write per reconcile.
+// Reconciler manages the signing keys of a cluster, with one write per reconcile.
 type Reconciler struct {
 	Client    client.Client
-	APIReader client.Reader // reads past the cache
+	APIReader client.Reader // reads from the API server
 	Recorder  events.EventRecorder
 }
 
@@ -49,7 +49,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 	return b
 }
 
-// Reconcile takes the first step that succeeds, so that a quota that rejects a new key does not hold up the repair of another.
+// Reconcile takes the first step that succeeds, so that a quota that rejects a new key does not block the repair of another.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, err := readState(ctx, r.Client, req.NamespacedName)
 	if err == nil && len(s.steps()) > 0 {
@@ -62,12 +62,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	for _, step := range s.steps() {
 		err := r.takeStep(ctx, s, step)
 		if err == nil {
-			log.FromContext(ctx).Info("keeping the keys for signed tokens", "step", step.Action, "object", step.Name)
+			log.FromContext(ctx).Info("step succeeded", "step", step.Action, "object", step.Name)
 			return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
 		}
 		if kube.IsBlocked(err) {
 			r.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, reasons.TokenKeyRefused, "Authenticate",
-				"Kubernetes rejects a write to %s, which signed tokens need: %s", step.Name, kube.Message(err))
+				"cannot update the JWT signing key: Kubernetes rejects the write to %s: %s", step.Name, kube.Message(err))
 		}
 		failures = append(failures, fmt.Errorf("write %s: %w", step.Name, err))
 	}
@@ -89,14 +89,14 @@ func (r *Reconciler) takeStep(ctx context.Context, s *keyState, step signing.Ste
 	return fmt.Errorf("unknown step %s", step.Action)
 }
 
-// writeKey overwrites any Secret of this name. The name contains a hash of the cluster's UID, so it is nobody else's.
+// writeKey overwrites any Secret of this name. The name contains a hash of the cluster's UID, so it cannot belong to anyone else.
 func (r *Reconciler) writeKey(ctx context.Context, s *keyState, name, key string) error {
-	wanted := resource.TokenKeySecret(s.cluster, name, key)
+	desired := resource.TokenKeySecret(s.cluster, name, key)
 	if s.secrets[name] == nil {
-		return r.Client.Create(ctx, wanted)
+		return r.Client.Create(ctx, desired)
 	}
-	corrected, _ := resource.ApplyDesired(wanted, s.secrets[name]).(*corev1.Secret)
-	corrected.Data = wanted.Data
+	corrected, _ := resource.ApplyDesired(desired, s.secrets[name]).(*corev1.Secret)
+	corrected.Data = desired.Data
 	return r.Client.Update(ctx, corrected)
 }
 
@@ -107,7 +107,7 @@ func (r *Reconciler) markPod(ctx context.Context, c *v1alpha2.EtcdCluster, pod *
 		return err
 	}
 	r.Recorder.Eventf(c, pod, corev1.EventTypeWarning, reasons.TokenKeyLost, "Authenticate",
-		"Secret %s and its copy were deleted or edited: %s gets a new key with its next restart, and clients must then log in again",
+		"Secret %s and its copy were deleted or edited: %s gets a new JWT signing key at its next restart, and clients must then reauthenticate",
 		resource.TokenKeyOf(pod), pod.Name)
 	return nil
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
 )
 
-// copySuffix follows the name of the mounted Secret in the name of its copy.
+// copySuffix names the backup copy of a mounted Secret. Either Secret is restored from the other if it is deleted or edited.
 const copySuffix = "-copy"
 
-// keyState is what is known about the keys of a cluster. Its Pods and Secrets may be those of the cache: copy them before a change.
+// keyState is what is known about the keys of a cluster. Its Pods and Secrets may be shared with the cache: copy them before modifying.
 type keyState struct {
 	cluster *v1alpha2.EtcdCluster
 	needed  []string // names of the Secrets that Pods mount, now or later
@@ -60,10 +60,10 @@ func readState(ctx context.Context, from client.Reader, key types.NamespacedName
 func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []corev1.Pod) []string {
 	names := map[string]bool{resource.TokenKeyName(c): true, resource.TokenKeyName(resource.Target(c, false)): true}
 	if resource.SuccessorName(c) != "" {
-		// The successor gets the spec's settings or the former ones. Only the observer, which completes the spec, knows which.
-		asked := c.DeepCopy()
-		asked.Status.Rollout = nil
-		members = append(slices.Clip(members), *resource.SuccessorMember(asked, nil), *resource.SuccessorMember(resource.Target(c, false), nil))
+		// A recovery's first member starts with the desired or the previous configuration. Only package observe knows which, so keep both keys.
+		desired := c.DeepCopy()
+		desired.Status.Rollout = nil
+		members = append(slices.Clip(members), *resource.SuccessorMember(desired, nil), *resource.SuccessorMember(resource.Target(c, false), nil))
 	}
 	for i := range members {
 		if tokens := members[i].Spec.SignedTokens; tokens != nil {
@@ -73,7 +73,7 @@ func neededKeys(c *v1alpha2.EtcdCluster, members []v1alpha2.EtcdMember, pods []c
 	for i := range pods {
 		names[resource.TokenKeyOf(&pods[i])] = true
 	}
-	// An edited EtcdMember, or a Pod of others, must not make the operator overwrite any Secret that it names.
+	// An edited EtcdMember, or a foreign Pod, must not make the operator overwrite any Secret that it names.
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool { return !resource.IsTokenKeyName(c, name) })
 }
 

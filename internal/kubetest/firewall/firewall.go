@@ -1,4 +1,4 @@
-// Package firewall turns NetworkPolicies into addresses and ports for tests, as a network plugin does. It knows IPv4 and numbered
+// Package firewall evaluates NetworkPolicies for tests, as a CNI plugin does. It supports IPv4 and numbered
 // ports. The only label of a namespace is its name.
 package firewall
 
@@ -27,7 +27,7 @@ type Opening struct {
 
 var everybody = netip.MustParsePrefix("0.0.0.0/0")
 
-// Openings returns all that a Pod may do in one direction. Without a policy for it, that is everything.
+// Openings returns the connections that a Pod is allowed in one direction. If no policy selects the Pod, all are allowed.
 func (n Network) Openings(pod *corev1.Pod, direction networkingv1.PolicyType) (all []Opening) {
 	isolated := false
 	for _, p := range n.Policies {

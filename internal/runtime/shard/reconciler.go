@@ -167,7 +167,9 @@ func (r *Reconciler) remember(key types.NamespacedName, c *v1alpha2.EtcdCluster,
 }
 
 // takeStep returns the time until the next reconcile, or 0 if an event will start it.
-func (r *Reconciler) takeStep(ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, state *clusterState) (time.Duration, error) {
+func (r *Reconciler) takeStep(
+	ctx context.Context, key types.NamespacedName, c *v1alpha2.EtcdCluster, state *clusterState,
+) (time.Duration, error) {
 	waited := r.Now().Sub(state.since)
 	switch state.step {
 	case ownership.Nothing:
@@ -211,7 +213,9 @@ func (r *Reconciler) confirm(ctx context.Context, key types.NamespacedName, step
 	return c, err
 }
 
-func (r *Reconciler) openGate(ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, state *clusterState) (time.Duration, error) {
+func (r *Reconciler) openGate(
+	ctx context.Context, key types.NamespacedName, cached *v1alpha2.EtcdCluster, state *clusterState,
+) (time.Duration, error) {
 	// A deleted cluster cannot be released, and its snapshots remain. Its former owner starts no new writes, but one may be in flight.
 	if left := drainTimeout - r.Now().Sub(state.since); state.foreign != "" && left > 0 {
 		return left, nil

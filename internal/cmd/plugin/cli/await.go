@@ -12,5 +12,5 @@ const pollInterval = 500 * time.Millisecond
 
 // Await polls done until it returns true or an error. It retries through API server outages. On timeout, it returns the error from late.
 func (s *Session) Await(ctx context.Context, timeout time.Duration, done func() (bool, error), late func() error) error {
-	return kube.Poll{Clock: s.Clock, Interval: pollInterval, Timeout: timeout, Late: late}.Await(ctx, done)
+	return kube.Poll{Clock: s.Clock, Interval: pollInterval, Timeout: timeout, TimeoutError: late}.Await(ctx, done)
 }
