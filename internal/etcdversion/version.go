@@ -1,4 +1,4 @@
-// Package etcdversion reads and compares versions of etcd, and knows which are supported, and how a cluster gets from one to another.
+// Package etcdversion parses and compares etcd versions, and knows the supported versions and the upgrade paths between them.
 package etcdversion
 
 import (
@@ -79,7 +79,7 @@ type Minor struct {
 	Of Version
 	// NewestPatch is the newest patch that existed when this table was written. Newer ones are accepted, too.
 	NewestPatch int
-	// AdvisedPatch is the first patch with the fixes of all known security issues, data losses and failed upgrades. One fault is open in 3.5
+	// AdvisedPatch is the first patch with the fixes of all known security issues, data losses and failed upgrades. One bug remains in 3.5
 	// and 3.6: a transaction that writes, and also reads at a compacted revision, fails on one member and is applied by the others.
 	AdvisedPatch int
 	// MinimumPatch is the oldest patch that members can change to, unless they run an even older patch of this minor version. It is also
@@ -94,8 +94,8 @@ var Minors = []Minor{
 	{Of: Version{Major: 3, Minor: 7}, NewestPatch: 4, AdvisedPatch: 4, MinimumPatch: 2},
 }
 
-// CrashesOnLogOf reports whether v crashes on log entries that another minor version wrote. These remain in the log of a cluster that has
-// written fewer than 10000 entries since. Other clusters can still choose such a patch.
+// CrashesOnLogOf reports whether v crashes on WAL entries that the minor version writer has written. Such entries remain until the cluster
+// has written 10000 more. Clusters that never ran writer can still use v.
 func (v Version) CrashesOnLogOf(writer string) bool {
 	return IsOfMinor(writer, Version{3, 5, 0}) && v.WithoutPatch() == Version{3, 7, 0} && v.Patch < 4
 }
@@ -155,13 +155,14 @@ func CheckChange(from, to Version, memory bool) Path {
 	}
 	target, known := FindMinor(to)
 	if !known {
-		return Path{Refusal: fmt.Sprintf("etcd %s is not supported: %s are%s", to, supportedMinors(), nextStepTowards(from, to))}
+		return Path{Refusal: fmt.Sprintf("etcd %s is not supported; the supported versions are %s%s", to, supportedMinors(),
+			nextStepTowards(from, to))}
 	}
 	start, known := FindMinor(from)
 	switch {
 	case !known:
 		return Path{Refusal: fmt.Sprintf(
-			"members run etcd %s, which is not supported, so whether they can change to %s is unknown", from, to)}
+			"members run the unsupported etcd %s, so there is no known path to %s", from, to)}
 	case target > start:
 		return upgradePath(start, target, from, to)
 	}
@@ -175,7 +176,7 @@ func patchObstacle(v Version) string {
 	if !known || v.Patch >= Minors[i].MinimumPatch {
 		return ""
 	}
-	return fmt.Sprintf("the oldest patch of etcd %s that members can change to is %s.%d: set version to %s",
+	return fmt.Sprintf("the oldest patch release of etcd %s that members can change to is %s.%d: set version to %s",
 		v.MinorString(), v.MinorString(), Minors[i].MinimumPatch, Minors[i].Newest())
 }
 
@@ -185,7 +186,7 @@ func nextStepTowards(from, to Version) string {
 	if !known || start+1 == len(Minors) || !from.LessMinor(to) {
 		return ""
 	}
-	return fmt.Sprintf("; the next one after %s is %s", from.MinorString(), Minors[start+1].Newest())
+	return fmt.Sprintf("; the next version after %s is %s", from.MinorString(), Minors[start+1].Newest())
 }
 
 func upgradePath(start, target int, from, to Version) Path {
@@ -211,8 +212,8 @@ func downgradePath(start, target int, from, to Version, memory bool) Path {
 	case patchObstacle(to) != "":
 		path.Refusal = patchObstacle(to)
 	case memory:
-		path.Refusal = fmt.Sprintf("a cluster in memory cannot be downgraded: its members would have to be replaced, "+
-			"and no member can join during a downgrade; set version back to %s and storage.medium to \"\", and downgrade then", from)
+		path.Refusal = fmt.Sprintf("an in-memory cluster cannot be downgraded: its members would have to be replaced, "+
+			"and no member can join during a downgrade; set version back to %s and storage.medium to \"\", then downgrade", from)
 	}
 	return path
 }

@@ -8,9 +8,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// Refusal names the invariant that forbids a change to a member, and says why. The zero Refusal forbids nothing. This file has the
-// invariants: the conditions under which a member may be added, promoted, removed or replaced without risk to the quorum or the data.
-// Those for restarts, defragmentations and comparisons are in interrupt.go.
+// This file has the invariants under which a member may be added, promoted, removed or replaced without risk to the quorum or the data. The
+// invariants for restarts, defragmentations and data comparisons are in interrupt.go.
+
+// Refusal names the invariant that forbids a change to a member, and says why. The zero Refusal forbids nothing.
 type Refusal struct {
 	Invariant string
 	Why       string
@@ -59,8 +60,8 @@ func checkInvariants(invariants []Invariant, c Cluster, m Member) Refusal {
 
 // RemovalInvariants have to hold before a member is removed.
 var RemovalInvariants = []Invariant{
-	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
-	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
+	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
+	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"NotTheLastVoter", "The member is not the only voter: another one has the data too.", notTheLastVoter},
 	{"QuorumAfterwards", "Without the member, a majority of the remaining voters is healthy.", quorumAfterRemoval},
 	{
@@ -70,16 +71,17 @@ var RemovalInvariants = []Invariant{
 	},
 	{
 		"DataUndisputed",
-		"If the data differs without a majority, the voter has `replace=diverged`, or has failed and is not the last one with its data.",
+		"If the data has diverged without a majority, the voter has `replace=diverged`, or it has failed and another voter has the same data.",
 		dataUndisputed,
 	},
-	ofJoin("OutsideCanServe", "in the stage Leave, a healthy voter goes only if the outside voters have a quorum alone.", outsideCanServe),
+	ofJoin("OutsideCanServe", "in stage Leave, a healthy voter is removed only if the external voters have a quorum on their own.",
+		outsideCanServe),
 }
 
 // AdditionInvariants have to hold before a member is added as a learner.
 var AdditionInvariants = append([]Invariant{
-	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
-	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
+	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
+	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{
 		"NoDowngrade",
 		"No downgrade is enabled: etcd would add the member, but the member could not start (isCompatibleWithCluster).",
@@ -96,8 +98,8 @@ var AdditionInvariants = append([]Invariant{
 
 // PromotionInvariants have to hold before a learner becomes a voter.
 var PromotionInvariants = []Invariant{
-	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
-	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
+	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
+	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{
 		"IncarnationRecorded",
 		"The member ID and the volume of the learner are recorded, so that it can never vote from another volume.",
@@ -105,7 +107,7 @@ var PromotionInvariants = []Invariant{
 	},
 	{
 		"LearnerCaughtUp",
-		"The learner answers, its Pod neither stops nor restarts soon, and it has nearly all of the leader's log (etcd: isLearnerReady).",
+		"The learner responds, its Pod is not about to stop or restart, and it has caught up with the leader (etcd: isLearnerReady).",
 		learnerCaughtUp,
 	},
 	{
@@ -126,11 +128,11 @@ var PromotionInvariants = []Invariant{
 
 // ReplacementInvariants have to hold before the replacement of a member begins.
 var ReplacementInvariants = []Invariant{
-	{"PeopleDecide", "If spec.memberReplacement.mode is Manual, a person has requested the replacement of the voter.", peopleDecide},
+	{"PeopleDecide", "If spec.memberReplacement.mode is Manual, a user has requested the replacement of the voter.", peopleDecide},
 	{
 		"ReplacementBudget",
-		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requests are exempt. " +
-			"They count only for a failed member.",
+		"Fewer failed members than spec.memberReplacement.maxPerHour were replaced within an hour. Requested replacements are exempt, " +
+			"and use up the budget only if the member has failed.",
 		withinBudget,
 	},
 	{
@@ -139,8 +141,8 @@ var ReplacementInvariants = []Invariant{
 		withinPace,
 	},
 	{"OneStuckAnHour", "If the member is `NotServing`, no other one was replaced for that within an hour.", oneStuckAnHour},
-	{"DivergedFirst", "If the member works well, no voter has other data than the majority.", divergedFirst},
-	{dataCompared, "If all members work well, their data has just been compared, or the time for that has run out.", comparedFirst},
+	{"DivergedFirst", "If the member is healthy, no voter has diverged from the majority.", divergedFirst},
+	{dataCompared, "If all members are healthy, their data has just been compared, or the comparison has timed out.", comparedFirst},
 }
 
 func memberListKnown(c Cluster, _ Member) string {
@@ -177,8 +179,8 @@ func votersWithout(c Cluster, m Member) (n, healthy int) {
 	return n - 1, healthy
 }
 
-// countLucky counts the stuck voters other than m that have just served a read. They will fail the next one.
-// So may a voter whose container is about to restart.
+// countLucky counts the voters other than m that are healthy now, but will probably fail the next read: stuck voters, and voters whose
+// container is about to restart.
 func countLucky(c Cluster, m Member) int {
 	return c.count(func(o Member) bool {
 		return o.Name != m.Name && isHealthyVoter(o) && (o.Stuck != "" || o.Container.endsSoon())
@@ -208,14 +210,14 @@ func noDowngradeEnabled(c Cluster, _ Member) string {
 	v := c.Versions
 	switch {
 	case v.Enabled == Yes:
-		return "a downgrade is enabled, and no member can join meanwhile"
+		return "a downgrade is enabled, and no member can join during a downgrade"
 	case v.Downgrade.Target != "" && v.Enabled == Unknown:
 		return "a downgrade was requested, and no member reports yet whether etcd has enabled it"
 	}
 	return ""
 }
 
-// oneLearner ignores the spare for a member that does not exist yet: the spare gives way to it.
+// oneLearner ignores the spare if m does not exist yet: the spare is removed once m is created.
 func oneLearner(c Cluster, m Member) string {
 	n := c.countLearners()
 	if m.Name != "" && slices.ContainsFunc(c.Spare.Members, isLearner) {
@@ -262,13 +264,13 @@ const restartWait = 30 * time.Second
 func learnerCaughtUp(c Cluster, m Member) string {
 	switch {
 	case !m.Healthy():
-		return "it does not answer"
+		return "it does not respond"
 	case m.Presence != PodPresent:
 		return "its Pod is being deleted"
 	case isRestarting(m) && c.SinceLastStep < restartWait:
 		return "it is about to restart with new settings"
 	case !m.CaughtUp:
-		return "it does not have enough of the leader's log yet"
+		return "its Raft log has not caught up with the leader yet"
 	}
 	return ""
 }
@@ -326,7 +328,7 @@ func MayServeClients(c Cluster) bool {
 	onRecord := c.count(func(m Member) bool { return isVoter(m) && m.Recorded && m.RecordedVoter && m.VolumeMarked })
 	voters := c.Voters()
 	if c.Join != nil {
-		voters = c.Want // the Service leads to no outside member
+		voters = c.Want // the Service routes to no external member
 	}
 	return c.isFormed() && c.Listed && onRecord >= quorum.Size(voters)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// disarmAlarms disarms a CORRUPT alarm once its member is gone and the remaining voters hold the same data. It disarms a NOSPACE alarm once
-// every member has room, but never while CORRUPT is raised: etcd 3.5 accepts writes again as soon as any alarm is disarmed.
+// disarmAlarms disarms a CORRUPT alarm once its member is gone and the remaining voters hold the same data. It disarms NOSPACE once every
+// database is below its quota, but never while CORRUPT is raised: etcd 3.5 accepts writes again as soon as any alarm is disarmed.
 func disarmAlarms(c Cluster) (Decision, bool) {
 	for _, a := range c.Alarms {
 		switch {
@@ -42,7 +42,7 @@ func (c Cluster) isCured(a Alarm) bool {
 func reportCorrupt(c Cluster) (Decision, bool) {
 	i := slices.IndexFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt })
 	switch {
-	case i < 0, c.HealthyVoters() < c.Voters(), c.Recovery.Phase == RecoveryChecking: // later rules say more
+	case i < 0, c.HealthyVoters() < c.Voters(), c.Recovery.Phase == RecoveryChecking: // later rules have a more specific message
 		return noDecision()
 	case !c.DataAgrees:
 		return waitFor(reasons.ComparingData, "etcd has raised CORRUPT and refuses writes; waiting for a comparison of the members' data",
@@ -52,6 +52,7 @@ func reportCorrupt(c Cluster) (Decision, bool) {
 	if id := c.Alarms[i].ID; id != 0 {
 		about = fmt.Sprintf(" for member %x", id)
 	}
-	return stall(reasons.CorruptionUnclear, "etcd has raised CORRUPT"+about+" and refuses writes, but all voters hold the same data: if this data "+
-		"is right, disarm the alarm (etcdctl alarm disarm), otherwise restore the cluster from a snapshot")
+	return stall(reasons.CorruptionUnclear,
+		"etcd has raised CORRUPT"+about+" and refuses writes, but all voters hold the same data: if this data "+
+			"is right, disarm the alarm (etcdctl alarm disarm), otherwise restore the cluster from a snapshot")
 }

@@ -31,10 +31,10 @@ func awaitHealth(c Cluster) (Decision, bool) {
 		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage())+spaceWaitsFor(c), every)
 }
 
-// onlyReports ends a message about a member that the operator would heal in the other mode.
-const onlyReports = "the operator only reports that, because spec.memberReplacement.mode is Manual"
+// onlyReports ends a message about a member that the operator would repair in Automatic mode.
+const onlyReports = "the operator takes no action, because spec.memberReplacement.mode is Manual"
 
-// outlook says what becomes of a failing member.
+// outlook says what will happen to a failing member.
 func outlook(c Cluster, m Member) string {
 	if c.ManualReplacement && isVoter(m) && !m.Healthy() {
 		return onlyReports
@@ -42,12 +42,13 @@ func outlook(c Cluster, m Member) string {
 	return m.Name + " " + m.AwaitsFirst
 }
 
-// awaitDeletion names the members that get new settings only when a person deletes their Pods or has them replaced (update strategy
+// awaitDeletion names the members that get new settings only when a user deletes their Pods or has them replaced (update strategy
 // OnDelete).
 func awaitDeletion(c Cluster) (Decision, bool) {
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
-		return waitFor(reasons.AwaitingPodDeletion, fmt.Sprintf("%d of %d members get their new settings when you delete their Pods: %s",
-			len(held), len(c.Members), memberNames(held)), progress.IdleDelay)
+		return waitFor(reasons.AwaitingPodDeletion,
+			fmt.Sprintf("%d of %d members have a pending OnDelete update; to apply it, delete their Pods: %s",
+				len(held), len(c.Members), memberNames(held)), progress.IdleDelay)
 	}
 	old := c.membersThat(needsReplacement)
 	if len(old) == 0 {
@@ -66,7 +67,7 @@ func awaitCertificates(c Cluster) (Decision, bool) {
 	if len(waiting) == 0 {
 		return noDecision()
 	}
-	return waitFor(reasons.AwaitingCertificates, "these members restart with new settings once their deleted certificates are replaced: "+
+	return waitFor(reasons.AwaitingCertificates, "restart deferred until the deleted certificates of these members are reissued: "+
 		memberNames(waiting), progress.RetryDelay)
 }
 

@@ -10,14 +10,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// reportDisabled keeps all other rules from running while an annotation disables the operator. This file has the first rules of rules.go:
-// those that create the Services of a cluster and form it from its initial members.
+// This file has the first rules of rules.go: they create the Services of a cluster and bootstrap it from its initial members.
+
+// reportDisabled blocks all other rules while an annotation disables reconciliation.
 func reportDisabled(c Cluster) (Decision, bool) {
 	if !c.Disabled {
 		return noDecision()
 	}
 	return waitFor(reasons.ReconcilingDisabled,
-		"the annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster; remove it to continue", progress.IdleDelay)
+		"reconciliation is disabled by the annotation etcd-operator.cozystack.io/reconcile=disabled; remove it to continue", progress.IdleDelay)
 }
 
 // reportNameConflicts keeps a new cluster from forming while a foreign object has a name that the cluster needs. For a cluster that has
@@ -38,7 +39,7 @@ func stallForNames(c Cluster) (Decision, bool) {
 func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects, Object{Kind: kind}) }
 
 // applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
-// An orphaned one stays as it is until the first data is recorded, because it is the sign that makes the cluster wait for a choice.
+// An orphaned client Service is left alone until then, too: it is the evidence that makes askAboutFirstData wait for the user's choice.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
 		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.Orphaned) && !MayServeClients(c)
@@ -47,7 +48,7 @@ func applyObjects(c Cluster) (Decision, bool) {
 		}
 		verb := "creating"
 		if o.Exists {
-			verb = "correcting"
+			verb = "updating"
 		}
 		return takeStep(Apply{o.Kind}, reasons.ApplyingObjects, fmt.Sprintf("%s the %s", verb, o.Kind))
 	}
@@ -60,7 +61,7 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	case len(c.NameConflicts) > 0:
 		return stallForNames(c)
 	case c.firstRefusal(false) != "":
-		return waitFor(reasons.ObjectRefused, "Kubernetes refuses a step: "+c.firstRefusal(false), progress.RepairDelay)
+		return waitFor(reasons.ObjectRefused, "Kubernetes rejected a request: "+c.firstRefusal(false), progress.RepairDelay)
 	case c.Lacks(ClientService):
 		return waitFor(reasons.RecordingMember,
 			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)
@@ -76,31 +77,33 @@ func createInitialMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	case len(c.Members) > 0 && c.ObservedID != 0:
 		return takeStep(RecordCluster{c.ObservedID}, reasons.Recording,
-			fmt.Sprintf("recording the cluster ID %x again: the status has lost it", c.ObservedID))
+			fmt.Sprintf("recording cluster ID %x again: it is missing from the status", c.ObservedID))
 	case c.Standby.Wanted && c.Standby.Unstarted:
-		return takeStep(RecordStandbyMember{c.Members[0].Name}, reasons.Recording, "recording the member of the standby again: the status has lost it")
+		return takeStep(RecordStandbyMember{c.Members[0].Name}, reasons.Recording,
+			"recording the standby member again: it is missing from the status")
 	case c.count(isPaused) > 0: // the cluster has formed before, and its members have their data
 		return resumeUnrecorded(c)
 	case len(c.Members) > 0:
-		return stall(reasons.StatusLost, fmt.Sprintf("status.initialMembers is empty, but there are %d members, and none answers: "+
-			"not forming a second cluster; repair one of them, and the operator records the status again", len(c.Members)))
+		return stall(reasons.StatusLost, fmt.Sprintf("status.initialMembers is empty, but %d members exist and none responds: "+
+			"refusing to bootstrap a second cluster; repair one member, and the operator restores the status", len(c.Members)))
 	case len(c.Orphans)+len(c.SetAside) > 0: // volumes that were set aside may be the only data that is left after a recovery
-		return stall(reasons.VolumesWithoutMembers, fmt.Sprintf("the cluster has volumes, but no members: %s: "+
-			"not forming a second cluster; restore the status of this EtcdCluster, or save the data of a volume first and start a new cluster from "+
-			"it, as docs/operations/storage.md describes: the volumes may be deleted together with this EtcdCluster", c.volumesWithoutMembers()))
+		return stall(reasons.VolumesWithoutMembers, fmt.Sprintf("the cluster has PVCs but no members (%s): refusing to bootstrap a second "+
+			"cluster; restore the status of this EtcdCluster, or back up one PVC and start a new cluster from it (see "+
+			"docs/operations/storage.md). Deleting this EtcdCluster may delete the PVCs", c.volumesWithoutMembers()))
 	case c.Want == 0:
 		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, RequeueAfter: progress.IdleDelay,
 			Message: "paused before the first start; set replicas above 0 to start the cluster"}, true
 	}
 	if c.Restore.Wanted {
-		return takeStep(NameInitialMembers{1}, reasons.Restoring, "choosing the name of the member that starts from the snapshot; the others join")
+		return takeStep(NameInitialMembers{1}, reasons.Restoring,
+			"choosing the name of the first member, which restores the snapshot; the others join later")
 	}
 	return takeStep(NameInitialMembers{c.Want}, reasons.Bootstrapping, fmt.Sprintf("choosing the names of %d initial members", c.Want))
 }
 
 func isPaused(m Member) bool { return m.ShouldPause && m.Recorded && !m.Leaving() }
 
-// resumeUnrecorded resumes a paused cluster whose status was lost. When its members answer, the status is recorded again.
+// resumeUnrecorded resumes a paused cluster whose status was lost. When its members respond, the status is recorded again.
 func resumeUnrecorded(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
 		return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, RequeueAfter: progress.IdleDelay,
@@ -113,7 +116,7 @@ func awaitRoot(c Cluster) (Decision, bool) {
 	if !c.RootUnprepared {
 		return noDecision()
 	}
-	return waitFor(reasons.AuthPending, "no member starts until it can start with authentication: "+c.AuthPending, progress.RepairDelay)
+	return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPending, progress.RepairDelay)
 }
 
 // awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
@@ -129,15 +132,15 @@ func awaitFormation(c Cluster) (Decision, bool) {
 			fmt.Sprintf("the cluster has formed; recording its ID %x", c.ObservedID))
 	}
 	if m, ok := c.firstMember(func(m Member) bool { return m.Down && needsExpansion(m) }); ok {
-		return takeStep(ExpandVolumeOf{m.Name}, reasons.Bootstrapping, "giving "+m.Name+" the volume size of the spec")
+		return takeStep(ExpandVolumeOf{m.Name}, reasons.Bootstrapping, "expanding the volume of "+m.Name+" to spec.storage.size")
 	}
 	if m, ok := c.firstMember(c.cannotStart); ok {
 		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
-			fmt.Sprintf("%s cannot start: giving it the current %s of the spec", m.Name, m.NeedsRestart))
+			fmt.Sprintf("%s cannot start: updating its %s to match the spec", m.Name, m.NeedsRestart))
 	}
 	if m, ok := c.firstMember(c.restartsForOperator); ok {
 		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
-			fmt.Sprintf("restarting %s, which rejects the operator, to update its %s", m.Name, m.NeedsRestart))
+			fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", m.Name, m.NeedsRestart))
 	}
 	if c.Restore.Wanted {
 		return awaitRestore(c)
@@ -163,16 +166,16 @@ func provideInitialMembers(c Cluster) (Decision, bool) {
 	}
 	// Every member gets its permission to start empty before the cluster ID is recorded. Otherwise a late starter would count as lost.
 	if m, ok := c.firstMember(func(m Member) bool { return !m.StartGranted && !m.Recorded }); ok {
-		return takeStep(GrantEmptyStart{m.Ref()}, reasons.Bootstrapping, fmt.Sprintf("permitting %s to start on an empty volume, once", m.Name))
+		return takeStep(GrantEmptyStart{m.Ref()}, reasons.Bootstrapping, fmt.Sprintf("allowing %s to start once on an empty volume", m.Name))
 	}
 	return noDecision()
 }
 
-// cannotStart reports whether the initial member m cannot start and may get the current settings of the spec. A restart does no harm: m
+// cannotStart reports whether the initial member m cannot start and may get the current settings in the spec. A restart does no harm: m
 // does not serve, and its volume keeps its data. A member that keeps its data in memory qualifies only while it has no Pod.
 func (c Cluster) cannotStart(m Member) bool {
 	if c.Recovery.HasStopped() && !m.HasNewTemplate && !failsToStart(c, m) {
-		return false // the successor has proven its settings, and nothing could roll back new ones
+		return false // the successor has already started with its settings, and new ones could not be rolled back
 	}
 	isFailing := m.Down && m.Problem != ""
 	isOutdated := m.NeedsRestart != "" && !m.Urgent
@@ -180,12 +183,12 @@ func (c Cluster) cannotStart(m Member) bool {
 	return m.InitialMember && isFailing && isOutdated && losesNoData
 }
 
-// restartsForOperator reports whether m restarts now to accept the operator, which cannot see the cluster form until then. Ready members
-// take turns: if the status was lost, they have clients.
+// restartsForOperator reports whether m must restart now to accept the operator's credentials. Until then, the operator cannot see the
+// cluster form. Ready members restart one at a time: if the status was lost, they have clients.
 func (c Cluster) restartsForOperator(m Member) bool {
-	hasSlot := !m.Ready || c.count(mayBeMissedVoter) == 0
+	isSafeNow := !m.Ready || c.count(mayBeMissedVoter) == 0
 	isLockedOut := m.DistrustsOperator() || c.Restore.Wanted // restored data may have users that the spec did not expect
-	return isLockedOut && mayRestartForAccess(m) && hasSlot
+	return isLockedOut && mayRestartForAccess(m) && isSafeNow
 }
 
 // frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
@@ -202,7 +205,7 @@ func (c Cluster) frozenSettings() string {
 		m.NeedsReplacement)
 }
 
-// recordMembers writes the member ID and the volume of a member that answers into its EtcdMember's status, and later also that it votes.
+// recordMembers writes the member ID and the volume of a member that responds into its EtcdMember's status, and later also that it votes.
 func recordMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
 		isConfirmed := c.Listed && m.Answered() && m.Role != Unlisted

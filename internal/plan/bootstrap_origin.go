@@ -11,7 +11,7 @@ import (
 
 const startWithAnnotation = "etcd-operator.cozystack.io/start-with"
 
-// Origin has the signs that a new cluster takes the place of one that had data, and what a person has decided about that.
+// Origin holds the evidence that a new cluster replaces one that had data, and the user's choice of initial data.
 type Origin struct {
 	Namespace, Name, UID string // of the EtcdCluster
 
@@ -38,7 +38,7 @@ const (
 	BootstrapStandby    BootstrapKind = "standby"
 )
 
-// AwaitsStartDecision reports whether a cluster with this reason in its condition Ready waits for a decision about its first data.
+// AwaitsStartDecision reports whether a cluster with this reason in its condition Ready waits for a decision about its initial data.
 func AwaitsStartDecision(reason string) bool {
 	return slices.Contains([]string{reasons.ClusterFromBackup, reasons.VolumesFromBackup, reasons.VolumesRetained}, reason)
 }
@@ -52,10 +52,10 @@ func StartDecision(uid string, fromSnapshot bool) string {
 	return "nothing-" + uid
 }
 
-// askAboutFirstData holds a new cluster back if people probably expect the data of a previous one in it. It also waits while the chosen
-// snapshot is unusable, because another one can be chosen only during this wait.
+// askAboutFirstData blocks a new cluster if the user probably expects it to have the data of a previous one. It also blocks while the
+// chosen snapshot is unusable, because the choice cannot be changed later.
 func askAboutFirstData(c Cluster) (Decision, bool) {
-	asksLater := c.Want == 0 && !c.Origin.Orphaned // a paused cluster would take the orphaned objects over, and lose that sign
+	asksLater := c.Want == 0 && !c.Origin.Orphaned // a paused cluster would adopt the orphaned objects, which destroys the evidence
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()
 	}
@@ -84,10 +84,10 @@ func (c Cluster) firstDataOffers() (offers []string) {
 		offer("start with the data of the previous cluster", o.restoreCommand("volumes"))
 	}
 	for _, uri := range o.Archives {
-		offer("start from the end of the continuous backup", o.restoreCommand("'"+strings.ReplaceAll(uri, "'", `'\''`)+"'"))
+		offer("start from the latest point of the continuous backup", o.restoreCommand("'"+strings.ReplaceAll(uri, "'", `'\''`)+"'"))
 	}
 	if o.Bootstrap == BootstrapArchiveEnd {
-		offer("start from the end of the archive in spec.bootstrap", o.annotateCommand(true))
+		offer("start from the latest point of the archive in spec.bootstrap", o.annotateCommand(true))
 	}
 	offer("choose a snapshot", o.restoreCommand("SNAPSHOT"))
 	if len(c.CopiedVolumes) > 0 {
@@ -106,20 +106,20 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
-		return reasons.VolumesFromBackup, "volumes of a previous cluster with this name were restored from a backup, and no member starts on " +
-			"them, because their data may be old: " + progress.JoinNames(c.CopiedVolumes)
+		return reasons.VolumesFromBackup, "PVCs of a previous cluster with this name were restored from a backup, " +
+			"and are not used automatically because their data may be stale: " + progress.JoinNames(c.CopiedVolumes)
 	case isDataWanted && len(c.Origin.RetainedVolumes) > 0:
-		return reasons.VolumesRetained, "a previous cluster with this name was deleted, and no member starts on the volumes with its data: " +
+		return reasons.VolumesRetained, "a deleted cluster with this name left PVCs with data, which are not used automatically: " +
 			progress.JoinNames(c.Origin.RetainedVolumes)
 	case c.Origin.Copied:
-		return reasons.ClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the data of etcd" +
+		return reasons.ClusterFromBackup, "this EtcdCluster was created from a backup or an export, which does not contain the etcd data" +
 			retainedVolumesNote(c)
 	}
 	return "", ""
 }
 
-// ExpectsEarlierData reports whether a new cluster must not start empty unless a person decides so. Then an empty prefix does not prove a
-// first day: the store may have been lost too.
+// ExpectsEarlierData reports whether a new cluster may start empty only with the user's confirmation. If so, an empty backup prefix does
+// not prove that this is the first deployment: the bucket may have been lost too.
 func (c Cluster) ExpectsEarlierData() bool {
 	c.Origin.Bootstrap = BootstrapNothing
 	reason, _ := c.signOfEarlierData()
@@ -143,5 +143,5 @@ func retainedVolumesNote(c Cluster) string {
 	if c.Origin.StartedFromVolumes {
 		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + progress.JoinNames(c.Origin.RetainedVolumes)
 	}
-	return "; no member uses the data that a previous cluster with this name left on " + progress.JoinNames(c.Origin.RetainedVolumes)
+	return "; a previous cluster with this name left unused data on " + progress.JoinNames(c.Origin.RetainedVolumes)
 }

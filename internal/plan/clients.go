@@ -7,23 +7,23 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Clients says whether a member takes clients. This file has the one way to take them away, in two steps:
+// Clients says whether a member receives client traffic. Clients are always drained from a member in two steps:
 //
-//  1. WithholdClients: the client Service leads no new connections to the member.
+//  1. WithholdClients: the client Service routes no new connections to the member.
 //  2. BeginRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
 //
-// The member votes all the while. At most a minority is without clients, so every quorum has a member in the Service.
+// The member keeps voting. At most a minority is drained, so every quorum has a member in the Service.
 type Clients struct {
-	Withheld     string        // why its EtcdMember says that it gets no clients; empty if it gets them
-	WithheldFor  time.Duration // since that was recorded
+	Withheld     string        // why its EtcdMember excludes it from the client Service; empty if it is included
+	WithheldFor  time.Duration // time since the exclusion was recorded
 	OutOfService bool          // the client Service does not select its Pod any more
 
-	Freed         int           // how often it got a new Pod because it was stuck, with less than an hour in between
-	FreedAgo      time.Duration // since the last restart of its Pod or its container for its clients
-	IsLastRestart bool          // nothing else has asked for a new Pod since
+	Freed         int           // consecutive Pod restarts because it was stuck, less than an hour apart
+	FreedAgo      time.Duration // time since its Pod or container was last restarted to disconnect clients
+	IsLastRestart bool          // no other Pod restart has been requested since
 }
 
-// timesInARow counts the restarts that freed its clients. An hour without one ends the row.
+// timesInARow counts the restarts that disconnected the member's clients. The count resets after an hour without one.
 func (c Clients) timesInARow() int {
 	if c.FreedAgo >= time.Hour {
 		return 0
@@ -31,12 +31,12 @@ func (c Clients) timesInARow() int {
 	return c.Freed
 }
 
-// restartPatience is how long another voter may be away, as for a restart, before it counts as failed.
+// restartPatience is how long another voter may be unavailable, for example during a restart, before it counts as failed.
 const restartPatience = 30 * time.Second
 
 func isWithheld(m Member) bool { return m.Withheld != "" && isStaying(m) }
 
-// mayWithhold reports whether a majority of the voters takes clients without m.
+// mayWithhold reports whether a majority of the voters would still serve clients without m.
 func mayWithhold(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool { return o.Name != m.Name && takesClients(o) })
 	return others >= quorum.Size(c.Voters())
@@ -44,8 +44,9 @@ func mayWithhold(c Cluster, m Member) bool {
 
 func takesClients(m Member) bool { return isVoter(m) && isStaying(m) && m.Ready && !isWithheld(m) }
 
-// needsAllForClients reports whether so many voters have failed that none can be spared. A short absence does not count: clients would
-// settle on the member that they have just left. Only the Pods matter, because the operator may be the one that is cut off.
+// needsAllForClients reports whether so many voters have failed that none can be left out of the Service. Brief unavailability does not
+// count: clients would reconnect to the drained member and stay there. Only Pod readiness matters, because the operator itself may be
+// partitioned.
 func needsAllForClients(c Cluster) bool {
 	willTakeClients := func(m Member) bool {
 		isBrieflyAway := isVoter(m) && isStaying(m) && !isWithheld(m) && max(m.UnreadyFor, m.UnhealthyFor) < restartPatience
@@ -54,14 +55,14 @@ func needsAllForClients(c Cluster) bool {
 	return c.count(takesClients) == 0 || c.count(willTakeClients) < quorum.Size(c.Voters())
 }
 
-// returnClients lets a member take clients again. It needs no quorum.
+// returnClients adds a member back to the client Service. It needs no quorum.
 func returnClients(c Cluster) (Decision, bool) {
 	moved := c.lastAttempt(clientsRemedy)
 	for _, m := range c.membersThat(isWithheld) {
 		var why string
 		switch {
 		case needsAllForClients(c):
-			why = "too few other members take them"
+			why = "too few other members serve clients"
 		case m.Defragmentation.Running, m.Defragmentation.Requested && len(c.Alarms) == 0:
 			continue
 		case m.Withheld == forDefragmentation:
@@ -69,21 +70,21 @@ func returnClients(c Cluster) (Decision, bool) {
 		case c.ManualReplacement:
 			why = "spec.memberReplacement.mode is Manual"
 		case moved.HasFailed() && moved.Member == m.Name:
-			why = "taking them away has not helped"
+			why = "removing it did not help"
 		case m.Slow == "":
-			why = "it is not slow any more"
+			why = "it is no longer slow"
 		case m.LikeMajority, m.Slow.IsCPUStarvation():
-			why = "its disk and network are not far slower than those of the others"
+			why = "its disk and network latencies are similar to those of the other members"
 		default:
 			continue
 		}
-		return takeStep(ReturnClients{m.Name}, reasons.ReturningClients, m.Name+" gets clients again: "+why)
+		return takeStep(ReturnClients{m.Name}, reasons.ReturningClients, "adding "+m.Name+" back to the client Service: "+why)
 	}
 	return noDecision()
 }
 
-// hasLingeringClients reports whether m has left the Service, but its process is older than that, and so may still have clients. The
-// age of a process comes from the clock of its node, which may be behind. So one restart is enough.
+// hasLingeringClients reports whether m may still have open client connections, because its process started before it left the Service. The
+// uptime comes from the node's clock, which may be behind, so a member that was already restarted once never counts.
 func hasLingeringClients(m Member) bool {
 	wasFreed := m.FreedAgo > 0 && m.FreedAgo <= m.WithheldFor
 	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor && !wasFreed

@@ -10,9 +10,9 @@ import (
 
 // Cluster is the observed state that a decision depends on. It is read once in each reconcile.
 type Cluster struct {
-	Want            int  // members that spec.replicas asks for; 0 means paused
+	Want            int  // spec.replicas; 0 means paused
 	SizeBeforePause int  // the last Want above 0
-	cannotPause     bool // Want was 0, but pausing would lose data: Next goes on with SizeBeforePause
+	cannotPause     bool // Want was 0, but pausing would lose data: Next continues with SizeBeforePause
 	InMemory        bool // a member keeps its data in memory, or the spec asks for that
 	Disabled        bool // an annotation stops the operator for this cluster
 
@@ -24,19 +24,19 @@ type Cluster struct {
 	Members        []Member        // members with an EtcdMember, ordered by ordinal
 	UnknownMembers []UnknownMember // entries of etcd's member list without an EtcdMember
 	Spare          Spare
-	Join           *Join // nil unless the members join a running cluster
-	// JoinGivenUp is true if spec.join was removed during a loss of quorum, and outside members are still on record.
+	Join           *Join // nil unless the members are joining an external cluster
+	// JoinGivenUp is true if spec.join was removed during a loss of quorum, and external members are still on record.
 	JoinGivenUp bool
 
 	Restore  Restore // the snapshot that the cluster starts from
 	Standby  Standby
 	Recovery Recovery
 
-	Objects         []Object       // Services and PodDisruptionBudget whose names are free, in the order in which they are created
-	PreviousObjects []string       // objects that are left of a previous cluster with the same name, as "Kind name"
+	Objects         []Object       // Services and PDB without a name conflict, in creation order
+	PreviousObjects []string       // leftovers of a previous cluster with the same name, as "Kind name"
 	LeftBehind      []string       // the PreviousObjects that have no owner, so that Kubernetes does not delete them
-	Copies          []Copy         // objects that a backup tool or a person has created from an export of the operator's objects
-	CopiedVolumes   []string       // such copies of volumes that no member uses: their data may be old
+	Copies          []Copy         // objects that a backup tool or a user has created from an export of the operator's objects
+	CopiedVolumes   []string       // unused PVCs that a backup tool has restored; their data may be stale
 	NameConflicts   []string       // objects outside this cluster that have a needed name, as "Kind name"
 	Origin          Origin         // signs of a previous cluster with data
 	LegacyAdoption  LegacyAdoption // only if version 0.5 of the operator created the cluster
@@ -50,14 +50,14 @@ type Cluster struct {
 	ManualReplacement      bool                // spec.memberReplacement.mode is Manual: voters are replaced only on request
 	MaxReplacementsPerHour int                 // how many replacements may begin within an hour
 	NodeLossGrace          time.Duration       // spec.memberReplacement.nodeLossGracePeriodSeconds
-	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were given up
-	NoSlot                 map[Slot]string     // the lines in which other clusters come first, and why
+	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were abandoned
+	NoSlot                 map[Slot]string     // the kinds of work for which the cluster is queued, and why
 	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 
-	Measuring bool // a member may be slow or stuck, and the next measurement tells more
-	Remedies  []Attempt
-	Limits    string // hash of the members with their CPU, memory, quota and volume size
+	Measuring bool      // a member may be slow or stuck, so another measurement is due soon
+	Remedies  []Attempt // the last attempt of each kind of remediation
+	Limits    string    // hash of the members' names, CPU, memory, quota and volume size
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
@@ -117,7 +117,7 @@ func (c Cluster) findMember(name string) (Member, bool) {
 	return c.firstMember(func(m Member) bool { return m.Name == name })
 }
 
-// IsAnswering reports whether etcd answers as the member of this name.
+// IsAnswering reports whether the named member responds to the operator.
 func (c Cluster) IsAnswering(name string) bool {
 	return slices.ContainsFunc(slices.Concat(c.Members, c.Spare.Members), func(m Member) bool { return m.Name == name && isAnswering(m) })
 }
@@ -152,10 +152,10 @@ func (c Cluster) countLearners() int {
 	return n
 }
 
-// HealthyVoters counts the voters that answered a linearizable read and whose Pods are not being deleted.
+// HealthyVoters counts the voters that served a linearizable read and whose Pods are not being deleted.
 func (c Cluster) HealthyVoters() int { return c.count(isHealthyVoter) + c.countOutside(isHealthyVoter) }
 
-// IsWhole reports whether the cluster consists of exactly the wanted members, and all of them are healthy voters.
+// IsWhole reports whether the cluster consists of exactly the desired members, and all of them are healthy voters.
 func (c Cluster) IsWhole() bool {
 	if !c.isFormed() || !c.Listed || c.Join != nil {
 		return false
@@ -165,7 +165,7 @@ func (c Cluster) IsWhole() bool {
 	return hasItsSize && allVote
 }
 
-// countPresent counts the members, except removed ones whose Pods do not stop.
+// countPresent counts the members, except removed ones that are stuck terminating.
 func (c Cluster) countPresent() int { return len(c.Members) - c.count(isEndOverdue) }
 
 // IsAccessDenied reports whether rejected credentials are what keeps the operator from reaching a majority.
@@ -173,7 +173,7 @@ func (c Cluster) IsAccessDenied() bool {
 	return c.LacksAccess() && c.count(func(m Member) bool { return m.Role == Voter && m.Access >= LoginRejected }) > 0
 }
 
-// LacksAccess is like IsAccessDenied, but also holds if the logins only do not finish.
+// LacksAccess is like IsAccessDenied, but is also true if authentication merely times out.
 func (c Cluster) LacksAccess() bool {
 	denied := c.count(func(m Member) bool { return m.Role == Voter && m.AccessDenied() })
 	return denied > 0 && c.HealthyVoters() < quorum.Size(c.Voters()) && c.HealthyVoters()+denied >= quorum.Size(c.Voters())
@@ -183,10 +183,11 @@ func (c Cluster) LacksAccess() bool {
 func (c Cluster) accessProblem() (reason, message string) {
 	if c.count(func(m Member) bool { return m.DistrustsOperator() }) > 0 {
 		return reasons.CertificateRefused, "members reject the operator's certificate, because they still run with another client CA; " +
-			"clients with a certificate of that CA are served"
+			"clients with a certificate from that CA are not affected"
 	}
-	return reasons.AuthRequiredNotConfigured, "etcd requires authentication and rejects the operator: set spec.auth.rootCredentialsSecretRef " +
-		"to a Secret with root's credentials; if it is set, see the condition AuthReady"
+	return reasons.AuthRequiredNotConfigured,
+		"etcd requires authentication and rejects the operator: set spec.auth.rootCredentialsSecretRef " +
+			"to a Secret with root's credentials; if it is set, see the AuthReady condition"
 }
 
 // IsReplacing reports whether the replacement of a member has begun and is not finished.
@@ -199,11 +200,11 @@ type Restore struct {
 	Wanted   bool
 	Name     string // name of the volume or snapshot, if a recovery has chosen it
 	Obstacle string // why no member can start from the snapshot yet; empty if one can
-	Reason   string // reason for the condition; Restoring if the obstacle may pass by itself
+	Reason   string // reason for the condition; Restoring if the obstacle may be transient
 
 	FromVolumes     bool // the first member is still to be created, from the newest of Recovery.Sources
 	PreviousMembers []PreviousMember
-	OwnerlessPods   []string // of the previous cluster; they do not go with its members
+	OwnerlessPods   []string // Pods of the previous cluster that are not deleted with its EtcdMembers
 }
 
 // Copy is a Pod or an EtcdMember that was created from a backup or an export of the operator's objects. The operator has never used it.
@@ -246,7 +247,7 @@ type UnknownMember struct {
 	Member  string // name of the member to which the operator would have given this peer URL; empty if it would not have
 	Remains bool   // the Pod or the volume of that member still exists
 	Learner bool
-	Outside bool // it is an outside member of a join whose spec.join was removed
+	Outside bool // it is an external member of a join whose spec.join was removed
 }
 
 // ObjectKind is the kind of an object that belongs to the cluster as a whole. Its value appears in messages.
@@ -270,8 +271,8 @@ type Object struct {
 type RefusedStep struct {
 	Step     Step
 	Why      string // for messages
-	ByQuota  bool   // a ResourceQuota has no room for it
-	ForSpare bool   // only the condition SpareReady reports it
+	ByQuota  bool   // it would exceed a ResourceQuota
+	ForSpare bool   // only the SpareReady condition reports it
 }
 
 // StepFailure says why a step has failed.
@@ -280,7 +281,7 @@ type StepFailure struct {
 	ByQuota bool
 }
 
-// firstRefusal returns why a step was refused: one for a new spare, or any other. It is empty if none was.
+// firstRefusal returns why the first step was refused, or "". forSpare selects the steps for a new spare, or all the others.
 func (c Cluster) firstRefusal(forSpare bool) string {
 	for _, s := range c.RefusedSteps {
 		if s.ForSpare == forSpare && !c.canDoWithout(s.Step) {
@@ -292,10 +293,10 @@ func (c Cluster) firstRefusal(forSpare bool) string {
 
 // canDoWithout reports whether nothing has to wait for a step that has failed.
 func (c Cluster) canDoWithout(step Step) bool {
-	if IsOptionalCompaction(step) { // in a large database, etcd takes longer than a call may
+	if IsOptionalCompaction(step) { // compacting a large database may outlast the request timeout
 		return true
 	}
-	// The member is defragmented with its clients, and the Service is right again afterwards.
+	// If the Service cannot be updated, the member is defragmented without being drained. Afterwards no update is needed.
 	isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
 	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
 }

@@ -8,10 +8,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Condition is a yes or no with its reason, as in a condition. This file computes a cluster's conditions Available, Degraded and
-// Progressing.
+// Condition is a Kubernetes condition without its type. This file computes Available, Degraded and Progressing.
 type Condition struct {
-	Holds   bool
+	Holds   bool // its status is True
 	Reason  string
 	Message string
 }
@@ -41,7 +40,7 @@ func Available(c Cluster) Condition {
 }
 
 // ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
-// so that is the better explanation. cause is the verdict of the condition TLSReady.
+// so that is the better explanation. cause is the TLSReady condition.
 func (v Condition) ExplainedBy(cause Condition) Condition {
 	if cause.Reason != reasons.CertManagerNotInstalled || (v.Reason != reasons.Bootstrapping && v.Reason != reasons.BootstrapFailed) {
 		return v
@@ -57,7 +56,7 @@ func alarmVerdict(c Cluster) Condition {
 	return Condition{false, reasons.NoSpaceAlarm, "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
 }
 
-// noQuorumVerdict reports why no quorum answered a read.
+// noQuorumVerdict reports why no quorum served a read.
 func noQuorumVerdict(c Cluster, counts string) Condition {
 	switch {
 	case c.IsAccessDenied():
@@ -66,7 +65,7 @@ func noQuorumVerdict(c Cluster, counts string) Condition {
 	case c.IsQuorumUnknown():
 		return Condition{false, reasons.ClusterUnreachable, unknownQuorumMessage(c)}
 	case c.count(isAnswering) == 0:
-		return Condition{false, reasons.ClusterUnreachable, "no member answers" + memberProblems(c.Members)}
+		return Condition{false, reasons.ClusterUnreachable, "no member responds" + memberProblems(c.Members)}
 	}
 	return Condition{false, reasons.QuorumLost, counts + memberProblems(c.Members)}
 }
@@ -93,7 +92,8 @@ func Degraded(c Cluster) Condition {
 	case c.Want > 0 && !c.isFormed():
 		return degradedWhileForming(c)
 	case c.Recovery.Phase == RecoveryGrowing && n == 1 && c.Want > 1:
-		return Condition{true, reasons.SingleCopy, "after the recovery, only one member has the data, until another one has joined"}
+		return Condition{true, reasons.SingleCopy,
+			"only one member has the data after the recovery; there is no redundancy until another member has joined"}
 	case c.Want == 0 || (healthy == n && (n >= c.Want || isGrowing(c))):
 		return Condition{false, reasons.AllMembersHealthy, "no member is known to be broken"}
 	}

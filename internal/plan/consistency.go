@@ -9,13 +9,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Consistency is what comparisons of the voters' data mean for the membership.
+// Consistency is the result of comparing the voters' data, as far as it affects membership changes.
 type Consistency struct {
-	// Pending means that there is no recent comparison, and that the time to wait for one has not run out.
+	// Pending means that there is no recent comparison, and the wait for one has not timed out.
 	Pending bool
 	// Groups has the names of the voters with equal data, if there are several groups and none has a majority.
 	Groups [][]string
-	// GivenUp are the members whose data a person has declared wrong.
+	// GivenUp are the members that a user has annotated with replace=diverged.
 	GivenUp []string
 }
 
@@ -26,7 +26,7 @@ func MayHashAtOnce(bytesInUse int64) Refusal {
 	if IsReadQuickly(bytesInUse) {
 		return Refusal{}
 	}
-	return Refusal{"SmallDatabase", fmt.Sprintf("the database has more than %d MiB", quicklyRead>>20)}
+	return Refusal{"SmallDatabase", fmt.Sprintf("the database is larger than %d MiB", quicklyRead>>20)}
 }
 
 // IsCorruptionUnexplained reports whether etcd has raised CORRUPT, and no member has been removed for that.
@@ -38,7 +38,7 @@ func (c Cluster) isDisputed() bool { return len(c.Consistency.Groups) > 1 && c.J
 
 func hasDiverged(m Member) bool { return isVoter(m) && m.LossReason == reasons.DataDiverged }
 
-// isReplacedByChoice reports whether a person wants a voter replaced that works well.
+// isReplacedByChoice reports whether a user has requested the replacement of a healthy voter.
 func isReplacedByChoice(m Member) bool {
 	worksWell := isHealthyVoter(m) && !m.Lost && m.Stuck == "" && m.Slow == ""
 	return worksWell && m.ReplacementRequested && isStaying(m) && !m.ReplacementRecorded
@@ -52,7 +52,7 @@ func HasPlannedReplacement(c Cluster) bool {
 
 func pendingComparison(c Cluster) string {
 	if c.Consistency.Pending && c.IsWhole() && c.Voters() > 1 && !c.isDisputed() {
-		return "the members' data is compared first, because the new member copies the leader"
+		return "the members' data is compared first, because the new member copies the leader's data"
 	}
 	return ""
 }
@@ -68,10 +68,10 @@ func divergedFirst(c Cluster, m Member) string {
 	if !isReplacedByChoice(m) {
 		return ""
 	}
-	return c.blame("has other data than the majority, and has to be replaced first", hasDiverged)
+	return c.blame("has diverged from the majority, and has to be replaced first", hasDiverged)
 }
 
-// awaitComparison waits before a move or a renewal.
+// awaitComparison waits for a data comparison before a move or a rolling replacement.
 func awaitComparison(c Cluster, doing string) (Decision, bool) {
 	why := pendingComparison(c)
 	if why == "" {
@@ -80,7 +80,8 @@ func awaitComparison(c Cluster, doing string) (Decision, bool) {
 	return waitForInvariant(reasons.AwaitingComparison, doing+"; "+why, Refusal{dataCompared, why}, progress.RetryDelay)
 }
 
-// dataUndisputed ignores a plain request for a healthy voter: it may be older than the comparison.
+// dataUndisputed protects a voter that may have the only correct data. A plain replace=true on a healthy voter does not override that,
+// because the annotation may predate the comparison.
 func dataUndisputed(c Cluster, m Member) string {
 	hasFailed := m.Lost || (m.ReplacementRequested && !m.Healthy())
 	isRepair := (m.Lost && m.DataLost()) || (hasFailed && !isLastOfGroup(c, m))
@@ -100,7 +101,7 @@ func isLastOfGroup(c Cluster, m Member) bool {
 	})
 }
 
-// hasGivenUpData reports whether a person has declared the data of m wrong, or the same data of another member.
+// hasGivenUpData reports whether m, or another member with the same data, is annotated with replace=diverged.
 func (c Consistency) hasGivenUpData(m Member) bool {
 	isGivenUp := func(name string) bool { return slices.Contains(c.GivenUp, name) }
 	return isGivenUp(m.Name) || slices.ContainsFunc(c.Groups, func(group []string) bool {
@@ -112,24 +113,24 @@ func (c Cluster) hasWrongData(m Member) bool {
 	return hasDiverged(m) || c.Consistency.hasGivenUpData(m)
 }
 
-// leadWithKeptData comes before any member is added, because that one copies the leader.
+// leadWithKeptData transfers leadership away from a member with wrong data. It runs before members are added, because they copy the leader.
 func leadWithKeptData(c Cluster) (Decision, bool) {
 	leader, ok := c.firstMember(isLeader)
-	wouldBeCopied := hasDiverged(leader) && c.count(isJoiner) > 0 // its own replacement may wait for a person, or for the budget
+	wouldBeCopied := hasDiverged(leader) && c.count(isJoiner) > 0 // replacing the leader may be blocked by Manual mode or maxPerHour
 	isWrong := wouldBeCopied || c.Consistency.hasGivenUpData(leader)
 	if !ok || !isWrong {
 		return noDecision()
 	}
 	to, ok := healthyVoterExcept(c, leader, isStaying)
 	if !ok {
-		return stall(reasons.DataDisputed, "no member is replaced, because all healthy voters have data that was given up: bring back a member "+
-			"with the right data, or remove the annotation replace=diverged from it")
+		return stall(reasons.DataDisputed, "cannot replace any member: the data of all healthy voters is marked as diverged; "+
+			"bring back a member with the correct data, or remove the annotation replace=diverged from it")
 	}
 	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, reasons.MovingLeader,
-		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because new members must not copy the data of %[1]s", leader.Name, to.Name))
+		fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because new members must not copy the data of %[1]s", leader.Name, to.Name))
 }
 
-// reportDispute asks a person which data is right.
+// reportDispute asks a user which data is right.
 func reportDispute(c Cluster) (Decision, bool) {
 	if !c.isDisputed() {
 		return noDecision()
@@ -142,6 +143,6 @@ func disputeMessage(c Cluster) string {
 	for _, names := range c.Consistency.Groups {
 		groups = append(groups, strings.Join(names, ", "))
 	}
-	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups, "), (") + "); " +
-		"find the right data, then annotate all EtcdMembers with wrong data with etcd-operator.cozystack.io/replace=diverged"
+	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups,
+		"), (") + "the data has diverged between these groups of members, and no group is an independent majority: ("
 }

@@ -58,7 +58,7 @@ type DefragTarget struct {
 }
 
 // SelectDefragTargets lists all members that are not leaving, in the order in which they are defragmented, the leader last. If the cluster
-// is not in a state for a defragmentation, it returns no members, and the Standing says why.
+// is not in a state for a defragmentation, it returns no members, and the condition says why.
 func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.Condition) {
 	members := c.membersThat(isStaying)
 	if obstacle := defragObstacle(c, members, rule.Only); obstacle.Reason != "" {
@@ -79,15 +79,15 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 		switch {
 		case len(rule.Only) > 0 && !slices.Contains(rule.Only, m.Name):
 			target.Skip = reasons.NotNamed
-			target.Message = "spec.members does not name it"
+			target.Message = "it is not listed in spec.members"
 		case !rule.Selects(m, dataSize(c)):
 			target.Skip = reasons.BelowThreshold
 			target.Message = fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
 		case !hasRoomForCopy(c, m):
 			target.Fail = reasons.NoRoomForCopy
-			target.Message = fmt.Sprintf("the volume has no room for a copy of %d MiB, which a "+
-				"defragmentation needs beside the database and the write-ahead log; raise spec.storage.size to at least %s",
+			target.Message = fmt.Sprintf("the volume has too little free space: defragmentation needs %d MiB for a copy of the data, "+
+				"in addition to the database and the WAL; raise spec.storage.size to at least %s",
 				max(dataSize(c)>>20, 1), sizeText(m.DBSize+dataSize(c)+logSize))
 		case defragmentationRisk(c, m) != "":
 			target.Fail = reasons.FaultyVersion
@@ -98,7 +98,7 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 	return targets, progress.Condition{}
 }
 
-// defragObstacle returns why no member is defragmented, or the zero Standing.
+// defragObstacle returns why no member is defragmented, or the zero Condition.
 func defragObstacle(c Cluster, members []Member, named []string) progress.Condition {
 	switch {
 	case c.Want == 0:
@@ -118,13 +118,13 @@ func defragObstacle(c Cluster, members []Member, named []string) progress.Condit
 }
 
 // defragmentationRisk returns why a defragmentation could damage the data of m, or "" if it could not. If etcd before 3.5.6 crashes
-// meanwhile, it may carry out its last writes twice, and then has other data than the other members (etcd pull request 14730). A full
-// database is defragmented anyway: it accepts no writes.
+// meanwhile, it may apply its last writes twice and diverge from the other members (etcd pull request 14730). A full database is
+// defragmented anyway: it accepts no writes.
 func defragmentationRisk(c Cluster, m Member) string {
 	runs, known := c.Versions.runningOn(m.Name)
 	if !known || !runs.Less(etcdversion.New(3, 5, 6)) {
 		return ""
 	}
 	fixed := etcdversion.Minors[0].Newest()
-	return fmt.Sprintf("etcd %s can damage its data if it crashes while it is defragmented; update it to %s first", runs, fixed)
+	return fmt.Sprintf("etcd %s can corrupt its data if it crashes during defragmentation; update it to %s first", runs, fixed)
 }

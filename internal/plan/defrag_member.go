@@ -20,8 +20,8 @@ func isDefragmenting(m Member) bool {
 	return m.Defragmentation.Running && m.UpFor >= m.Defragmentation.Since
 }
 
-// ExpectsSilence reports whether a member stops without an eviction, now or next: for an optional restart or a requested defragmentation.
-// Its Pod stays ready for some seconds, so the PodDisruptionBudget has to ask for one more. That must not block the eviction of a rollout.
+// ExpectsSilence reports whether a member is, or is about to be, unavailable without an eviction: for an optional restart or an EtcdDefrag.
+// Its Pod stays ready for some seconds, so the PDB must require one more member. The stricter PDB must not block a rollout's eviction.
 func ExpectsSilence(c Cluster) bool {
 	return c.Voters() > 2 && c.count(func(m Member) bool {
 		isDue := m.Defragmentation.Requested && !awaitsClearing(c, m)
@@ -30,7 +30,7 @@ func ExpectsSilence(c Cluster) bool {
 	}) > 0
 }
 
-// defragmentOnRequest begins a defragmentation that an EtcdDefrag requested. While it may not, later rules go on.
+// defragmentOnRequest starts a defragmentation that an EtcdDefrag requested. While an invariant forbids that, later rules still run.
 func defragmentOnRequest(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
 		return m.Defragmentation.Requested && MayInterrupt(c, m, RequestedDefrag).Allowed()
@@ -40,14 +40,14 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	}
 	if !hasRoomForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
 		return takeStep(RecordDefragmentation{m.Ref(), reasons.NoRoomForCopy}, reasons.Defragmenting,
-			fmt.Sprintf("not defragmenting %s: its volume has no room for a copy of the database", m.Name))
+			fmt.Sprintf("not defragmenting %s: its volume has no space for a copy of the database", m.Name))
 	}
 	if d, wait := awaitSettled(c, "defragmenting "+m.Name+" next"); wait {
 		return d, wait
 	}
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
-			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
+			fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
 	}
 	if awaitsClearing(c, m) {
 		return clearOfClients(c, m)
@@ -55,18 +55,18 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, reasons.Defragmenting, "defragmenting the database of "+m.Name)
 	d.CausesOutage = c.Voters() == 1
 	if d.CausesOutage {
-		d.Message += "; the cluster does not serve until that is done"
+		d.Message += "; the cluster is unavailable until that is done"
 	}
 	if why := restartObstacle(c, m); why != "" && isWorthClearing(c, m) {
-		d.Message += "; it is not restarted first, so its clients wait: " + why
+		d.Message += "; its clients are blocked meanwhile, because it cannot be restarted to disconnect them: " + why
 	}
 	return d, ok
 }
 
 const (
-	// forDefragmentation is the reason why such a member gets no clients.
+	// forDefragmentation is the value of Clients.Withheld for a member that is drained for a defragmentation.
 	forDefragmentation = "Defragmentation"
-	// narrowingPatience limits the wait until the client Service leaves a member out. A policy may refuse that.
+	// narrowingPatience limits the wait until the client Service excludes a member. An admission policy may reject that update.
 	narrowingPatience = 30 * time.Second
 )
 
@@ -75,7 +75,7 @@ func isWorthClearing(c Cluster, m Member) bool {
 	return !IsReadQuickly(dataSize(c)) && len(c.Alarms) == 0 && mayWithhold(c, m)
 }
 
-// awaitsClearing reports whether m has yet to lose its clients before its defragmentation. If that is impossible, it keeps them.
+// awaitsClearing reports whether m must still be drained of clients before its defragmentation. It is false if draining is impossible.
 func awaitsClearing(c Cluster, m Member) bool {
 	if !m.Defragmentation.Requested || !isWorthClearing(c, m) || restartObstacle(c, m) != "" {
 		return false
@@ -84,21 +84,21 @@ func awaitsClearing(c Cluster, m Member) bool {
 	return !isWithheld(m) || isLeavingService || hasLingeringClients(m)
 }
 
-// clearOfClients takes the clients from m: see Clients. It stays in the Service while its restart would have to wait.
+// clearOfClients drains the clients from m: see Clients. m stays in the Service while its restart is not allowed.
 func clearOfClients(c Cluster, m Member) (Decision, bool) {
 	switch {
 	case !mayRestartOptionally(c, m):
 		return noDecision()
 	case !isWithheld(m):
 		return takeStep(WithholdClients{m.Name, forDefragmentation}, reasons.Defragmenting,
-			fmt.Sprintf("taking %s out of the client Service, because it is defragmented next", m.Name))
+			fmt.Sprintf("removing %s from the client Service, because it is defragmented next", m.Name))
 	case !m.OutOfService:
-		return waitFor(reasons.Defragmenting, "waiting until the client Service leaves out "+m.Name, progress.RetryDelay)
+		return waitFor(reasons.Defragmenting, "waiting until the client Service excludes "+m.Name, progress.RetryDelay)
 	}
 	return beginRestart(c, m, "it is defragmented next")
 }
 
-// awaitDefragmentation waits until a member that is being defragmented answers again, and then records the result. If its container has
+// awaitDefragmentation waits until a member that is being defragmented responds again, and then records the result. If its container has
 // restarted meanwhile, the defragmentation was interrupted and the database is unchanged.
 func awaitDefragmentation(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Defragmentation.Running })
@@ -106,10 +106,12 @@ func awaitDefragmentation(c Cluster) (Decision, bool) {
 	case !ok:
 		return noDecision()
 	case !isDefragmenting(m):
-		return takeStep(RecordDefragmentation{m.Ref(), reasons.Interrupted}, reasons.Defragmenting, m.Name+" has restarted before it was defragmented")
+		return takeStep(RecordDefragmentation{m.Ref(), reasons.Interrupted}, reasons.Defragmenting,
+			m.Name+" restarted before its defragmentation finished")
 	case m.Healthy():
 		return takeStep(RecordDefragmentation{m.Ref(), ""}, reasons.Defragmenting, "recording the result of the defragmentation of "+m.Name)
 	}
-	return waitFor(reasons.Defragmenting, fmt.Sprintf("the database of %s is being defragmented; the member does not answer until that is done",
-		m.Name), progress.RetryDelay)
+	return waitFor(reasons.Defragmenting,
+		fmt.Sprintf("the database of %s is being defragmented; the member does not respond until that is done",
+			m.Name), progress.RetryDelay)
 }

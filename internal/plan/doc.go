@@ -5,26 +5,26 @@
 // unhealthy. Three files hold what all rules share:
 //
 //   - admissibility.go: may a member be added, promoted, removed or replaced?
-//   - interrupt.go: may a member go silent now, for a restart, a defragmentation or a comparison?
+//   - interrupt.go: may a member be unavailable now, for a restart, a defragmentation or a comparison?
 //   - evidence.go: which failures mean that a member is lost?
 //
 // The files of a feature begin with its name. So do its scenarios in testdata/next, and its files in observe, resource and the controllers:
 //
-//	bootstrap  a new cluster forms; restore, standby and takeover give it data
+//	bootstrap  a new cluster forms; restore, standby and legacy_adoption provide existing data
 //	member     one member is added, removed, replaced or moved
 //	spare      a learner waits to take the place of a lost voter
 //	fitness    a member is slow, or runs without serving
-//	rollout    members get new settings, or the previous ones again
+//	rollout    new settings are rolled out, or rolled back
 //	upgrade    members get another version of etcd
 //	resize     members get other CPU and memory
-//	volume     volumes grow, or make room for others
+//	volume     volumes grow, or are deleted to free quota
 //	space      the database is full, or nearly so
 //	defrag     an EtcdDefrag asks for a defragmentation
 //	recovery   the cluster forms again from one copy of its data
 //	join       members join an etcd that runs outside the operator
-//	turn       clusters wait in a line, so that only some do the same work at once
+//	slot       concurrency limits: only some clusters do the same kind of work at once
 //
-// The packages below decide about one member's Pod and volume (provision), certificates (trust), users (auth), keys for tokens (signing),
-// snapshots (backup), comparisons of the data (consistency), the course of an EtcdDefrag (defrag), which installation owns a cluster
-// (ownership), and which cluster goes first (precedence). fitness judges measurements, and pass has the words that all share.
+// The subpackages decide about one member's Pod and volume (provision), certificates (trust), users (auth), JWT keys (signing), snapshots
+// (backup), data comparisons (consistency), the progress of an EtcdDefrag (defrag), which installation owns a cluster (ownership), and
+// which cluster goes first (precedence). fitness evaluates measurements, and progress has the shared statuses and delays.
 package plan

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Remedy is what repairs a failed member.
+// Remedy is how a failed member is repaired.
 type Remedy int
 
 const (
@@ -19,8 +19,8 @@ const (
 	Replace
 )
 
-// Evidence is a class of failures of a member, with their consequences. It concerns the failed member only: MayRemove decides whether the
-// other members can do without it.
+// Evidence is a class of member failures, with its consequences. It concerns only the failed member: MayRemove decides whether the cluster
+// can do without it.
 type Evidence struct {
 	Reason string // as in status.failure.reason of the EtcdMember
 	Doc    string
@@ -38,13 +38,13 @@ type Evidence struct {
 	Compared bool
 	// Unheard means that the member is replaced only if the leader cannot reach it either.
 	Unheard bool
-	// WhileServing means that the failure counts even if the member answers. Any other failure is over then.
+	// WhileServing means that the failure counts even if the member responds. A response clears any other failure.
 	WhileServing bool
-	// Definite means that the failure does not pass by itself. If the member has new settings, they are rolled back soon.
+	// Definite means that the failure is permanent. If the member has new settings, they are rolled back soon.
 	Definite bool
 	// External means that the cause is outside the member. Settings are not rolled back for it.
 	External bool
-	// ByPlacement means that the cause is the choice of nodes for the member. Settings are rolled back only if they changed that choice.
+	// ByPlacement means that the cause is the member's scheduling constraints. Settings are rolled back only if they changed those.
 	ByPlacement bool
 	// MaybeEnvironment means that the cause may be in the environment, which would affect a new member too. Replacements for such failures
 	// begin at least replacementPace apart.
@@ -61,11 +61,11 @@ var EvidenceClasses = []Evidence{
 		Reason: reasons.VolumeTerminating, Remedy: Replace, External: true, WhileServing: true,
 		Doc: "The PersistentVolumeClaim was deleted. Kubernetes removes it as soon as the Pod stops.",
 	},
-	{Reason: reasons.VolumeLost, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the claim is gone (phase Lost)."},
+	{Reason: reasons.VolumeLost, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the PVC is gone (phase Lost)."},
 	{Reason: reasons.MemoryLost, Remedy: Replace, Damage: DataLost, Doc: "The member kept its data in memory, and its Pod is gone."},
 	{
 		Reason: reasons.DataLost, Remedy: Replace, Damage: DataLost,
-		Doc: "The launcher found the volume empty, or without etcd's write-ahead log (exit code 42).",
+		Doc: "The launcher found the volume empty, or without etcd's WAL (exit code 42).",
 	},
 	{
 		Reason: reasons.ForeignData, Remedy: Replace, Damage: DataLost,
@@ -73,7 +73,7 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: reasons.CorruptLog, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
-		Doc: "etcd cannot read its write-ahead log, or a part of it is missing. One crash is enough if a checksum, the other " +
+		Doc: "etcd cannot read its WAL, or a part of it is missing. One crash is enough if a checksum, the other " +
 			"members or the launcher (exit code 47) prove the damage.",
 	},
 	{
@@ -99,24 +99,26 @@ var EvidenceClasses = []Evidence{
 	{Reason: reasons.Requested, Remedy: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
 	{
 		Reason: reasons.NodeLost, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
-		Doc: "The node is gone or down, the leader does not hear the member either, and no other node can reach its data.",
+		Doc: "The node is gone or down, the leader cannot reach the member either, and no other node can reach its data.",
 	},
 	{
 		Reason: reasons.Unreachable, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
-		Doc: "etcd runs, but neither the operator nor the leader can reach it. A start first gets 150 s for each GB of its database.",
+		Doc: "etcd runs, but neither the operator nor the leader can reach it. A starting member gets an extra 150 s per GB of its database.",
 	},
 	{
 		Reason: reasons.NotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
-		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is cut off, loses packets, or its disk hangs.",
+		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is partitioned, loses packets, " +
+			"or its disk hangs.",
 	},
 	{
 		Reason: reasons.Crashing, Remedy: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
 		Doc: "etcd exits repeatedly, and no other reason in this table applies.",
 	},
 
-	{Reason: reasons.DataUnreadable, Damage: DataUnusable, Definite: true, Doc: "The launcher could not read or write the volume (exit code 43)."},
+	{Reason: reasons.DataUnreadable, Damage: DataUnusable, Definite: true,
+		Doc: "The launcher could not read or write the volume (exit code 43)."},
 	{Reason: reasons.DiskFull, Definite: true, Doc: "The volume is full."},
-	{Reason: reasons.OutOfMemory, Definite: true, Doc: "The container was killed at its memory limit."},
+	{Reason: reasons.OutOfMemory, Definite: true, Doc: "The container was OOM-killed at its memory limit."},
 	{Reason: reasons.AddressInUse, External: true, Doc: "Another process uses one of etcd's ports."},
 	{Reason: reasons.VersionRefused, Definite: true, Doc: "This version of etcd cannot read the data, because another version wrote it."},
 	{Reason: reasons.ConfigurationRefused, Definite: true, Doc: "etcd does not accept its flags."},
@@ -128,10 +130,10 @@ var EvidenceClasses = []Evidence{
 		Reason: reasons.NodeDown, External: true,
 		Doc: "The node is down. The member starts on another node once this one is deleted or has the taint out-of-service.",
 	},
-	{Reason: reasons.Unschedulable, ByPlacement: true, Doc: "No node can take the Pod."},
+	{Reason: reasons.Unschedulable, ByPlacement: true, Doc: "The Pod cannot be scheduled on any node."},
 	{
 		Reason: reasons.PodRefused, Definite: true, WhileServing: true,
-		Doc: "Kubernetes refuses the next Pod or its volume because of a quota, a policy or an invalid value. A Pod that works stays.",
+		Doc: "Kubernetes rejects the next Pod or its PVC because of a quota, a policy or an invalid value. A working Pod is kept.",
 	},
 	{Reason: reasons.ContainerNotCreated, Definite: true, Doc: "The node cannot create or start a container of the Pod."},
 	{
@@ -140,7 +142,7 @@ var EvidenceClasses = []Evidence{
 	},
 	{
 		Reason: reasons.WebhookUnavailable, External: true, WhileServing: true,
-		Doc: "Kubernetes cannot create the Pod or its volume, because an admission webhook does not answer.",
+		Doc: "Kubernetes cannot create the Pod or its volume, because an admission webhook does not respond.",
 	},
 	{Reason: reasons.ImageUnavailable, Definite: true, Doc: "The image cannot be pulled."},
 	{
@@ -171,22 +173,22 @@ type Finding struct {
 	Reason  string
 	Message string
 	SeenFor time.Duration // how long it has been observed
-	Times   int           // how many times in a row the container has ended this way
+	Times   int           // how many times in a row the container has exited this way
 	Proven  bool          // one crash is proof, for example because a checksum does not match
 	Agreed  bool          // a comparison since then found a majority of the voters with the same data
 	Unheard bool          // the leader cannot reach the member, or the member has no running process
 	ByNode  time.Duration // spec.memberReplacement.nodeLossGracePeriodSeconds
-	Opening int64         // size of the database, if etcd has yet to open it; it is silent until then
+	Opening int64         // size of the database, if etcd is still opening it; it does not respond until then
 
-	LacksRoom bool // no node takes its Pod, or a quota for Pods is full
+	LacksRoom bool // its Pod is unschedulable, or a Pod quota is exhausted
 }
 
 // Judgement is the consequence of a finding.
 type Judgement struct {
 	Class Evidence
 	Lost  bool // the member has to be replaced now
-	// AwaitsFirst says what has to happen before the member is replaced, as in "is replaced if this lasts 5m0s". It is empty if the member
-	// has to be replaced now, or is never replaced for this failure.
+	// AwaitsFirst says what has to happen before the member is replaced, as in "will be replaced if this lasts 5m0s". It is empty if the
+	// member has to be replaced now, or is never replaced for this failure.
 	AwaitsFirst string
 }
 
@@ -202,15 +204,15 @@ func Judge(f Finding) Judgement {
 	}
 	switch {
 	case j.Class.RestartFirst:
-		j.AwaitsFirst = "is restarted or replaced if this lasts"
+		j.AwaitsFirst = "will be restarted or replaced if this lasts"
 	case f.Times < j.Class.Times && !f.Proven:
-		j.AwaitsFirst = fmt.Sprintf("is replaced if this happens %d times in a row", j.Class.Times)
+		j.AwaitsFirst = fmt.Sprintf("will be replaced if this happens %d times in a row", j.Class.Times)
 	case j.Class.Unheard && !f.Unheard:
-		j.AwaitsFirst = "is replaced only if the leader cannot reach it either"
+		j.AwaitsFirst = "will be replaced only if the leader cannot reach it either"
 	case f.SeenFor < grace:
-		j.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", grace)
+		j.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", grace)
 	case j.Class.Compared && !f.Agreed:
-		j.AwaitsFirst = "is replaced once a comparison shows that the other members hold the same data"
+		j.AwaitsFirst = "will be replaced once a comparison shows that the other members hold the same data"
 	default:
 		j.Lost = true
 	}
@@ -222,7 +224,7 @@ type Findings struct {
 	Comparison Finding // its data differs from that of the majority
 	Record     Finding // the member controller has recorded a failure
 	Volume     Finding // its volume is being deleted, or none is known
-	Leader     Finding // neither the operator nor the leader hears it
+	Leader     Finding // neither the operator nor the leader can reach it
 	Rounds     Finding // measurements show that it is stuck
 
 	// These are symptoms. They never lead to a replacement.
@@ -232,7 +234,7 @@ type Findings struct {
 	PodQuota     int64  // the backend quota in the Pod's flags; set only if the volume grows automatically
 }
 
-// withFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader does not hear a
+// withFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader cannot reach a
 // member, so it wins: a full disk must not lead to a replacement as Unreachable.
 func (m Member) withFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)

@@ -9,10 +9,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// isFast reports whether nothing speaks against m as the leader. Every write waits for the leader's disk and network.
+// isFast reports whether m is fit to lead. Every write waits for the leader's disk and network.
 func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld == "" }
 
-// hasFastDiskAndNetwork is enough to relieve a slow leader: under load, all other members may be at their CPU limit.
+// hasFastDiskAndNetwork reports whether m can take over from a slow leader. It ignores CPU: under load, all other members may be at their
+// CPU limit.
 func hasFastDiskAndNetwork(m Member) bool {
 	return !hasSlowDiskOrNetwork(m) && m.Stuck == "" && m.Withheld == ""
 }
@@ -23,7 +24,7 @@ func andFast(is func(Member) bool) func(Member) bool {
 	return func(m Member) bool { return is(m) && isFast(m) }
 }
 
-// relieveLeader takes the lead from a member that is far slower than a majority.
+// relieveLeader transfers leadership away from a member that is far slower than a majority.
 func relieveLeader(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Leader() && m.OutlierFor >= fitness.SlowAfter })
 	if !ok || c.ManualReplacement || !c.mayTry(leaderRemedy) {
@@ -35,11 +36,11 @@ func relieveLeader(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return askEtcd(RelieveLeader{m.Ref(), to.Ref()}, reasons.RelievingLeader,
-		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
+		fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
 }
 
-// relieveFollower takes the clients from a follower that stays far slower than a majority: see Clients. It need not be healthy itself:
-// under load, syncs of 300 ms let a read take more than two seconds.
+// relieveFollower drains the clients from a follower that stays far slower than a majority: see Clients. The follower need not be healthy:
+// under load, a WAL fsync latency of 300 ms makes a read take more than two seconds.
 func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {
@@ -47,7 +48,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 		case c.ManualReplacement || !c.mayTry(clientsRemedy) || !areOthersWell(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, reasons.WithholdingClients,
-				fmt.Sprintf("taking %s out of the client Service, because it has %s; it keeps its vote", m.Name, m.Slow.Explain()))
+				fmt.Sprintf("removing %s from the client Service, because it has %s; it remains a voter", m.Name, m.Slow.Explain()))
 		case hasLingeringClients(m) && mayRestartOptionally(c, m):
 			return beginRestart(c, m, "it has "+m.Slow.Explain())
 		}
@@ -76,7 +77,7 @@ func MembersSlow(c Cluster) Condition {
 		message = fmt.Sprintf("%d of %d members are slow; the worst is %s, with %s", len(slow), len(c.Members), worst.Name, worst.Slow.Explain())
 	}
 	if out := c.membersThat(func(m Member) bool { return isWithheld(m) && m.OutOfService }); len(out) > 0 {
-		message += "; the client Service leaves out " + memberNames(out) + restartNote(c)
+		message += "; the client Service excludes " + memberNames(out) + restartNote(c)
 	}
 	if worst.Slow.IsCPUStarvation() {
 		message += "; " + worst.Slow.Advice()

@@ -8,15 +8,18 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A stuck member is running, but fails requests while a quorum serves. The operator restarts its Pod once, and replaces the member if that
+// does not help.
+
 const (
-	// restartTrial is how long the new process of a stuck member gets to serve, and the old one to end after it was killed.
+	// restartTrial is how long a restarted member has to start serving, and how long its old process has to exit after it was killed.
 	restartTrial = time.Minute
-	// relapseTime is how long after its restart a member may get stuck again for the restart to count as failed.
+	// relapseTime is the time after a restart in which getting stuck again means that the restart has failed.
 	relapseTime = 2 * time.Minute
 )
 
-// isStuck reports whether the status records that m does not serve, and no other failure explains that. A process that hangs or is cut
-// off from its start is also Unreachable.
+// isStuck reports whether the status records that m does not serve, and no other failure explains why. Unreachable is no explanation: a
+// process that hangs or is partitioned right from its start has that reason too.
 func isStuck(m Member) bool {
 	isUnexplained := slices.Contains([]string{"", reasons.NotServing, reasons.Unreachable}, m.LossReason)
 	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && (isUnexplained || hasLostItsNode(m))
@@ -25,7 +28,7 @@ func isStuck(m Member) bool {
 // hasHadItsRestart reports whether m was restarted since it got stuck, or shortly before.
 func hasHadItsRestart(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime }
 
-// hasLostItsNode reports whether no node takes m after that restart. Its volume may be on a node that was cordoned for the same fault.
+// hasLostItsNode reports whether m is unschedulable after its restart. Its volume may be on a node that was cordoned for the same fault.
 func hasLostItsNode(m Member) bool {
 	return hasHadItsRestart(m) && m.LossReason == reasons.Unschedulable && !m.Pending && m.UnreadyFor >= roomTimeout
 }
@@ -35,8 +38,7 @@ func hasRestartAhead(c Cluster, m Member) bool {
 	return !hasHadItsRestart(m) && !neverStarts(c, m) && mayFreeClients(c, m)
 }
 
-// mayFreeClients reports whether the stuck member m may get a new Pod. That must neither lose data, nor apply settings that wait for a
-// person.
+// mayFreeClients reports whether the stuck member m may get a new Pod. That must neither lose data nor apply a pending OnDelete update.
 func mayFreeClients(c Cluster, m Member) bool {
 	isWithinBudget := m.timesInARow() < c.MaxReplacementsPerHour
 	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
@@ -50,7 +52,7 @@ func hasRecoveredInItsPod(m Member) bool {
 // restartStuck gives a stuck member a new Pod. That may repair its network or its mount. In any case, its clients connect to the others.
 func restartStuck(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(hasRecoveredInItsPod); ok {
-		return takeStep(KeepPod{m.Name}, reasons.FreeingClients, "withdrawing the restart of "+m.Name+": it serves again")
+		return takeStep(KeepPod{m.Name}, reasons.FreeingClients, "cancelling the restart of "+m.Name+": it has recovered")
 	}
 	m, ok := c.firstMember(func(m Member) bool {
 		isRunning := m.Presence == PodPresent && !m.Down && !isRestarting(m)
@@ -64,7 +66,7 @@ func restartStuck(c Cluster) (Decision, bool) {
 		"restarting "+m.Name+", so that its clients connect to other members: "+m.Stuck.Explain())
 }
 
-// withStuckJudged returns the members, with the stuck ones as lost if their time is up.
+// withStuckJudged returns the members, with stuck ones marked as lost once their grace period has expired.
 func withStuckJudged(c Cluster) []Member {
 	if c.count(isStuck) == 0 {
 		return c.Members
@@ -81,12 +83,12 @@ func withStuckJudged(c Cluster) []Member {
 		m.Problem = reasons.NotServing + ": " + m.Stuck.Explain()
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
-			m.Problem = reasons.NotServing + ": it serves again"
-			m.AwaitsFirst = "counts as healthy if this lasts half a minute"
+			m.Problem = reasons.NotServing + ": it is serving again"
+			m.AwaitsFirst = "will be marked healthy after 30s without errors"
 		case hasRestartAhead(c, *m):
-			m.AwaitsFirst = "is restarted, and replaced if that does not help"
+			m.AwaitsFirst = "will be restarted, and replaced if that does not help"
 		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
-			m.AwaitsFirst = fmt.Sprintf("is replaced if this lasts %s", max(grace, trialTime(c)))
+			m.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", max(grace, trialTime(c)))
 		default:
 			m.AwaitsFirst = ""
 			isLost = true
@@ -98,7 +100,7 @@ func withStuckJudged(c Cluster) []Member {
 	return members
 }
 
-// stuckGrace returns how long m may be stuck. That is short if a spare is ready, or if only the replacement can free the clients.
+// stuckGrace returns how long m may be stuck. The period is short if a spare is ready, or if only a replacement can disconnect the clients.
 func stuckGrace(c Cluster, m Member) time.Duration {
 	if (c.Spare.IsReady() && maySpareOust(c, m)) || m.CannotRestart {
 		return min(c.NodeLossGrace, restartTrial)
@@ -106,8 +108,8 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 	return c.NodeLossGrace
 }
 
-// hasHadItsTrial reports whether the process of m has failed for long enough, does not end, or does not start again. A lucky read stops
-// no replacement that has begun.
+// hasHadItsTrial reports whether the process of m has kept failing for long enough, does not exit, or does not start again. One successful
+// read does not cancel a recorded replacement.
 func hasHadItsTrial(c Cluster, m Member) bool {
 	stillFails := (m.StuckNow && !m.Healthy()) || m.ReplacementRecorded
 	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
@@ -116,12 +118,12 @@ func hasHadItsTrial(c Cluster, m Member) bool {
 	return failsAgain || neverEnds || neverStarts(c, m) || hasLostItsNode(m)
 }
 
-// neverStarts reports whether the next Pod of the stuck member m has had its time to start etcd. Its volume may hang.
+// neverStarts reports whether the new Pod of the stuck member m has failed to start etcd in time. Its volume may hang.
 func neverStarts(c Cluster, m Member) bool {
 	return m.Down && !isRestarting(m) && m.UnreadyFor >= max(stuckGrace(c, m), trialTime(c))
 }
 
-// trialTime is longer for a large database: a process that reads it looks like one that hangs.
+// trialTime returns how long a restarted member has to start serving. A large database gets longer, because loading it looks like a hang.
 func trialTime(c Cluster) time.Duration { return max(restartTrial, min(c.readTime(), c.NodeLossGrace)) }
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
@@ -137,8 +139,8 @@ func oneStuckAnHour(c Cluster, m Member) string {
 	return ""
 }
 
-// suspectNodes returns the nodes on which a voter was stuck, or more than one learner. The next new member avoids them if it replaces a
-// stuck one. The scheduler would choose such a node again, because it has no member.
+// suspectNodes returns the nodes on which a voter, or more than one learner, was stuck. The replacement of a stuck member avoids them.
+// Otherwise the scheduler would choose such a node again, because it has no member.
 func suspectNodes(c Cluster) (suspects []string) {
 	var failedOn []string
 	isNextDue := false

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/quorum"
 )
 
-// JoinStage says how far the operator's members go into a running cluster. The values are those of spec.join.stage.
+// JoinStage is the stage of a live migration from an external cluster. The values are those of spec.join.stage.
 type JoinStage string
 
 // The stages of a join.
@@ -20,10 +20,10 @@ const (
 	JoinLeave JoinStage = "Leave"
 )
 
-// minJoinVoters is how many members join at least. With fewer, no outside member could stop without a risk to the quorum.
+// minJoinVoters is the minimum number of managed voters. With fewer, stopping an external member would put the quorum at risk.
 const minJoinVoters = 3
 
-// Want returns how many of the replicas the stage asks for. The stage Leave has a rule of its own, because 0 means paused.
+// Want returns the desired number of members in this stage. It is not 0 for Leave, which would mean paused: withdrawMembers handles Leave.
 func (s JoinStage) Want(replicas int) int {
 	if s == JoinLearn {
 		return 1
@@ -31,36 +31,36 @@ func (s JoinStage) Want(replicas int) int {
 	return max(replicas, minJoinVoters)
 }
 
-// Join describes the running cluster that the operator's members join. This file has its invariants; the rules are in join_rules.go.
+// Join describes the external cluster that the managed members join. This file has its invariants; the rules are in join_rules.go.
 type Join struct {
 	Stage JoinStage
-	// Outside are the members that others run. They have Name, ID, Role, Health, ListedPeerURL, Quota and Problem. Down means that neither
-	// the operator nor the leader hears from one.
+	// Outside are the members that the operator does not manage. Only Name, ID, Role, Health, ListedPeerURL, Quota, Problem and Down are set.
+	// Down means that neither the operator nor the leader can reach the member.
 	Outside  []Member
-	Versions []string // that they run
+	Versions []string // etcd versions of the external members
 
-	Version     string // that a new member gets
-	Quota       int64  // that a new member gets
+	Version     string // etcd version of a new member
+	Quota       int64  // backend quota of a new member
 	SecurePeers bool   // a new member listens for its peers with TLS
 
-	Contact  Condition // why no outside member returned the member list; it holds if a person has to act
-	CutOff   bool      // without a member list: a learner has data, and is not known to hear from another member
+	Contact  Condition // why no external member returned the member list; Holds means that manual action is needed
+	CutOff   bool      // set without a member list: a learner has data, but no known peer connection
 	Barred   string    // why new members must not connect to a peer URL in the member list
 	Mismatch string    // how certificates or authentication differ from the spec; checked only before the first change
 
 	Compared bool   // status records that the voters of both sides had the same data
-	Diverged string // result of the last comparison, if the data of an outside member differs
+	Diverged string // result of the last comparison, if the data of an external member differs
 }
 
 func (c Cluster) isInStage(s JoinStage) bool { return c.Join != nil && c.Join.Stage == s }
 
-// ServesOldClients reports whether etcd serves at its old addresses. The cluster's own Service comes late in a join.
+// ServesOldClients reports whether etcd still serves at the external endpoints. The cluster's own Service is created late in a join.
 func (c Cluster) ServesOldClients() bool {
 	isBeforeStops := c.Join != nil && c.Join.Stage != JoinOwn
 	return isBeforeStops && c.HealthyVoters() >= quorum.Size(c.Voters()) && len(c.Alarms) == 0
 }
 
-// outside returns a cluster of only the outside members.
+// outside returns a cluster of only the external members.
 func (c Cluster) outside() Cluster { return Cluster{Members: c.Join.Outside} }
 
 func (c Cluster) countOutside(is func(Member) bool) int {
@@ -81,7 +81,7 @@ func isProvenVoter(m Member) bool {
 	return serves && stays && wouldReturn
 }
 
-// ofJoin returns an invariant that holds in every cluster that joins none.
+// ofJoin returns an invariant that applies only during a join.
 func ofJoin(name, doc string, broken func(Cluster, Member) string) Invariant {
 	return Invariant{name, "During a join: " + doc, func(c Cluster, m Member) string {
 		if c.Join == nil {
@@ -93,48 +93,49 @@ func ofJoin(name, doc string, broken func(Cluster, Member) string) Invariant {
 
 const invariantAddresses = "AddressesAllowed"
 
-// fitInvariants have to hold before a new member meets outside members.
+// fitInvariants must hold before a new member is added to an external cluster.
 var fitInvariants = []Invariant{
-	ofJoin("QuotaFits", "the member's quota has room for the database, and is not below that of the outside members. Even a learner "+
-		"raises NOSPACE for the whole cluster.", quotaFits),
-	ofJoin("SameMinor", "the member has the minor version of the outside members. They could not return after a newer one.", sameMinor),
-	ofJoin("SamePeerScheme", "the member uses TLS for its peers exactly if the outside members do. With a connection in only one direction, "+
+	ofJoin("QuotaFits", "the member's quota is large enough for the database, and not below that of the external members. "+
+		"Even a learner raises NOSPACE for the whole cluster.", quotaFits),
+	ofJoin("SameMinor", "the member has the minor version of the external members. They could not rejoin after an upgrade.", sameMinor),
+	ofJoin("SamePeerScheme", "the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
 		"it would seem healthy until it needs a snapshot.", samePeerScheme),
 	ofJoin("NoAlarm", "etcd has raised no alarm.", noAlarm),
-	ofJoin(invariantAddresses, "each outside member is a Pod in the namespace of the cluster, or an administrator allows its address.",
+	ofJoin(invariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
 		func(c Cluster, _ Member) string { return c.Join.Barred }),
 }
 
-// ownInvariants are common to the stop and the removal of an outside member.
+// ownInvariants apply both to stopping and to removing an external member.
 var ownInvariants = []Invariant{
-	{"MemberListKnown", "etcd's member list was read linearizably in this pass.", memberListKnown},
+	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"StageAllows", "The stage is Own.", stageIsOneOf(JoinOwn)},
-	{"OursHaveTheData", "Both sides were found to have the same data, and a majority of the operator's members serves.", oursHaveTheData},
+	{"OursHaveTheData", "Managed and external members were found to have the same data, and a majority of the managed members is serving.",
+		oursHaveTheData},
 }
 
-// stopInvariants have to hold before people may stop an outside member.
+// stopInvariants have to hold before users may stop an external member.
 var stopInvariants = append(slices.Clone(ownInvariants), []Invariant{
-	{"OursAreWhole", "All wanted members are healthy and recorded voters, and the client Service exists.", oursAreWhole},
-	{"OursLead", "One of them leads, so that the stop causes no election.", oursLead},
+	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", oursAreWhole},
+	{"OursLead", "A managed member is the leader, so that the stop causes no election.", oursLead},
 	{"OneAtATime", "All other members of etcd are healthy.", othersAreHealthy},
 	{"NoAlarm", "etcd has raised no alarm.", noAlarm},
 }...)
 
-// retirementInvariants have to hold before an outside member is removed.
+// retirementInvariants have to hold before an external member is removed.
 var retirementInvariants = append(slices.Clone(ownInvariants), []Invariant{
-	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can agree to the change.", quorumToAgree},
-	{"HasStopped", "Neither the operator nor the leader hears from it. The start script of a member that is removed while it runs may " +
-		"erase its data, and add it again.", hasStopped},
+	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
+	{"HasStopped", "Neither the operator nor the leader can reach it. If a running member is removed, " +
+		"its start script may erase its data and add it again.", hasStopped},
 }...)
 
-// MayStop decides whether people may stop the outside member m now.
+// MayStop decides whether users may stop the external member m now.
 func MayStop(c Cluster, m Member) Refusal { return checkInvariants(stopInvariants, c, m) }
 
 func mayRetire(c Cluster, m Member) Refusal { return checkInvariants(retirementInvariants, c, m) }
 
 func checkFit(c Cluster) Refusal { return checkInvariants(fitInvariants, c, Member{}) }
 
-// quotaFits compares with the lowest quota outside, which stops writes first. etcd 3.5 reports none.
+// quotaFits compares with the lowest quota of the external members, which blocks writes first. etcd 3.5 does not report its quota.
 func quotaFits(c Cluster, _ Member) string {
 	var theirs int64
 	for _, m := range c.Join.Outside {
@@ -147,15 +148,15 @@ func quotaFits(c Cluster, _ Member) string {
 	}
 	const gib = 1 << 30 // so that the message does not change with each write
 	least := (leastQuotaFor(c.DBSize) + gib - 1) / gib * gib
-	return fmt.Sprintf("a member with a quota of %d MiB could stop all writes: set options.quotaBackendBytes to %d, and storage.size to "+
-		"twice as much", c.Join.Quota>>20, max(theirs, least))
+	return fmt.Sprintf("a member with a quota of %d MiB could raise NOSPACE and block all writes: set options.quotaBackendBytes to %d, "+
+		"and storage.size to twice as much", c.Join.Quota>>20, max(theirs, least))
 }
 
 func sameMinor(c Cluster, _ Member) string {
 	ours, _ := etcdversion.Parse(c.Join.Version)
 	for _, version := range c.Join.Versions {
 		if theirs, _ := etcdversion.Parse(version); theirs.WithoutPatch() != ours.WithoutPatch() {
-			return fmt.Sprintf("an outside member runs etcd %s, and spec.version is %s: use the same minor version, and upgrade after the join",
+			return fmt.Sprintf("an external member runs etcd %s, and spec.version is %s: use the same minor version, and upgrade after the join",
 				version, c.Join.Version)
 		}
 	}
@@ -164,7 +165,7 @@ func sameMinor(c Cluster, _ Member) string {
 
 func samePeerScheme(c Cluster, _ Member) string {
 	other := "https://"
-	advice := "set tls.peer with their CA or, if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
+	advice := "set tls.peer with the external members' CA or, if they use --peer-auto-tls, create the EtcdCluster with join.peerAutoTLS"
 	if c.Join.SecurePeers {
 		other = "http://"
 		advice = "create the EtcdCluster without tls.peer and join.peerAutoTLS, and turn TLS on after the join"
@@ -191,13 +192,13 @@ func stageIsOneOf(allowed ...JoinStage) func(Cluster, Member) string {
 	}
 }
 
-// oursHaveTheData does not ask for all wanted members: an older etcd adds no replacement while a stopped member is listed.
+// oursHaveTheData requires only a majority of the desired members: an older etcd adds no replacement while a stopped member is listed.
 func oursHaveTheData(c Cluster, _ Member) string {
 	switch n := c.count(isProvenVoter); {
 	case !c.Join.Compared:
-		return "the data of both sides has not been compared"
+		return "the data of the managed and the external members has not been compared yet"
 	case n < quorum.Size(c.Want):
-		return fmt.Sprintf("%d of the operator's %d members serve", n, c.Want)
+		return fmt.Sprintf("only %d of %d managed members are serving", n, c.Want)
 	}
 	return ""
 }
@@ -205,7 +206,7 @@ func oursHaveTheData(c Cluster, _ Member) string {
 func oursAreWhole(c Cluster, _ Member) string {
 	switch n := c.count(isProvenVoter); {
 	case n != c.Want || c.countPresent() != c.Want:
-		return fmt.Sprintf("%d of the operator's %d members serve, and %d are wanted", n, c.countPresent(), c.Want)
+		return fmt.Sprintf("%d of %d managed members are serving; %d are required", n, c.countPresent(), c.Want)
 	case c.Lacks(ClientService) || len(c.NameConflicts) > 0:
 		return "a Service of the cluster is missing"
 	}
@@ -214,7 +215,7 @@ func oursAreWhole(c Cluster, _ Member) string {
 
 func oursLead(c Cluster, _ Member) string {
 	if c.count(isLeader) == 0 {
-		return "none of the operator's members leads"
+		return "no managed member is the leader"
 	}
 	return ""
 }
@@ -230,7 +231,7 @@ func hasStopped(_ Cluster, m Member) string {
 	if m.Down {
 		return ""
 	}
-	return "it may still run"
+	return "it may still be running"
 }
 
 func outsideCanServe(c Cluster, m Member) string {
@@ -239,10 +240,10 @@ func outsideCanServe(c Cluster, m Member) string {
 	if c.Join.Stage != JoinLeave || !isHealthyVoter(m) || healthy >= quorum.Size(n) {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d outside voters are healthy; alone they need %d", healthy, n, quorum.Size(n))
+	return fmt.Sprintf("%d of %d external voters are healthy; a quorum without the managed members needs %d", healthy, n, quorum.Size(n))
 }
 
-// SidesAgree reports whether the data of both sides counts as compared.
+// SidesAgree reports whether the managed and the external members were found to have the same data.
 func SidesAgree(c Cluster) bool {
 	if !c.Listed {
 		return c.Join.Compared
@@ -267,7 +268,7 @@ func HasReachedStage(c Cluster) bool {
 	}
 }
 
-// isFollowing reports whether m keeps up with the leader. A person may have promoted it.
+// isFollowing reports whether m keeps up with the leader. A user may have promoted it.
 func isFollowing(m Member) bool {
 	keepsUp := m.Healthy() && (m.CaughtUp || isVoter(m))
 	runsOn := isStaying(m) && !needsRestart(m) && !isRestarting(m)

@@ -14,29 +14,29 @@ import (
 // The operator first records the state of the members, and changes labels last. It takes each step for all members before the next one
 // begins. Every step can be repeated, and none affects version 0.5, which can manage the cluster again until the first new member joins.
 type LegacyAdoption struct {
-	Open      bool                // a member is not converted yet, or the status does not say that the take-over is complete
+	Open      bool                // a member is not converted yet, or the status does not say that the legacy adoption is complete
 	Unstarted bool                // no member has ever had a Pod
 	Phase     LegacyAdoptionPhase // as recorded in status; empty before the first step
 	PhaseFor  time.Duration       // how long ago that phase began
 	Secured   bool                // the certificates and CAs that the next Pods of the members mount exist
-	Conflict  string              // why the cluster cannot be taken over until a person has repaired it; empty if it can
+	Conflict  string              // why the cluster cannot be adopted until a user has repaired it; empty if it can
 }
 
-// LegacyAdoptionPhase is the progress of a take-over.
+// LegacyAdoptionPhase is the progress of a legacy adoption.
 type LegacyAdoptionPhase string
 
-// Phases of a take-over.
+// Phases of a legacy adoption.
 const (
 	LegacyAdoptionPreparing LegacyAdoptionPhase = "Preparing" // members get records and labels
 	LegacyAdoptionSettling  LegacyAdoptionPhase = "Settling"  // all Pods have their labels, and the endpoints of the Services catch up
 	LegacyAdoptionComplete  LegacyAdoptionPhase = "Complete"
 )
 
-// settlingTime is how long Services keep their previous selectors after all Pods have the new labels. Endpoints follow Pods and Services by
-// separate watches, and a Service that learns its new selector first would select no Pod.
+// settlingTime is how long Services keep their old selectors after all Pods have the new labels. The endpoints controller watches Pods and
+// Services separately. If it saw the new selector before the new labels, the Service would have no endpoints.
 const settlingTime = 10 * time.Second
 
-const allLabelled = "the Pods and volumes of all members have the labels of this version of the operator"
+const allLabelled = "all member Pods and PVCs have the labels of this operator version"
 
 // isInherited reports whether version 0.5 of the operator created m, and m still lacks the records of this one.
 func isInherited(m Member) bool { return m.Inherited }
@@ -44,21 +44,21 @@ func isInherited(m Member) bool { return m.Inherited }
 // isVoterOnRecord reports whether m is known to vote, by etcd's member list or by its records while that cannot be read.
 func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 
-// takeOver decides the next step of a take-over. Until that is complete, no other rule changes the cluster: members without the new labels
-// would seem to be missing, and their volumes would seem to belong to others.
+// takeOver decides the next step of a legacy adoption, and blocks all other rules until it is complete. To them, members without the new
+// labels would seem to be missing, and their volumes would seem foreign.
 func takeOver(c Cluster) (Decision, bool) {
 	t := c.LegacyAdoption
 	switch {
 	case !t.Open:
 		return noDecision()
-	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // first, because a user may delete a cluster that cannot be taken over
+	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // first, because a user may delete a cluster that cannot be adopted
 		return updateRetention(c)
 	case t.Unstarted:
 		return startAgain(c)
 	case t.Conflict != "":
-		return stall(reasons.MadeByEarlierOperator, "an earlier operator created this cluster, and this one cannot take it over: "+
-			t.Conflict+"; until that is repaired, the operator changes nothing")
-	case t.Phase == "" || t.Phase == LegacyAdoptionComplete: // an earlier operator may have created members after an earlier take-over
+		return stall(reasons.MadeByEarlierOperator, "cannot adopt this cluster, which an earlier operator version created: "+
+			t.Conflict+"; the operator changes nothing until that is fixed")
+	case t.Phase == "" || t.Phase == LegacyAdoptionComplete: // after an operator rollback, version 0.5 may have created more members
 		return beginLegacyAdoption(c)
 	case c.count(isInherited) > 0:
 		return replaceRecords(c)
@@ -71,11 +71,12 @@ func takeOver(c Cluster) (Decision, bool) {
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
 	case !c.LegacyAdoption.Secured:
-		return waitFor(reasons.TakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem), progress.RetryDelay)
+		return waitFor(reasons.TakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem),
+			progress.RetryDelay)
 	case !c.isFormed() && c.ObservedID != 0:
 		return takeStep(RecordCluster{c.ObservedID}, reasons.TakingOver, fmt.Sprintf("recording the cluster ID %x", c.ObservedID))
 	case !c.isFormed():
-		return waitFor(reasons.TakingOver, "the cluster ID is not recorded: waiting until a member answers"+memberProblems(c.Members),
+		return waitFor(reasons.TakingOver, "the cluster ID is not recorded: waiting until a member responds"+memberProblems(c.Members),
 			progress.RetryDelay)
 	}
 	if d, ok := convertMembers(c); ok {
@@ -84,13 +85,13 @@ func replaceRecords(c Cluster) (Decision, bool) {
 	return removeUnfinishedMembers(c)
 }
 
-// beginLegacyAdoption records the first phase. If all members are converted, only the record of an earlier take-over was lost.
+// beginLegacyAdoption records the first phase. If all members are converted, only the record of an earlier legacy adoption was lost.
 func beginLegacyAdoption(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
 		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasons.TakingOver, allLabelled)
 	}
-	return takeStep(RecordTakeOver{LegacyAdoptionPreparing}, reasons.TakingOver, "taking over a cluster of an earlier operator: its Pods, "+
-		"volumes and settings stay as they are")
+	return takeStep(RecordTakeOver{LegacyAdoptionPreparing}, reasons.TakingOver,
+		"adopting a cluster that an earlier operator version created; its Pods, volumes and settings are unchanged")
 }
 
 // startAgain deletes the EtcdMembers of a cluster that has never started. Then the operator creates it like any other. The volumes stay.
@@ -158,17 +159,17 @@ func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 func lacksLabels(m Member) bool { return !m.Labelled }
 
 // finishLegacyAdoption waits until all Pods and volumes have their labels, and then for settlingTime. It needs neither etcd nor
-// certificates, because people may pause the cluster or change its settings meanwhile.
+// certificates, because users may pause the cluster or change its settings meanwhile.
 func finishLegacyAdoption(c Cluster) (Decision, bool) {
 	m, unlabelled := c.firstMember(lacksLabels)
 	switch t := c.LegacyAdoption; {
 	case t.Phase == LegacyAdoptionPreparing && unlabelled:
 		return waitFor(reasons.TakingOver,
-			"waiting until the Pod and the volume of "+m.Name+" have the labels of this version of the operator", etcdDelay)
+			"waiting until the Pod and PVC of "+m.Name+" have the labels of this operator version", etcdDelay)
 	case t.Phase == LegacyAdoptionPreparing:
 		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasons.TakingOver, allLabelled)
 	case t.PhaseFor < settlingTime:
 		return waitFor(reasons.TakingOver, "waiting until the Services' endpoints reflect the new labels of the Pods", settlingTime-t.PhaseFor)
 	}
-	return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasons.TakingOver, "the cluster of an earlier operator is taken over")
+	return takeStep(RecordTakeOver{LegacyAdoptionComplete}, reasons.TakingOver, "adopted the cluster from the earlier operator version")
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Member is one member, combined from its EtcdMember, its Pod, its volume, its answers and its entry in etcd's member list.
+// Member is one member, combined from its EtcdMember, its Pod, its volume, its responses and its entry in etcd's member list.
 type Member struct {
 	Name string
 	ID   uint64 // member ID in etcd's list; 0 while it is not listed
 	Role Role
 
-	// Its states: see member_state.go.
+	// Its states, one value each: see member_state.go.
 	Health
 	Access
 	Presence
@@ -23,6 +23,7 @@ type Member struct {
 	Ready       bool // its Pod is ready
 	ShouldPause bool // its EtcdMember says that it has to be paused
 
+	// Its details, grouped by topic. The groups are embedded, so rules read m.Lost instead of m.Failure.Lost.
 	Records
 	Inheritance
 	Process
@@ -41,7 +42,7 @@ type Member struct {
 	Findings *Findings
 }
 
-// Records say how far a member has joined, and where that is written down.
+// Records say how far a member has joined, according to its EtcdMember, its PVC and etcd.
 type Records struct {
 	InitialMember     bool // it is one of the members that form the cluster
 	Admitted          bool // its EtcdMember contains the list of members to join, so its Pod may start
@@ -54,7 +55,7 @@ type Records struct {
 	VolumeRecordsVote bool // its volume is annotated as a voter's, with the member ID
 }
 
-// Inheritance says how far the take-over of a member is.
+// Inheritance is the progress of a member's legacy adoption: see LegacyAdoption.
 type Inheritance struct {
 	Inherited    bool // version 0.5 of the operator created it, and its EtcdMember is not converted yet
 	BeingDeleted bool // its EtcdMember is being deleted; only an inherited one still exists then
@@ -68,17 +69,17 @@ type Process struct {
 	Starting      bool          // its Pod is not ready yet, and no problem is known
 	Pending       bool          // its Pod only waits for a volume, an image or a new node; see isMerelySlow
 	CaughtUp      bool          // it is a learner that etcd would promote
-	Lag           uint64        // how many log entries it is behind the leader
+	Lag           uint64        // how many Raft entries it is behind the leader
 	UpFor         time.Duration // how long its etcd process has been running
-	SilentFor     time.Duration // how long its etcd process has been running without an answer
+	SilentFor     time.Duration // how long its etcd process has been running without a response
 	UnreadyFor    time.Duration // how long its current Pod has not been ready, not counting time without a working node
 	EndOverdueFor time.Duration // time since its Pod should have stopped or, without a Pod, since its volume was deleted
 }
 
-// WasReady reports whether the present process has made its Pod ready before. If it is silent now, it hangs.
+// WasReady reports whether the Pod has been ready with the current process. If that process does not respond now, it hangs.
 func (p Process) WasReady() bool { return p.UnreadyFor > 0 && p.UpFor > p.UnreadyFor+time.Second }
 
-// Fitness says whether a voter is slow or stuck.
+// Fitness is the result of gray failure detection: whether a voter is slow or stuck.
 type Fitness struct {
 	fitness.Verdict
 	StuckFor time.Duration // since the status records that it is stuck
@@ -91,28 +92,28 @@ type Placement struct {
 	Confined bool     // it was created for a move, and may not run where other members are
 	Moving   string   // why it moves to another node, as recorded in the status of the cluster; empty if it does not
 
-	// These are known only for a silent member beside a spare.
-	Portable        bool     // it has no volume that only its own node can reach
-	HinderedBySpare Tristate // the spare is on a node that could take its Pod, or too close to one
+	// These are set only for an unreachable member in a cluster with a spare.
+	Portable        bool     // it has no node-local volume
+	HinderedBySpare Tristate // the spare occupies a node that could run its Pod, or blocks one by anti-affinity
 }
 
-// Settings compare the settings of a member with the wanted ones.
+// Settings says how a member differs from its desired settings, and how it can get them.
 type Settings struct {
 	NeedsReplacement string // settings that it lacks and that only a new member can have, such as "storage.medium"; empty if none
 	NeedsRestart     string // settings that it lacks and gets with a restart, such as "options, version"; empty if none
 	NeedsLiveUpdate  string // settings that it lacks and gets without a restart; empty if none
 	DowngradesTo     string // minor version, if NeedsRestart includes an older one than it has; otherwise empty
-	Urgent           bool   // some of these settings do not wait for a person, such as certificates and the peer URL
+	Urgent           bool   // some of these settings apply even with OnDelete, such as certificates and the peer URL
 
-	HasRecordedTemplate bool // it was given the settings that the status of the cluster records for a rollback; see Rollout
-	HasNewTemplate      bool // it was given the settings that members get now, and these are not the recorded ones
-	HasPartOfNew        bool // it has that template except for the storage, which only a new member can try
-	HasRequested        bool // it was given everything that the spec asks for, even if members get other settings now
+	HasRecordedTemplate bool // it has the last known good template; see Rollout
+	HasNewTemplate      bool // it has the target template, which differs from the recorded one
+	HasPartOfNew        bool // it has the target template except for the storage, which only a new member can try
+	HasRequested        bool // it has everything in the spec, even if the target is currently another template
 
 	PodOutdated      bool // its Pod was created with other settings than its EtcdMember has now
 	CannotRestart    bool // it has its data in memory, so the member controller keeps its Pod even if that is outdated
 	LacksCertificate bool // its next Pod needs a certificate that does not exist
-	OnDelete         bool // it gets new settings only when a person deletes its Pod
+	OnDelete         bool // it gets new settings only when a user deletes its Pod
 
 	ResizeOpen bool // its EtcdMember has CPU and memory that its Pod may still lack
 	Resize     Resize
@@ -129,11 +130,11 @@ type PeerURLs struct {
 
 // Storage describes the database and the volume of a member.
 type Storage struct {
-	DBSize        int64 // size of its database in bytes, while it answers
+	DBSize        int64 // size of its database in bytes, while it responds
 	DBInUse       int64 // the part of it that is not free
 	Quota         int64 // database size in bytes at which it raises NOSPACE
-	ShortLog      bool  // its etcd keeps at most two files of the write-ahead log that it no longer needs
-	ProbeTooShort bool  // its liveness probe would end a defragmentation, and that of a new Pod would not
+	ShortLog      bool  // its etcd keeps at most two obsolete WAL files
+	ProbeTooShort bool  // its liveness probe would kill etcd during a defragmentation; a new Pod's would not
 	CanShortenLog bool  // ShortLog is true after a restart
 
 	Disk            Disk
@@ -144,13 +145,13 @@ type Storage struct {
 type Failure struct {
 	Problem     string // its current problem, for messages; empty if there is none
 	LossReason  string // reason of its failure, as in EvidenceClasses, even if it is not lost; empty if there is none
-	AwaitsFirst string // condition for its replacement, as in "is replaced if this lasts 5m0s"; empty if it is due or never comes
+	AwaitsFirst string // when it will be replaced, as in "will be replaced if this lasts 5m0s"; empty if now or never
 
 	PodRefusedFor       time.Duration // how long Kubernetes has refused its next Pod
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod
 	MaybeEnvironment    bool          // the cause of its failure may be the environment, which would affect a new member too
 	RecoversItself      bool          // its failure can be repaired without a replacement
-	LacksRoom           bool          // no node takes its Pod, or a quota for Pods is full: it could start if another member left
+	LacksRoom           bool          // it is unschedulable, or a Pod quota is exhausted: it could start if another member left
 	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume
 	NodeOff             bool          // its data is only on nodes that were deleted or are shut down
 
@@ -176,7 +177,7 @@ func isAnswering(m Member) bool { return m.Answered() || m.AccessDenied() }
 func isStaying(m Member) bool   { return !m.Leaving() }
 func isJoiner(m Member) bool    { return m.Role != Voter && !m.Leaving() }
 
-// isHealthyVoter reports whether m is a healthy voter that goes on serving. A Pod that is being deleted may still answer for a moment.
+// isHealthyVoter reports whether m is a healthy voter that keeps serving. A Pod that is being deleted may still respond for a moment.
 func isHealthyVoter(m Member) bool { return m.Role == Voter && m.Healthy() && !m.Stopping() }
 
 // isServing reports whether m is a voter that seems to serve clients. If m rejects the operator's credentials, its health cannot be
@@ -192,5 +193,5 @@ func isReplacementPending(m Member) bool {
 	return m.ReplacementRecorded && !m.Leaving() && (isLost(m) || m.Role != Voter)
 }
 
-// isLost reports whether m has to be replaced: it has failed, a person has asked for that, or it moves to another node.
+// isLost reports whether m has to be replaced: it has failed, a user has asked for that, or it moves to another node.
 func isLost(m Member) bool { return m.Lost || m.ReplacementRequested || m.Moving != "" }

@@ -27,7 +27,7 @@ func bringUpJoining(c Cluster) (Decision, bool) {
 func bringUpMember(c Cluster, m Member) (Decision, bool) {
 	if !m.StartGranted && !m.Recorded {
 		return takeStep(GrantEmptyStart{m.Ref()}, reasons.AdmittingMember,
-			fmt.Sprintf("etcd lists %s as a learner with ID %x: permitting it to start on an empty volume, once", m.Name, m.ID))
+			fmt.Sprintf("etcd lists %s as a learner with ID %x: allowing it to start once on an empty volume", m.Name, m.ID))
 	}
 	if !m.Admitted {
 		return takeStep(AdmitMember{m.Ref()}, reasons.AdmittingMember,
@@ -46,7 +46,7 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 		}
 		message := fmt.Sprintf("cannot promote %s yet: %s", m.Name, refusal)
 		down := c.membersThat(func(o Member) bool { return isVoter(o) && !isHealthyVoter(o) })
-		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this may last, and hides the later rules that would name the voter
+		if refusal.Invariant == "QuorumWithoutLearner" && len(down) > 0 { // this wait can be long, and hides the rules that name the voter
 			return waitForInvariant(reason, fmt.Sprintf("%s; repair %s, or have it replaced with the annotation "+
 				"etcd-operator.cozystack.io/replace%s", message, memberNames(down), memberProblems(down)), refusal, progress.RetryDelay)
 		}
@@ -62,12 +62,12 @@ func updateMemberList(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return takeStep(AdmitMember{m.Ref()}, reasons.AdmittingMember,
-		fmt.Sprintf("%s has not started yet: giving it the current member list", m.Name))
+		fmt.Sprintf("%s has not started yet: updating its initial member list", m.Name))
 }
 
-// awaitStart waits for a learner to start. If its process runs without answering, the operator writes one more log entry (Nudge). A learner
-// that has received more than 5000 entries in a snapshot counts them as applied, and serves, only after it sees another entry (etcd:
-// maxGapBetweenApplyAndCommitIndex).
+// awaitStart waits for a learner to start. If its process runs without responding, the operator writes one more Raft entry (Nudge). A
+// learner that has received more than 5000 entries in a snapshot counts them as applied, and serves, only after it sees another entry
+// (etcd: maxGapBetweenApplyAndCommitIndex).
 func awaitStart(c Cluster, m Member) (Decision, bool) {
 	message := fmt.Sprintf("waiting until the learner %s has started%s%s", m.Name, memberProblems([]Member{m}), c.quotaAdvice(m))
 	if m.SilentFor < progress.RepairDelay {
@@ -78,7 +78,7 @@ func awaitStart(c Cluster, m Member) (Decision, bool) {
 	return d, ok
 }
 
-// addMembers creates an EtcdMember if the cluster has fewer members than wanted, not counting those that leave or are being replaced.
+// addMembers creates an EtcdMember if the cluster has fewer members than desired, not counting those that leave or are being replaced.
 func addMembers(c Cluster) (Decision, bool) {
 	pending := c.count(isReplacementPending)
 	have := c.count(isStaying) - pending
@@ -104,8 +104,8 @@ func isOnlyVoterRestarting(c Cluster) bool {
 	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || (isRestarting(m) && m.Healthy()) }) > 0
 }
 
-// IsCaughtUp reports whether a learner that has applied the log up to an index is close enough to the leader's last index to be promoted.
-// It is stricter than etcd, which requires 90 % of the leader's index (isLearnerReady).
+// IsCaughtUp reports whether a learner that has applied the Raft log up to an index is close enough to the leader's last index to be
+// promoted. It is stricter than etcd, which requires 90 % of the leader's index (isLearnerReady).
 func IsCaughtUp(applied, leader uint64) bool {
 	return applied+maxLag >= leader && applied*10 >= leader*9
 }

@@ -23,16 +23,17 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 		switch {
 		case listed, c.isOfVoter(o) && !c.Listed:
 			return takeStep(AdoptVolume{o.Member}, reasons.AdoptingVolume,
-				fmt.Sprintf("creating the EtcdMember of the voter %s again, because the volume %s has its data", o.Member, o.Volume))
+				fmt.Sprintf("recreating the EtcdMember of the voter %s, because PVC %s has its data", o.Member, o.Volume))
 		case c.Listed:
 			return takeStep(SetAside{o.Volume}, reasons.SettingVolumeAside,
-				fmt.Sprintf("setting the volume %s aside: it has no EtcdMember, and etcd does not list %s as a voter", o.Volume, o.Member))
+				fmt.Sprintf("setting PVC %s aside (retained, but unused): it has no EtcdMember, and etcd does not list %s as a voter", o.Volume,
+					o.Member))
 		}
 	}
 	return noDecision()
 }
 
-// isOfVoter reports whether a volume is a voter's. A member that has formed the cluster alone votes before its volume says so.
+// isOfVoter reports whether a volume belongs to a voter. A sole initial member is a voter even before its volume is annotated.
 func (c Cluster) isOfVoter(o Orphan) bool {
 	isOnlyVolume := len(c.Members) == 0 && len(c.Orphans) == 1
 	wasOnlyMember := slices.Equal(c.InitialMembers, []string{o.Member})
@@ -47,7 +48,7 @@ func restoreRecords(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return takeStep(RestoreRecord{m.Name}, reasons.RecordingMember,
-		fmt.Sprintf("restoring the member ID and the voter role in the status of %s, from the annotation of its volume", m.Name))
+		fmt.Sprintf("restoring the member ID and voter role in the status of %s from its PVC annotation", m.Name))
 }
 
 // grantLateMember lets an initial member start on an empty volume although the others have formed the cluster without it. That is safe
@@ -61,7 +62,7 @@ func grantLateMember(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return takeStep(GrantEmptyStart{m.Ref()}, reasons.AdmittingMember,
-		fmt.Sprintf("%s has never served: permitting it to start on an empty volume, once", m.Name))
+		fmt.Sprintf("%s has never served: allowing it to start once on an empty volume", m.Name))
 }
 
 // removeUnknownMember handles an entry of etcd's member list that has no EtcdMember. It removes the entry only if the operator once added
@@ -74,7 +75,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	id := fmt.Sprintf("%x (%s)", s.ID, s.PeerURL)
 	switch {
 	case s.Outside:
-		return stall(reasons.UnknownMember, fmt.Sprintf("etcd still lists the outside member %s, but spec.join was removed: set it again, or "+
+		return stall(reasons.UnknownMember, fmt.Sprintf("etcd still lists the external member %s, but spec.join was removed: set it again, or "+
 			"run etcd-migrate join with --finish or --undo", id))
 	case s.Member == "":
 		return stall(reasons.UnknownMember, fmt.Sprintf("etcd lists member %s, which has no EtcdMember and was not created by this operator: "+
@@ -98,12 +99,13 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
 }
 
-// awaitsRemains ignores the Pod of a learner, which would hold up all repairs if its node is dead.
+// awaitsRemains reports whether the Pod or volume of s must be gone first. A learner's Pod is ignored: on a dead node, it would block all
+// repairs.
 func (c Cluster) awaitsRemains(s UnknownMember) bool {
 	return s.Remains && (!s.Learner || slices.ContainsFunc(c.Orphans, func(o Orphan) bool { return o.Member == s.Member }))
 }
 
-// deleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all wanted voters.
+// deleteExpiredVolumes deletes a volume that was set aside for KeepSetAsideFor, but only while the cluster has all desired voters.
 func deleteExpiredVolumes(c Cluster) (Decision, bool) {
 	if c.count(isVoter) < c.Want {
 		return noDecision()
@@ -111,7 +113,7 @@ func deleteExpiredVolumes(c Cluster) (Decision, bool) {
 	for _, a := range c.SetAside {
 		if a.Since >= c.KeepSetAsideFor {
 			return takeStep(DropVolume{a.Volume}, reasons.DeletingVolume,
-				fmt.Sprintf("deleting the volume %s: it was set aside (taken out of use) more than %s ago", a.Volume, c.KeepSetAsideFor))
+				fmt.Sprintf("deleting PVC %s: it was set aside (taken out of use) more than %s ago", a.Volume, c.KeepSetAsideFor))
 		}
 	}
 	return noDecision()

@@ -34,16 +34,16 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// askAboutLeftBehind names the way to the data of orphaned members.
+// askAboutLeftBehind stalls on ownerless objects of a previous cluster, and tells the user how to keep their data.
 func askAboutLeftBehind(c Cluster) (Decision, bool) {
 	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + progress.JoinNames(c.LeftBehind)
 	ownsVolume := slices.ContainsFunc(c.PreviousObjects, func(o string) bool { return strings.HasPrefix(o, "PersistentVolumeClaim ") })
 	if c.InMemory || ownsVolume || len(c.Origin.RetainedVolumes) == 0 {
-		return stall(reasons.AwaitingNamesake, found+"; their data may be deleted with them, so save a snapshot with etcdctl before you delete "+
-			"them by name, or create this cluster under another name")
+		return stall(reasons.AwaitingNamesake, found+"; deleting them may delete their data, "+
+			"so save a snapshot with etcdctl before you delete them by name, or create this cluster under another name")
 	}
 	return stall(reasons.VolumesRetained, found+"; to stop them and start with their data, run: "+c.Origin.restoreCommand("volumes")+
-		"; for any other start, delete them by name first: their volumes stay")
+		"; to start with other data, delete them by name first: their PVCs are retained")
 }
 
 // copiedVolumesNote names copied volumes, to be appended to the message of a cluster that matches its spec.
@@ -51,5 +51,5 @@ func copiedVolumesNote(c Cluster) string {
 	if len(c.CopiedVolumes) == 0 {
 		return ""
 	}
-	return "; no member uses the volumes that were restored from a backup: " + progress.JoinNames(c.CopiedVolumes)
+	return "; these PVCs were restored from a backup and are unused: " + progress.JoinNames(c.CopiedVolumes)
 }

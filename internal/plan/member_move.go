@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A move replaces a healthy member with one on another node, to unblock a drain or to spread the members over nodes and zones.
+
 const (
 	// MaxMoves is how many clusters move a member at the same time.
 	MaxMoves = 5
@@ -15,8 +17,10 @@ const (
 	moveTimeout = 2 * time.Minute
 	// cordonRetry is the time between two attempts to move a member from a cordoned node.
 	cordonRetry = 5 * time.Minute
-	// crowdedPace is the time between two moves that spread the members of a cluster. crowdedRetry applies if the last one was given up.
-	crowdedPace, crowdedRetry = time.Hour, 24 * time.Hour
+	// crowdedPace is the time between two moves that spread the members of a cluster.
+	crowdedPace = time.Hour
+	// crowdedRetry applies instead if the last move was abandoned.
+	crowdedRetry = 24 * time.Hour
 	// calmTime is how long all members have to be running before the operator spreads them: nodes may be restarting one after the other.
 	calmTime = 5 * time.Minute
 )
@@ -26,7 +30,7 @@ func IsMove(reason string) bool {
 	return reason == reasons.NodeCordoned || reason == reasons.NodeCrowded
 }
 
-// IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is a given-up move off a crowded node.
+// IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is an abandoned move off a crowded node.
 func (r RecentReplacement) IsRecent() bool {
 	return r.Ago <= time.Hour || (r.Reason == reasons.NodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry)
 }
@@ -52,7 +56,7 @@ func moveMembers(c Cluster) (Decision, bool) {
 	return takeStep(RecordReplacement{m.Name, reason}, reasons.MovingMember, message)
 }
 
-// forbidsMoves reports whether the spec lets only a person replace or restart members: replacement mode Manual, or strategy OnDelete.
+// forbidsMoves reports whether the spec lets only a user replace or restart members: replacement mode Manual, or strategy OnDelete.
 func forbidsMoves(c Cluster) bool { return c.ManualReplacement || c.Rollout.OnDelete }
 
 // nextMove finds a member that should move now.
@@ -69,7 +73,7 @@ func nextMove(c Cluster) (Member, string, bool) {
 }
 
 // triedWithin reports whether a move for this reason began less than pace ago, or began less than retry ago and has failed. A move that
-// was given up because its node was uncordoned has not failed.
+// was abandoned because its node was uncordoned has not failed.
 func triedWithin(c Cluster, pace, retry time.Duration, reason string) bool {
 	for _, r := range c.RecentReplacements {
 		failed := r.GivenUp != "" && r.GivenUp != uncordoned
@@ -123,7 +127,7 @@ func moveReason(c Cluster, m Member, reason string) string {
 	return cmp.Or(concentration(c), fmt.Sprintf("%s runs %d of %d members", m.Place.Node, onNode, len(c.Members)))
 }
 
-// endMove gives up a move that is no longer needed, or that cannot succeed now. The new member is then surplus, and is removed. So a move
+// endMove abandons a move that is no longer needed, or that cannot succeed now. The new member is then surplus, and is removed. So a move
 // never blocks other changes for long.
 func endMove(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return isMoving(m) && isReplacementPending(m) }) {
@@ -131,14 +135,16 @@ func endMove(c Cluster) (Decision, bool) {
 			return takeStep(GiveUpMove{m.Name, why}, reasons.MoveGivenUp, fmt.Sprintf("%s stays on %s: %s", m.Name, m.Place.Node, why))
 		}
 	}
-	// If the cluster grows meanwhile, the new member is not surplus. Another one may run anywhere.
+	// If the cluster was scaled up meanwhile, the new member is not surplus. Remove it anyway: the next one has no node restrictions.
 	isStranded := func(m Member) bool { return isJoiner(m) && m.Confined && m.LacksRoom }
 	if m, ok := c.firstMember(isStranded); ok && c.count(isMoving) == 0 {
-		return takeStep(MarkLeaving{m.Name, reasons.ScaledDown, false}, reasons.MoveGivenUp, "removing "+m.Name+", which found no free node for the move")
+		return takeStep(MarkLeaving{m.Name, reasons.ScaledDown, false}, reasons.MoveGivenUp,
+			"removing "+m.Name+": it was created for a move, but cannot be scheduled")
 	}
 	return noDecision()
 }
 
+// uncordoned is stored in status.replacements and compared later, so its text must not change.
 const uncordoned = "its node is not cordoned any more"
 
 // moveObstacle returns why m should not move any more, or an empty string.
@@ -151,7 +157,7 @@ func moveObstacle(c Cluster, m Member) string {
 	case m.Moving == reasons.NodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
 		return uncordoned
 	case !isUseful(m) && c.SinceLastStep >= moveTimeout:
-		return "it does not answer"
+		return "it does not respond"
 	case joining:
 		return successorProblem(c, successor)
 	}
@@ -163,9 +169,9 @@ func successorProblem(c Cluster, m Member) string {
 	switch {
 	case m.Pending && c.SinceLastStep < startTimeout:
 	case m.Pending, m.LossReason != "" && c.SinceLastStep >= moveTimeout, m.PodRefusedFor >= lastingFailureTimeout:
-		return fmt.Sprintf("%s, which should take its place, cannot start: %s", m.Name, m.Problem)
+		return fmt.Sprintf("its replacement %s cannot start: %s", m.Name, m.Problem)
 	case isLearnerStuck(c, m):
-		return m.Name + ", which should take its place, has not caught up in time"
+		return "its replacement " + m.Name + " has not caught up in time"
 	}
 	return ""
 }
@@ -176,17 +182,17 @@ func cordonNote(c Cluster) string {
 	if !ok {
 		return ""
 	}
-	why := "it waits its turn, because the operator moves members of other clusters first"
+	why := "the move is queued behind those of other clusters"
 	for _, r := range c.RecentReplacements {
 		if r.Member == m.Name && r.GivenUp != "" && r.GivenUp != uncordoned {
-			why = fmt.Sprintf("the operator tries every %s to move it; last time, %s", cordonRetry, r.GivenUp)
+			why = fmt.Sprintf("the operator retries the move every %s; last attempt: %s", cordonRetry, r.GivenUp)
 		}
 	}
 	switch {
 	case forbidsMoves(c):
 		why = "annotate its EtcdMember with etcd-operator.cozystack.io/replace=true to move it"
 	case len(c.FreePlaces) == 0:
-		why = "no other node can take it"
+		why = "no other node is available for it"
 	}
 	return fmt.Sprintf("; the node %s is cordoned, and cannot be drained while %s is there: %s", m.Place.Node, m.Name, why)
 }

@@ -54,15 +54,15 @@ func removeLeaving(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// removeMember removes m from etcd. If m leads, it hands over leadership first. The handover waits up to settleTimeout for a successor that
-// has only just started or lags behind, because all writes would stall until that successor can lead.
+// removeMember removes m from etcd. If m is the leader, it transfers leadership first. The transfer waits up to settleTimeout if the next
+// leader has only just started or lags behind, because all writes stall until it can take over.
 func removeMember(c Cluster, m Member) (Decision, bool) {
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
 		if isSettling(to) && c.SinceLastStep < settleTimeout {
-			return waitFor(reasons.RemovingMember, fmt.Sprintf("removing %s as soon as %s can lead", m.Name, to.Name), etcdDelay)
+			return waitFor(reasons.RemovingMember, fmt.Sprintf("removing %s as soon as %s can take over leadership", m.Name, to.Name), etcdDelay)
 		}
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
-			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s is removed next", m.Name, to.Name))
+			fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s is removed next", m.Name, to.Name))
 	}
 	return askEtcd(Remove{m.Ref()}, reasons.RemovingMember, fmt.Sprintf("removing %s from etcd", m.Name))
 }
@@ -70,8 +70,7 @@ func removeMember(c Cluster, m Member) (Decision, bool) {
 // settleTimeout is how long a removal waits until the next leader has run for some seconds and caught up (see isSettling).
 const settleTimeout = 30 * time.Second
 
-// NextLeader finds the member that leads after m: a healthy voter that stays, preferably a settled one, otherwise any healthy voter.
-// A slow one leads only if no fast one stays.
+// NextLeader chooses the leader after m. It prefers a healthy voter that is not leaving, fast and settled, in that order of importance.
 func NextLeader(c Cluster, m Member) (Member, bool) {
 	isSettled := func(o Member) bool { return isStaying(o) && !isSettling(o) }
 	return healthyVoterExcept(c, m, andFast(isSettled), andFast(isStaying), isSettled, isStaying, func(Member) bool { return true })
@@ -100,7 +99,7 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 	return waitForInvariant(reasons.RemovalRefused, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 }
 
-// removeSurplus marks the least needed member as leaving if there are more members than wanted. One extra member is allowed while it joins
+// removeSurplus marks the least needed member as leaving if there are more members than desired. One extra member is allowed while it joins
 // to replace a voter with old settings.
 func removeSurplus(c Cluster) (Decision, bool) {
 	staying := c.membersThat(isStaying)
@@ -122,7 +121,7 @@ func removeSurplus(c Cluster) (Decision, bool) {
 		reason = reasons.Renewed
 	}
 	return takeStep(MarkLeaving{m.Name, reason, c.KeepRemovedVolumes && m.Role == Voter}, reasons.Shrinking,
-		fmt.Sprintf("the cluster has %d members, the spec asks for %d: removing %s", len(staying), c.Want, m.Name))
+		fmt.Sprintf("the cluster has %d members, the spec requests %d: removing %s", len(staying), c.Want, m.Name))
 }
 
 // endTimeout is how long other steps wait for the Pod of a removed member to stop, and then for its volume. Its node may never be able to
@@ -150,11 +149,11 @@ func awaitEnd(c Cluster) (Decision, bool) {
 	volumes := c.membersThat(func(m Member) bool { return isEndOverdue(m) && m.Stopped() })
 	switch {
 	case len(pods) > 0:
-		return waitFor(reasons.CleaningUp, fmt.Sprintf("the Pods of removed members do not stop: %s; look at their nodes for the cause, or delete "+
-			"the Pods with kubectl delete pod --force", memberNames(pods)), progress.RepairDelay)
+		return waitFor(reasons.CleaningUp, fmt.Sprintf("the Pods of removed members are stuck Terminating: %s; check their nodes, "+
+			"or force-delete the Pods with kubectl delete pod --force", memberNames(pods)), progress.RepairDelay)
 	case len(volumes) > 0:
-		return waitFor(reasons.CleaningUp, fmt.Sprintf("the volumes of removed members are still Terminating: %s; kubectl describe pvc shows "+
-			"which Pods still use them", memberNames(volumes)), progress.RepairDelay)
+		return waitFor(reasons.CleaningUp, fmt.Sprintf("the PVCs of removed members are still Terminating: %s; "+
+			"kubectl describe pvc shows which Pods still use them", memberNames(volumes)), progress.RepairDelay)
 	}
 	return noDecision()
 }

@@ -22,7 +22,7 @@ const (
 	learnerRate    = 1_000_000
 	// startTimeout is how much longer it may take if its process started late, for example because its image was pulled slowly.
 	startTimeout = 10 * time.Minute
-	// roomTimeout is how long a new member waits for a node before a healthy one makes room for it.
+	// roomTimeout is how long a new member may be unschedulable before a healthy one is removed to free capacity.
 	roomTimeout = 3 * time.Minute
 )
 
@@ -56,7 +56,7 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 // replacementFirst reports whether m stays for now, so that a new member joins first.
 func replacementFirst(c Cluster, m Member) bool { return keepsTolerance(c, m) || awaitsSuccessor(c, m) }
 
-// keepsTolerance reports whether the voter m stays until its successor votes: four healthy voters tolerate a failure, and two do not.
+// keepsTolerance reports whether the voter m stays until its replacement votes: four healthy voters tolerate a failure, and two do not.
 // That needs all voters to serve. With one of them down, a fourth voter would only raise the quorum.
 func keepsTolerance(c Cluster, m Member) bool {
 	serving := c.count(func(o Member) bool { return isHealthyVoter(o) && isUseful(o) && isStaying(o) })
@@ -68,7 +68,7 @@ func keepsTolerance(c Cluster, m Member) bool {
 
 // awaitsSuccessor reports whether the voter m stays until a new member is ready for its promotion.
 //
-//   - A healthy voter stays, for example if a person requested its replacement.
+//   - A healthy voter stays, for example if a user requested its replacement.
 //   - A broken voter stays only in a cluster of five or more, and only with an etcd that adds a member while one is down. Otherwise the
 //     broken one is removed first.
 //   - While another member is leaving, m does not stay, because no member can join until the leaving one is gone. The exception is
@@ -98,7 +98,7 @@ func (c Cluster) addsBesideBroken() bool {
 // isListedAsLeaving reports whether m has to leave, and etcd still lists it.
 func isListedAsLeaving(m Member) bool { return m.Leaving() && m.Role != Unlisted }
 
-// isSuccessor reports whether m is joining and not replaced itself.
+// isSuccessor reports whether m is joining, and is not itself being replaced.
 func isSuccessor(m Member) bool { return isJoiner(m) && !isReplacementPending(m) }
 
 // enoughVotersRemain reports whether enough voters remain without those that are being replaced.
@@ -120,11 +120,11 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 	return MayAdd(c, joiner).Allowed()
 }
 
-// mustMakeRoom reports whether the healthy voter m has to leave first, because no node or Pod quota has room for joiner. That needs three
-// voters or more, so that the others keep a majority. It does not help if the node of m is cordoned, or if a quota refuses the new volume:
-// the volume of m is kept and still counts.
+// mustMakeRoom reports whether the healthy voter m must leave first, because no node or Pod quota has capacity for joiner. That needs three
+// or more voters, so that the others keep a majority. It does not help if m's node is cordoned, or if a quota rejects the new PVC: m's PVC
+// is retained and still counts.
 //
-// An unscheduled Pod counts only after roomTimeout, and not while a node or its volume is on the way.
+// An unscheduled Pod counts only after roomTimeout, and not while a node or its volume is being provisioned.
 func mustMakeRoom(c Cluster, joiner, m Member) bool {
 	lasts := (joiner.UnreadyFor >= roomTimeout && !joiner.Pending) || joiner.PodRefusedFor > 0
 	freesRoom := !joiner.LacksVolumeQuota && !isMoving(m) && m.Cordoned != Yes
@@ -154,7 +154,7 @@ func nextLost(c Cluster) (Member, string, bool) {
 	if len(lost) == 0 {
 		return Member{}, "", false
 	}
-	if i := slices.IndexFunc(lost, hasDiverged); i >= 0 { // requests wait for it
+	if i := slices.IndexFunc(lost, hasDiverged); i >= 0 { // it blocks requested replacements, so report it first
 		return lost[i], lossReason(c, lost[i]), true
 	}
 	return lost[0], lossReason(c, lost[0]), true
@@ -207,7 +207,8 @@ func isLearnerStuck(c Cluster, m Member) bool {
 	return min(c.SinceLastStep, max(m.UpFor, m.UnreadyFor)) >= timeout
 }
 
-// isWorthWaitingFor reports whether another learner would meet the same obstacle as m. It would not get a node that is down.
+// isWorthWaitingFor reports whether replacing the learner m is pointless, because the next one would have the same problem. A node that is
+// down is no such problem: the next learner is scheduled elsewhere.
 func isWorthWaitingFor(m Member) bool {
 	return (m.RecoversItself && !isOnSilentNode(m)) || isMerelySlow(m) || m.AccessDenied()
 }
@@ -234,7 +235,7 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	refusal := mayStartReplacement(c, m)
-	message := fmt.Sprintf("%s has to be replaced (%s), but not yet: %s", m.Name, replacementReason(c, m), refusal)
+	message := fmt.Sprintf("%s has to be replaced (%s), but the replacement is blocked: %s", m.Name, replacementReason(c, m), refusal)
 	switch refusal.Invariant {
 	case "PeopleDecide":
 		d, ok := stall(reasons.ReplacementManual, message)
@@ -250,7 +251,7 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 	return waitForInvariant(reasons.ReplacementRefused, message, refusal, progress.RetryDelay)
 }
 
-// ProblemRequested is the Problem of a member that has no other one than that a user wants it replaced.
+// ProblemRequested is the Problem of a member that has not failed, but whose replacement was requested.
 const ProblemRequested = reasons.Requested + ": a user has asked for its replacement"
 
 // replacementReason returns why m is replaced, for messages.

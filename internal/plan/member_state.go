@@ -10,19 +10,19 @@ const (
 	Voter
 )
 
-// Health says how a member answered in this reconcile. Here and in the other states of this file, each value includes those before it,
-// apart from the first. So rules ask the methods: a leader is healthy, too.
+// Health says how a member responded in this reconcile. The states in this file are cumulative: each value implies the nonzero ones before
+// it. For example, a leader is also healthy. So use the methods instead of comparing values.
 type Health uint8
 
 // The degrees of health.
 const (
-	Silent  Health = iota
-	Answers        // with the recorded cluster ID and its own member ID
-	Serves         // a linearizable read; for a learner, any read counts
-	Leads
+	Silent  Health = iota // it did not respond
+	Answers               // it responded with the recorded cluster ID and its own member ID
+	Serves                // it served a linearizable read; for a learner, any read counts
+	Leads                 // it is the leader
 )
 
-// Answered reports whether the member answered as itself.
+// Answered reports whether the member responded with the expected identity.
 func (h Health) Answered() bool { return h >= Answers }
 
 // Healthy reports whether the member served a read.
@@ -37,12 +37,12 @@ type Access uint8
 // The degrees of rejection.
 const (
 	NotRejected         Access = iota
-	LoginUnanswered            // it asks for a login, but is too busy for it or has no quorum
-	LoginRejected              // as an etcd user
-	CertificateRejected        // already in the TLS handshake
+	LoginUnanswered            // authentication timed out: the member is overloaded or has no quorum
+	LoginRejected              // etcd rejected the operator's user or password
+	CertificateRejected        // the TLS handshake failed
 )
 
-// AccessDenied reports whether the member rejects the operator's login or certificate, or does not finish the login.
+// AccessDenied reports whether the member rejects the operator's credentials or certificate, or authentication times out.
 func (a Access) AccessDenied() bool { return a >= LoginUnanswered }
 
 // DistrustsOperator reports whether the member rejects the operator's certificate.
@@ -51,7 +51,7 @@ func (a Access) DistrustsOperator() bool { return a == CertificateRejected }
 // Presence says how much is left of a member's Pod and volume.
 type Presence uint8
 
-// The steps in which they go.
+// The stages of their deletion, in order.
 const (
 	PodPresent Presence = iota
 	PodEvicted          // the API server has just granted an eviction, so the Pod is about to be deleted
@@ -95,7 +95,7 @@ const (
 	DataLost
 )
 
-// DataUnusable reports whether the member cannot use its data in the present state.
+// DataUnusable reports whether the member cannot use its data in the current state.
 func (d Damage) DataUnusable() bool { return d >= DataUnusable }
 
 // DataLost reports whether the member's data cannot be recovered.

@@ -29,7 +29,7 @@ func pauseObstacle(c Cluster) string {
 	return ""
 }
 
-// awaitPause reports that the cluster should pause but would lose data. Next sets cannotPause for that, and the members keep running.
+// awaitPause reports that a requested pause would lose data. Next sets cannotPause in that case, and the members keep running.
 func awaitPause(c Cluster) (Decision, bool) {
 	if !c.cannotPause {
 		return noDecision()
@@ -65,9 +65,10 @@ func stopMembers(c Cluster) (Decision, bool) {
 	stopping := c.membersThat(func(m Member) bool { return m.ShouldPause && !m.Stopped() })
 	switch {
 	case len(active) > 0 && len(running) > 0:
-		return waitFor(reasons.Pausing, fmt.Sprintf("waiting until the Pods of paused members are being deleted: %s", memberNames(running)), etcdDelay)
+		return waitFor(reasons.Pausing, fmt.Sprintf("waiting until the Pods of paused members are terminating: %s", memberNames(running)),
+			etcdDelay)
 	case len(active) > 0:
-		return takeStep(PauseMember{active[0].Name}, reasons.Pausing, fmt.Sprintf("pausing %s, the leader, last", active[0].Name))
+		return takeStep(PauseMember{active[0].Name}, reasons.Pausing, fmt.Sprintf("pausing %s last, because it is the leader", active[0].Name))
 	case len(stopping) > 0:
 		return waitFor(reasons.Pausing, fmt.Sprintf("waiting until the Pods of paused members have stopped: %s", memberNames(stopping)),
 			progress.RetryDelay)
@@ -92,7 +93,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	}
 	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, Message: paused, RequeueAfter: progress.IdleDelay}
 	if len(lost) > 0 {
-		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), memberProblems(lost))
+		d.Message += fmt.Sprintf("; %d members without data will then be replaced%s", len(lost), memberProblems(lost))
 	}
 	d.Message += refusedRecovery(c)
 	return d, true

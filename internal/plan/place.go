@@ -17,15 +17,15 @@ type CrowdedPlaces struct {
 	Nodes, Zones []string
 	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
 
-	CrowdedZones []string // it only prefers other zones, even with Strict
+	CrowdedZones []string // zones that are avoided only by preference, even with Strict
 }
 
 func (a CrowdedPlaces) has(p Place) bool {
 	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
 }
 
-// PlacesToAvoid returns where the next new member should not run. The successor of a stuck member must avoid suspect nodes. If no other
-// node takes it, endMove removes it, and the next one may run anywhere.
+// PlacesToAvoid returns where the next new member should not run. The replacement of a stuck member must avoid suspect nodes. If that makes
+// it unschedulable, endMove removes it, and the next one may run anywhere.
 func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	crowded := crowdedPlaces(c)
 	suspects := suspectNodes(c)
@@ -44,7 +44,7 @@ func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	return crowded // a move may try a suspect node, because the old member stays until the new one votes
 }
 
-// predecessor returns the member whose place the next new one takes. In a renewal, that is the one that removeSurplus would choose.
+// predecessor returns the member that the next new one replaces. In a rolling replacement, that is the one that removeSurplus would choose.
 func predecessor(c Cluster) (Member, bool) {
 	if m, ok := c.firstMember(isReplacementPending); ok {
 		return m, true
@@ -56,8 +56,8 @@ func predecessor(c Cluster) (Member, bool) {
 	return c.firstMember(Member.Leaving)
 }
 
-// crowdedPlaces returns where a successor would be no better off. While the old member still occupies its node, all nodes can look equally
-// full to the scheduler. It could then choose the node of a member that stays.
+// crowdedPlaces returns the nodes and zones that a replacement should avoid. While the old member still occupies its node, all nodes can
+// look equally full to the scheduler. It could then choose the node of a member that stays.
 func crowdedPlaces(c Cluster) CrowdedPlaces {
 	old, ok := predecessor(c)
 	if !ok {
@@ -65,13 +65,13 @@ func crowdedPlaces(c Cluster) CrowdedPlaces {
 	}
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
-	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its successor has joined
+	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
 		return noBetterPlaces(others, old.Place)
 	}
 	return CrowdedPlaces{Nodes: fullerPlaces(others, old.Place, nodeOf), Zones: fullerPlaces(others, old.Place, zoneOf)}
 }
 
-// noBetterPlaces returns where a move from a place would improve nothing. Example: if one of two members on a node moves, a node with one
+// noBetterPlaces returns where a move from this node would improve nothing. Example: if one of two members on a node moves, a node with one
 // member is no better, because it would then have two.
 func noBetterPlaces(others Cluster, from Place) CrowdedPlaces {
 	nodes := countPlaces(others, nodeOf)
@@ -117,7 +117,7 @@ func countPlaces(c Cluster, of func(Place) string) map[string]int {
 	return counts
 }
 
-// fullestPlace returns the place with the most members, and their number.
+// fullestPlace returns the node or zone with the most members, and their number.
 func fullestPlace(counts map[string]int) (place string, most int) {
 	for p, n := range counts {
 		if n > most || (n == most && p < place) {
@@ -145,9 +145,8 @@ func concentration(c Cluster) string {
 	return ""
 }
 
-// leastNeeded returns the member that the cluster needs least: one that does not vote, then an unhealthy or stuck one, then one that has
-// to be replaced anyway, then one that shares its node, and then its zone, with the most others, then a slow one, a follower, the youngest.
-// So in a renewal, the member leaves whose place the new one has taken, even if leadership has moved since.
+// leastNeeded returns the member to remove first, by the criteria of compareNeed; on a tie, the youngest. Topology ranks above leadership,
+// so a rolling replacement removes the member that the new one was placed to replace, even if the leader has changed since.
 func leastNeeded(ms []Member) Member {
 	nodes := countPlaces(Cluster{Members: ms}, nodeOf)
 	zones := countPlaces(Cluster{Members: ms}, zoneOf)

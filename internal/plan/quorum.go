@@ -10,8 +10,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// reportAccessDenied reports that the operator reaches no quorum because members reject its credentials. This file has the rules for a
-// cluster whose quorum the operator cannot reach, whether the quorum is lost or only the access.
+// This file has the rules for a cluster whose quorum the operator cannot reach, because the quorum is lost or access is denied.
+
+// reportAccessDenied reports that the operator reaches no quorum because members reject its credentials.
 func reportAccessDenied(c Cluster) (Decision, bool) {
 	if c.Listed || !c.IsAccessDenied() {
 		return noDecision()
@@ -20,29 +21,31 @@ func reportAccessDenied(c Cluster) (Decision, bool) {
 	return waitFor(reason, message+adviseOutage(c), progress.RetryDelay)
 }
 
-// adviseOutage names the way out if the operator needs a restart to get access, and access to replace the voter that prevents the restart.
+// adviseOutage explains how to break a deadlock: the operator needs a restart to get access, but a lost voter blocks the restart, and
+// replacing that voter needs access.
 func adviseOutage(c Cluster) string {
 	lost := c.membersThat(func(m Member) bool { return isVoter(m) && m.Lost && !isServing(m) })
 	isHeld := func(m Member) bool { return m.DistrustsOperator() && needsRestart(m) && quorumWithout(c, m) != "" }
 	if len(lost) == 0 || c.count(isHeld) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; without %s, a restart with the new CA costs the quorum: %s%s",
+	return fmt.Sprintf("; while %s is down, restarting a member with the new CA would lose the quorum: %s%s",
 		memberNames(lost), advisePause(c), memberProblems(lost))
 }
 
-// advisePause says how to restart all members at once. A Pod that holds a deleted volume prevents that, and its data ends with it.
+// advisePause says how to restart all members at once. A Pod with a terminating PVC blocks a pause, because its data is deleted when it
+// stops.
 func advisePause(c Cluster) string {
 	holders := c.membersThat(holdsDeletedVolume)
 	others := c.count(func(m Member) bool { return isServing(m) && !holdsDeletedVolume(m) })
 	if len(holders) > 0 && others < quorum.Size(c.Voters()) {
-		return "keep " + memberNames(holders) + " running, because the quorum may need data whose claim is deleted"
+		return "do not delete Pod " + memberNames(holders) + ": its PVC is terminating, and the quorum may need its data"
 	}
 	steps := []string{"to accept a short outage"}
 	for _, m := range holders {
-		steps = append(steps, "delete the Pod "+m.Name)
+		steps = append(steps, "delete Pod "+m.Name)
 	}
-	return strings.Join(steps, ", ") + ", set replicas to 0, and back when the cluster is paused"
+	return strings.Join(steps, ", ") + ", set replicas to 0, and scale back up once the cluster is paused"
 }
 
 // restartDeniedMembers restarts members that reject the operator's credentials, if new certificates or TLS would change that. The operator
@@ -61,8 +64,9 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 	}
 	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
 	if m, ok := c.firstMember(mayBeMissedVoter); ok && next.Ready {
-		return waitFor(reasons.RestartingMember, fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
-			"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
+		return waitFor(reasons.RestartingMember,
+			fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
+				"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
 	}
 	return takeStep(UpdateMember{Name: next.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.NeedsRestart))
@@ -73,8 +77,8 @@ func mayRestartForAccess(m Member) bool {
 	return m.AccessDenied() && m.Urgent && needsRestart(m) && canRestart
 }
 
-// mayBeMissedVoter reports whether m may vote and does not serve. A new member is recorded before its promotion, and cannot get further
-// while the voters reject the operator.
+// mayBeMissedVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not been
+// promoted, and cannot progress while the voters reject the operator.
 func mayBeMissedVoter(m Member) bool {
 	mayVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
 	stopsSoon := isRestarting(m) && !holdsDeletedVolume(m)
@@ -87,11 +91,11 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 	switch {
 	case c.Listed:
 		return noDecision()
-	case c.Voters() == 0 && c.JoinGivenUp: // nothing shows whether the outside members are back
-		return waitFor(reasons.QuorumLost, "only the learner of a join is left, and spec.join was removed: set it again if the outside members "+
-			"are back. If their data is gone: "+adviseRecovery(c), progress.RetryDelay)
+	case c.Voters() == 0 && c.JoinGivenUp: // nothing shows whether the external members are back
+		return waitFor(reasons.QuorumLost, "only a learner is left from the join, and spec.join was removed: "+
+			"set it again if the external members are back. If their data is gone: "+adviseRecovery(c), progress.RetryDelay)
 	case c.Voters() == 0 && c.count(func(m Member) bool { return m.Recorded }) > 0:
-		return waitFor(reasons.QuorumLost, "no member that is known to vote is left, and the others cannot form a majority: nothing is changed"+
+		return waitFor(reasons.QuorumLost, "no known voter is left, and the remaining members cannot form a quorum; the operator takes no action"+
 			memberProblems(c.Members), progress.RetryDelay)
 	case c.Voters() == 0:
 		return stall(reasons.NoMembers, "all voters and their volumes are gone: "+adviseRecovery(c))
@@ -107,19 +111,20 @@ func reportSilentVoters(c Cluster) (Decision, bool) {
 	case c.IsQuorumGone():
 		return stall(reasons.QuorumLost, memberStandings(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
 	case starting >= need && !c.isOverdue():
-		return waitFor(reasons.Starting, "the cluster is starting and does not serve yet: "+memberStandings(c), etcdDelay)
+		return waitFor(reasons.Starting, "the cluster is starting and not available yet: "+memberStandings(c), etcdDelay)
 	case c.IsQuorumUnknown():
 		return waitFor(reasons.ClusterUnreachable, unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
 	case c.HealthyVoters() >= need:
-		return waitFor(reasons.ClusterUnreachable, "the cluster serves, but has not returned its member list in time", progress.RetryDelay)
+		return waitFor(reasons.ClusterUnreachable, "the cluster is serving, but the member list request timed out", progress.RetryDelay)
 	case c.count(isAnswering) == 0:
 		return waitFor(reasons.ClusterUnreachable, memberStandings(c)+refusedRecovery(c), progress.RetryDelay)
 	}
-	return waitFor(reasons.QuorumLost, memberStandings(c)+"; nothing is changed, and the cluster recovers by itself when enough voters start"+
-		refusedRecovery(c), progress.RetryDelay)
+	return waitFor(reasons.QuorumLost,
+		memberStandings(c)+"; the operator takes no action, and the cluster recovers by itself when enough voters start"+
+			refusedRecovery(c), progress.RetryDelay)
 }
 
-// adviseRecovery says how people recover a cluster that has lost its quorum permanently.
+// adviseRecovery says how users recover a cluster that has lost its quorum permanently.
 func adviseRecovery(c Cluster) string {
 	if c.Recovery.Phase == RecoveryChecking {
 		return "a recovery was requested" + refusedRecovery(c)

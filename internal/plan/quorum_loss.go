@@ -15,13 +15,13 @@ type Remains int
 
 // The states, from the best to the worst.
 const (
-	Running   Remains = iota // it answers
+	Running   Remains = iota // it responds
 	Startable                // it has its data, and can serve again once its problem is repaired
 	Gone                     // its data is gone
 )
 
 // RemainsOf returns the state of the voter m after a loss of quorum. Data on a node that does not respond counts as gone only if the node
-// was deleted or is shut down, or if a person has declared that it is off.
+// was deleted or is shut down, or if a user has declared that it is off.
 func (c Cluster) RemainsOf(m Member) Remains {
 	isOff := m.NodeOff || (m.LossReason == reasons.NodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node))
 	switch {
@@ -58,16 +58,15 @@ func (c Cluster) IsQuorumUnknown() bool {
 }
 
 func unknownQuorumMessage(c Cluster) string {
-	return fmt.Sprintf("it is unknown whether the cluster serves: %d of %d voters answer a read, but Kubernetes reports a majority "+
-		"as ready%s", c.HealthyVoters(), c.Voters(), memberProblems(c.Members))
+	return fmt.Sprintf("cluster availability is unknown: %d of %d voters respond to the operator, but a majority of the Pods is ready%s",
+		c.HealthyVoters(), c.Voters(), memberProblems(c.Members))
 }
 
-// IsDataComplete reports whether the logs of some voters are sure to include every acknowledged write; logs is their number. A quorum has
-// stored each such write, so the logs have to overlap with every possible quorum. Examples: one of two voters, two of three, or two of
-// four.
+// IsDataComplete reports whether that many voters' Raft logs are sure to include every acknowledged write. A quorum has stored each such
+// write, so the logs must overlap with every possible quorum. Examples: one of two voters, two of three, or two of four.
 func IsDataComplete(voters, logs int) bool { return voters > 0 && logs >= voters-quorum.Size(voters)+1 }
 
-// memberStandings lists the voters that answer, those that could start, and those that have lost their data.
+// memberStandings lists the voters that respond, those that could start, and those that have lost their data.
 func memberStandings(c Cluster) string {
 	names := map[Remains][]string{}
 	for _, m := range c.membersThat(isVoter) {
@@ -78,9 +77,9 @@ func memberStandings(c Cluster) string {
 		}
 		names[remains] = append(names[remains], name)
 	}
-	text := fmt.Sprintf("%d of %d voters answer; a quorum needs %d", len(names[Running]), c.Voters(), quorum.Size(c.Voters()))
+	text := fmt.Sprintf("%d of %d voters respond; a quorum needs %d", len(names[Running]), c.Voters(), quorum.Size(c.Voters()))
 	var parts []string
-	for remains, what := range []string{"answering", "could start", "data lost"} {
+	for remains, what := range []string{"responding", "down with data intact", "data lost"} {
 		if members := names[Remains(remains)]; len(members) > 0 {
 			parts = append(parts, what+": "+progress.JoinNames(members))
 		}
@@ -92,7 +91,7 @@ func memberStandings(c Cluster) string {
 // The values are those of package v1alpha2: Root gives root the password that the operator knows, Everyone turns authentication off, and an
 // empty string changes nothing.
 //
-// wanted means that the spec enables authentication, enabled that it is on now, and knowsRoot that the operator has root's password.
+// desired means that the spec enables authentication, enabled that it is on now, and knowsRoot that the operator has root's password.
 func RestoredAccess(wanted, enabled, knowsRoot bool) string {
 	switch {
 	case wanted && knowsRoot:

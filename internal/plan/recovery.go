@@ -25,8 +25,8 @@ const (
 	RecoveryFailed    RecoveryPhase = "Failed"
 )
 
-// Recovery is everything that decides about a recovery, which forms the cluster again from one copy of its data. For example, a person
-// takes the members a, b and c back to a snapshot:
+// Recovery is the state of a recovery, which rebuilds the cluster in place from one data source. For example, a user restores a snapshot
+// into a cluster with the members a, b and c:
 //
 //	Checking    a, b and c serve. The Pod of d, the successor, restores the snapshot, lets etcd open it, and waits.
 //	Stopping    a, b and c pause. Up to here, a failure, the deadline or a withdrawal resumes them.
@@ -41,12 +41,12 @@ type Recovery struct {
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Consent
 
-	Served     bool     // the cluster had its quorum at the request or, later, when the members began to stop
+	Served     bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
 	Unpausable []string // members and spares that lose their data when they stop
 	StrayPods  []string // Pods of members whose EtcdMembers are gone
 	Saving     Saving
 
-	Sources   []DataSource // copies of the data
+	Sources   []DataSource // candidates to recover from
 	Voters    int          // how many voters the cluster may have had
 	Successor Successor
 	Leftovers []Leftover
@@ -55,19 +55,19 @@ type Recovery struct {
 	Unused []UnusedData
 }
 
-// Consent is what a person has agreed to for the recorded recovery.
+// Consent is what the user has confirmed for the recorded recovery.
 type Consent struct {
-	Agreed    Promise  // the data that the status showed
-	AfterLoss bool     // it counts only while the quorum is lost
-	Force     bool     // it also counts if the quorum could come back, or if not all data can be read
-	NamesData bool     // it names the snapshot or the volumes to recover from
-	NodesOff  []string // nodes that the person knows to be switched off
-	Detached  bool     // the request no longer has to be in the spec, so it must not wait there unseen
+	Agreed    Promise  // the data source and possible loss that the status showed
+	AfterLoss bool     // valid only while the quorum is lost
+	Force     bool     // also valid if the quorum could return, or if not all data can be read
+	NamesData bool     // the request names the snapshot or the volumes to recover from
+	NodesOff  []string // nodes that the user has confirmed to be powered off
+	Detached  bool     // the request stays valid without spec.recovery, so it must fail rather than wait unnoticed
 	Withdrawn bool
 	Expired   bool
 }
 
-// Saving is the snapshot of members that cannot pause.
+// Saving is the state of the snapshot that is taken before stopping members that would lose their data.
 type Saving struct {
 	Begun, Complete bool
 	Problem         string // why it has failed, or cannot be taken
@@ -77,7 +77,7 @@ type Saving struct {
 type Leftover struct{ Kind, Name string }
 
 const (
-	// ConsentTimeout is how long a request is valid by default: enough for a slow attachment, and to restore 2 GiB.
+	// ConsentTimeout is how long a request is valid by default: enough for a slow volume attachment, and to restore 2 GiB.
 	ConsentTimeout = 30 * time.Minute
 	// StopTimeout is how long the members of a cluster that served stay paused for a recovery, unless its progress deadline is longer.
 	StopTimeout = 10 * time.Minute
@@ -101,15 +101,15 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 	return c.Recovery.Phase
 }
 
-// hasWayBack reports whether the previous members can go on. Earlier operators also entered the phase Stopping from Forming, when these
-// members were retired already.
+// hasWayBack reports whether the previous members can still be resumed. Earlier operators also entered the phase Stopping from Forming,
+// when those members were already retired.
 func (c Cluster) hasWayBack() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
 	return c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
 }
 
-// recoverCluster carries out a recovery until the cluster can form again. While it only waits, and no member has stopped, the later rules
-// go on caring for the cluster.
+// recoverCluster drives a recovery until the cluster can form again. While the recovery is only waiting and no member has stopped, the
+// later rules keep maintaining the cluster.
 func recoverCluster(c Cluster) (Decision, bool) {
 	if d, ok := tidyUp(c); ok {
 		return d, ok
@@ -118,7 +118,7 @@ func recoverCluster(c Cluster) (Decision, bool) {
 	return d, ok && (d.Advances() || c.Recovery.HasStopped())
 }
 
-// awaitRecovery keeps restarts and moves back while a recovery is prepared, because its Pods may share the volumes of members.
+// awaitRecovery blocks restarts and moves while a recovery is prepared, because the recovery Pods may share the members' volumes.
 func awaitRecovery(c Cluster) (Decision, bool) {
 	if c.Recovery.Phase != RecoveryChecking {
 		return noDecision()
@@ -153,7 +153,7 @@ func decideRecovery(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// endOfConsent returns why the consent no longer counts, or an empty string. next is what the recovery would do otherwise.
+// endOfConsent returns why the confirmation is no longer valid, or an empty string. next is what the recovery would do otherwise.
 func (c Cluster) endOfConsent(next Decision) string {
 	switch r := c.Recovery; {
 	case r.Withdrawn || r.Requested:
@@ -161,7 +161,7 @@ func (c Cluster) endOfConsent(next Decision) string {
 	case r.AfterLoss && c.Listed:
 		return "the quorum is back"
 	case r.Expired:
-		return "the request has expired at this point: " + next.Message
+		return "the recovery request timed out; last step: " + next.Message
 	}
 	return ""
 }
@@ -169,9 +169,9 @@ func (c Cluster) endOfConsent(next Decision) string {
 func advanceRecovery(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
 	case r.Requested && !r.isActive():
-		return takeStep(BeginRecovery{RecoveryChecking}, reasons.Recovering, "preparing the recovery that spec.recovery asks for")
+		return takeStep(BeginRecovery{RecoveryChecking}, reasons.Recovering, "preparing the recovery requested in spec.recovery")
 	case r.Requested && c.isRecoveryStuck():
-		return takeStep(BeginRecovery{RecoveryReplacing}, reasons.Recovering, "going on with the data that spec.recovery names now")
+		return takeStep(BeginRecovery{RecoveryReplacing}, reasons.Recovering, "continuing the recovery with the new data source in spec.recovery")
 	case r.Phase == RecoveryChecking:
 		return prepareRecovery(c)
 	case r.Phase == RecoveryStopping:
@@ -193,7 +193,7 @@ func (c Cluster) isRecoveryStuck() bool {
 	return !c.hasWayBack() && c.Recovery.Successor.State != SuccessorProven
 }
 
-// prepareRecovery proves all that can be proven while the members run.
+// prepareRecovery verifies as much as possible while the members are still running.
 func prepareRecovery(c Cluster) (Decision, bool) {
 	switch why := recoveryObstacle(c); {
 	case why != "" && c.Recovery.Detached:
@@ -210,7 +210,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	if d, ok := saveUnpausable(c); ok {
 		return d, ok
 	}
-	d, ok = takeStep(BeginStop{}, reasons.Recovering, "pausing all members, to form the cluster again from "+source.describe())
+	d, ok = takeStep(BeginStop{}, reasons.Recovering, "pausing all members to rebuild the cluster from "+source.describe())
 	d.CausesOutage = true
 	return d, ok
 }
@@ -224,15 +224,15 @@ func recoveryObstacle(c Cluster) string {
 	case r.Force || c.IsQuorumGone():
 		return ""
 	case r.AfterLoss:
-		return "enough members have their data, and the cluster serves again once they start"
+		return "enough members still have their data, and the quorum returns once they start"
 	case c.HasLostQuorum() && slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse }):
-		return "it names volumes of members, and not all of them can be read: repair the members first"
+		return "the request names member volumes, and not all of them can be read: repair the members first"
 	}
 	return ""
 }
 
-// needsRoomOfMembers reports whether the members have to pause before the successor is proven, because d waits for the room of their Pods.
-// If they serve, that needs force.
+// needsRoomOfMembers reports whether the members must pause before the successor is verified, because d waits for the node capacity or
+// quota that their Pods use. If they are serving, that needs force.
 func (c Cluster) needsRoomOfMembers(d Decision) bool {
 	_, isVolume := d.Step.(CreateSuccessorVolume)
 	lacksNode := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom
@@ -242,7 +242,8 @@ func (c Cluster) needsRoomOfMembers(d Decision) bool {
 	return (lacksNode || lacksQuota) && mayPause
 }
 
-// isInterrupted reports whether a cluster that served at the request does not answer now, but may again: for example, after an election.
+// isInterrupted reports whether a cluster that was serving when the recovery was requested is temporarily unreachable, as during an
+// election.
 func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed && !c.IsQuorumGone() }
 
 // saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
@@ -251,25 +252,26 @@ func saveUnpausable(c Cluster) (Decision, bool) {
 	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.Saving.Complete:
 		return noDecision()
 	case c.isInterrupted() && !r.Force:
-		return c.awaitInRecovery("waiting until the cluster answers, to save its data; to give that up, use kubectl etcd recover --yes --force")
+		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it, " +
+			"use kubectl etcd recover --yes --force")
 	case !c.Listed, r.Saving.Problem != "" && r.Force:
 		return noDecision()
 	case r.Saving.Problem != "":
-		return c.failRecovery("the members lose their data when they stop, and it cannot be saved: " + r.Saving.Problem +
-			"; to give it up, ask again with --force")
+		return c.failRecovery("the members lose their data when they stop, and the safety snapshot failed: " + r.Saving.Problem +
+			"; to discard the data, retry with --force")
 	case !r.Saving.Begun:
-		return takeStep(SavePresentData{}, reasons.Recovering, "taking a snapshot, because the members lose their data when they stop")
+		return takeStep(SavePresentData{}, reasons.Recovering, "taking a safety snapshot, because the members lose their data when they stop")
 	}
-	return c.awaitInRecovery("waiting for the snapshot of the present data: kubectl get etcdsnapshots shows its progress")
+	return c.awaitInRecovery("waiting for the safety snapshot of the current data: kubectl get etcdsnapshots shows its progress")
 }
 
-// stopForRecovery pauses the members, and gives them up once the successor is proven.
+// stopForRecovery pauses the members. Once the successor is verified, it passes the point of no return.
 func stopForRecovery(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	d, stopping := stopMembers(c.withMembersToPause())
 	switch why := stopObstacle(c); {
-	case r.Served && why != "": // the request ends here, so nothing can be added to it
-		return c.failRecovery(describeStopObstacle(c, "ask again with"))
+	case r.Served && why != "": // the request fails here, so the user needs a new one
+		return c.failRecovery(describeStopObstacle(c, "retry with"))
 	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
 		return c.failRecovery(r.Successor.Problem)
 	case why != "" && (!stopping || !d.Advances()):
@@ -286,7 +288,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 		return c.failRecovery(source.Name + " was deleted, and its data is lost when its member stops")
 	}
 	return takeStep(ChooseData{source.Name}, reasons.Recovering,
-		fmt.Sprintf("%s has the data of %s: the previous members never start again", r.Successor.Name, source.Name))
+		fmt.Sprintf("%s has restored the data of %s; the previous members will not start again", r.Successor.Name, source.Name))
 }
 
 // stopObstacle says why a member cannot be stopped, and what to do about it. It returns an empty string if nothing is known.
@@ -296,13 +298,13 @@ func describeStopObstacle(c Cluster, howToAsk string) string {
 	for _, m := range c.Members {
 		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Place.Node)
 		if !m.Stopped() && !m.RemovalConfirmed() && isOnSilentNode(m) && m.Place.Node != "" && !isOff {
-			return fmt.Sprintf("%[1]s may still run on the node %[2]s, which does not respond: delete the node, taint it with "+
-				"node.kubernetes.io/out-of-service, or, if you know that it is switched off, %[3]s --node-off %[2]s",
+			return fmt.Sprintf("%[1]s may still run on the unreachable node %[2]s: delete the node, "+
+				"taint it with node.kubernetes.io/out-of-service, or, if you know that it is powered off, %[3]s --node-off %[2]s",
 				m.Name, m.Place.Node, howToAsk)
 		}
 	}
 	if pods := c.Recovery.StrayPods; len(pods) > 0 {
-		return "the Pod " + pods[0] + " has no EtcdMember, and may still serve"
+		return "Pod " + pods[0] + " has no EtcdMember, and may still serve clients"
 	}
 	return ""
 }
@@ -314,11 +316,11 @@ func isOnSilentNode(m Member) bool { return IsOutOfReach(m.LossReason) }
 func replaceAllMembers(c Cluster) (Decision, bool) {
 	for _, m := range c.withSpares().Members {
 		if !m.RemovalConfirmed() {
-			return takeStep(RetireMember{m.Name}, reasons.Recovering, "retiring "+m.Name)
+			return takeStep(RetireMember{m.Name}, reasons.Recovering, "retiring the previous member "+m.Name)
 		}
 	}
 	if len(c.Orphans) > 0 {
-		return takeStep(SetAside{c.Orphans[0].Volume}, reasons.Recovering, "setting the volume "+c.Orphans[0].Volume+" aside")
+		return takeStep(SetAside{c.Orphans[0].Volume}, reasons.Recovering, "setting PVC "+c.Orphans[0].Volume+" aside (retained, but unused)")
 	}
 	c.Members = slices.Concat(c.Members, c.onlySpares().membersThat(Member.Stopped)) // the successor may share the volume of such a spare
 	if d, ok := forgetRemoved(c); ok {
@@ -333,8 +335,8 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	return finishSuccessor(c)
 }
 
-// finishSuccessor forms the cluster. Usually the successor is proven by now. Otherwise it was lost, or an earlier operator has begun the
-// recovery, and it is prepared without a way back.
+// finishSuccessor bootstraps the cluster from the successor, which is usually verified by now. If it was lost, or an earlier operator began
+// the recovery, it is prepared here, after the point of no return.
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
@@ -343,9 +345,9 @@ func finishSuccessor(c Cluster) (Decision, bool) {
 		if ok {
 			return d, ok
 		}
-		return takeStep(ChooseData{source.Name}, reasons.Recovering, r.Successor.Name+" has the data of "+source.Name)
+		return takeStep(ChooseData{source.Name}, reasons.Recovering, r.Successor.Name+" has restored the data of "+source.Name)
 	}
-	return takeStep(FormAgain{}, reasons.Recovering, "forming the cluster again with "+r.Successor.Name+"; the others join it later")
+	return takeStep(FormAgain{}, reasons.Recovering, "bootstrapping the recovered cluster from "+r.Successor.Name+"; the others join it later")
 }
 
 // startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. The same
@@ -371,13 +373,14 @@ func (c Cluster) cannotForm(m Member) bool {
 	return !m.RemovalConfirmed() && (c.RemainsOf(m) == Gone || (isUnproven && isStuck))
 }
 
-// failRecovery ends a recovery that has a way back: the rule "resume" then starts paused members. Any other one waits for a person.
+// failRecovery aborts a recovery: the rule "resume" then starts the paused members. After the point of no return, it stalls instead.
 func (c Cluster) failRecovery(why string) (Decision, bool) {
 	if !c.hasWayBack() {
-		return noUsableData.mark(stall(reasons.NoUsableData, "the previous members are retired, and the recovery cannot go on: "+why+
-			"; repair that, or choose other data with kubectl etcd restore --in-place"))
+		return noUsableData.mark(stall(reasons.NoUsableData, "the recovery cannot continue, and the previous members are already retired: "+why+
+			"; fix that, or choose other data with kubectl etcd restore --in-place"))
 	}
-	return takeStep(RecordRecovery{RecoveryFailed, why}, reasons.RecoveryFailed, "the cluster keeps its members and its data: "+why)
+	return takeStep(RecordRecovery{RecoveryFailed, why}, reasons.RecoveryFailed,
+		"recovery aborted; the cluster keeps its members and its data: "+why)
 }
 
 func (c Cluster) awaitInRecovery(message string) (Decision, bool) {

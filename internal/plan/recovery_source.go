@@ -31,7 +31,7 @@ const (
 	Unreadable              // it cannot be used
 )
 
-// SenderState is the state of the Pod that sends a copy of the data to the successor. For a member's volume, it is the Pod that reads it.
+// SenderState is the state of the Pod that streams a data source to the successor. For a member's volume, that is the inspection Pod.
 type SenderState int
 
 // The states of a sender.
@@ -43,11 +43,11 @@ const (
 	SenderKnown // the successor has its address
 )
 
-// DataSource is a copy of the data.
+// DataSource is a copy of the data that a recovery could use.
 type DataSource struct {
 	Name       string // of the PersistentVolumeClaim, the snapshot or the member
 	Kind       SourceKind
-	Member     string // the present member that has it; empty if there is none
+	Member     string // the current member that has it; empty if there is none
 	Voter      bool   // that member votes
 	MayBeEmpty bool   // nothing shows that this member has ever started
 	InUse      bool   // it is a volume, and a member may still write to it
@@ -59,25 +59,25 @@ type DataSource struct {
 	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
 	Revision    int64     // its newest revision, or a little more; 0 if that is unknown
 	ClusterID   string
-	Term, Index uint64 // of the last entry in its log; 0 unless it is a volume that was read
+	Term, Index uint64 // of the last entry in its Raft log; 0 unless it is a volume that was read
 }
 
-// Promise is what the status says about the data of a recovery.
+// Promise is what the status guarantees about a recovery: its data source, and the most that it can lose.
 type Promise struct {
 	Name      string
 	CurrentAt time.Time // no write before this time is lost
 	Complete  bool      // no write is lost
 }
 
-// readingTimeout is how long a recovery waits for a volume that it may do without.
+// readingTimeout is how long a recovery waits for the inspection of a volume that it can skip.
 const readingTimeout = time.Minute
 
 func (s DataSource) isPending() bool { return s.State == NotRead || s.State == Reading }
 
-// isSilent reports whether s is a member that has not told its revision. It may be ahead of all other copies.
+// isSilent reports whether s is a member that has not reported its revision. It may be ahead of all other copies.
 func (s DataSource) isSilent() bool { return s.Kind == InMember && s.Revision == 0 }
 
-// describe names s. Which of the volumes in use is the newest is open until their members have stopped.
+// describe names s for messages. Which volume in use is the newest is unknown until the members have stopped.
 func (s DataSource) describe() string {
 	if s.InUse || s.Name == "" {
 		return "the newest data"
@@ -85,16 +85,16 @@ func (s DataSource) describe() string {
 	return s.Name
 }
 
-// staleness orders the kinds of copies if their revisions do not. The data of members comes first, because its users and leases are exact.
-// An archive may reach further than is known.
+// staleness ranks the kinds of sources if their revisions do not. Member data comes first, because its users and leases are exact. An
+// archive comes before a snapshot, because it may extend beyond its known revision.
 var staleness = map[SourceKind]int{InArchive: 1, InSnapshot: 2}
 
 // IsBackup reports whether s is a snapshot or an archive.
 func (s DataSource) IsBackup() bool { return staleness[s.Kind] > 0 }
 
-// isNewerThan compares two copies. Logs of the same cluster are compared as in a Raft election: by the term and index of the last entry.
-// Otherwise the revision decides, because a snapshot has no log, and terms begin again after a recovery. A snapshot can be newer than the
-// log of a member that was down for long.
+// isNewerThan compares two sources. Raft logs of the same cluster are compared as in an election: by the term and index of the last entry.
+// Otherwise the revision decides, because a snapshot has no Raft log, and terms restart after a recovery. A snapshot can be newer than a
+// member that was down for long.
 func (s DataSource) isNewerThan(other DataSource) bool {
 	switch areLogs := s.Index > 0 && other.Index > 0 && s.ClusterID == other.ClusterID; {
 	case areLogs && s.Term != other.Term:
@@ -119,8 +119,8 @@ func (r Recovery) newest(counts func(DataSource) bool) (newest DataSource, ok bo
 	return newest, ok
 }
 
-// IsOutOfReach reports whether a member with this failure can be neither stopped nor read. A recovery does without such a spare, which
-// serves no client. For any other member, a person has to confirm that the node is off.
+// IsOutOfReach reports whether a member with this failure can be neither stopped nor read. A recovery ignores such a spare, which serves no
+// clients. For any other member, the user must confirm that the node is powered off.
 func IsOutOfReach(failure string) bool {
 	return failure == reasons.NodeLost || failure == reasons.NodeDown
 }
@@ -141,8 +141,8 @@ func (r Recovery) NewestData() (DataSource, bool) {
 	return r.newest(func(s DataSource) bool { return s.State == Read })
 }
 
-// PlannedData returns the copy that a recovery would use. A volume counts before it was read, unless its member shows that it is of no use:
-// people must not agree to a snapshot only because a disk attaches slowly.
+// PlannedData returns the source that a recovery would use. A volume counts before it was inspected, unless its member is known to have no
+// usable data. Otherwise users would be asked to confirm an older snapshot only because a disk attaches slowly.
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
 		m, _ := c.withSpares().findMember(s.Member)
@@ -151,8 +151,8 @@ func (c Cluster) PlannedData() (DataSource, bool) {
 	})
 }
 
-// PromiseOf returns what a recovery from s, the newest copy, may lose. Only the logs of voters prove that no write is missing. A
-// newer log has all their acknowledged writes, even if it is a learner's.
+// PromiseOf returns what a recovery from s, the newest source, may lose. Only the Raft logs of voters prove that no write is missing. A
+// newer Raft log has all their acknowledged writes, even if it is a learner's.
 func (r Recovery) PromiseOf(s DataSource) Promise {
 	logs := 0
 	for _, other := range r.Sources {
@@ -163,7 +163,7 @@ func (r Recovery) PromiseOf(s DataSource) Promise {
 	return Promise{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
 }
 
-// Keeps reports whether a recovery from s, the newest copy, loses no more than people have agreed to.
+// Keeps reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
 func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
 	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
 		return complete
@@ -173,7 +173,7 @@ func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
 	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
 }
 
-// readRemains reads the volumes that are left after a permanent loss of quorum, so that people see what a recovery can save.
+// readRemains reads the volumes that are left after a permanent loss of quorum, so that users see what a recovery can save.
 func readRemains(c Cluster) (Decision, bool) {
 	if !c.IsQuorumGone() || c.Recovery.isActive() {
 		return noDecision()
@@ -183,7 +183,7 @@ func readRemains(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// readVolumes lets Pods read all volumes at the same time.
+// readVolumes creates the inspection Pods, which read all volumes in parallel.
 func readVolumes(c Cluster) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		if s.State == NotRead && !c.isOnNodeOff(s) && !c.wasRefused(ReadData{s.Name}) {
@@ -194,7 +194,7 @@ func readVolumes(c Cluster) (Decision, bool) {
 }
 
 func readSource(s DataSource) (Decision, bool) {
-	return takeStep(ReadData{s.Name}, reasons.Recovering, "reading "+s.Name+" for a recovery, without changing it")
+	return takeStep(ReadData{s.Name}, reasons.Recovering, "reading "+s.Name+" (read-only) for a recovery")
 }
 
 func (c Cluster) isOnNodeOff(s DataSource) bool {
@@ -202,7 +202,7 @@ func (c Cluster) isOnNodeOff(s DataSource) bool {
 	return ok && !m.DataLost() && c.RemainsOf(m) == Gone
 }
 
-// chooseSource returns the copy to recover from, or a decision if that is not settled.
+// chooseSource returns the source to recover from. If that is not known yet, it returns the next step or wait, and true.
 func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	r := c.Recovery
 	newest, found := r.NewestData()
@@ -217,14 +217,14 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	case !found, r.NamesData && isInUseUnreadable && c.Listed && !r.Force && !r.PromiseOf(newest).Complete:
 		d, ok = c.failRecovery("the data cannot be used: " + sourceProblems(r.Sources))
 	case !suffices:
-		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than was agreed: %s; to recover from %[2]s, use kubectl etcd "+
-			"recover --from %[2]s", sourceProblems(r.Sources), newest.Name))
+		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %[2]s, "+
+			"use kubectl etcd recover --from %[2]s", sourceProblems(r.Sources), newest.Name))
 	}
 	return newest, d, ok
 }
 
-// awaitReading waits for a volume that may have newer data than the others. If these suffice for what was agreed, it does not wait long
-// for the volume of a member that has lost its data or may have none, of a spare that does not answer, or that force gives up.
+// awaitReading waits for a volume that may have newer data than the others. If the inspected sources already meet what the user confirmed
+// (suffices), it waits at most readingTimeout for a volume that maySkip accepts.
 func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 	for _, s := range c.Recovery.Sources {
 		isLate := s.ReadingFor >= readingTimeout
@@ -232,7 +232,7 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 		case !s.isPending(), c.isOnNodeOff(s), suffices && c.maySkip(s) && (isLate || s.InUse):
 			continue
 		case s.State == NotRead:
-			return readSource(s) // Kubernetes refuses it
+			return readSource(s) // Kubernetes has refused this step; the caller reports why
 		case isLate:
 			advice, obstacle := c.wayAround(s, suffices)
 			return obstacle.mark(c.awaitInRecovery("reading " + s.Name + s.Why + advice))
@@ -246,13 +246,15 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 func (c Cluster) wayAround(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
 	case suffices && (!c.IsAnswering(s.Member) || c.isSpare(s.Member)):
-		return "; to go on without it, use kubectl etcd recover --yes --force", ""
+		return "; to skip it, use kubectl etcd recover --yes --force", ""
 	case !c.hasWayBack():
 		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
 	}
 	return "", ""
 }
 
+// maySkip reports whether a recovery can do without s: its member has lost its data or may have none, it belongs to an unreachable spare,
+// or the user has set force.
 func (c Cluster) maySkip(s DataSource) bool {
 	m, _ := c.withSpares().findMember(s.Member)
 	switch {
@@ -271,11 +273,11 @@ func sourceProblems(all []DataSource) string {
 		case s.State == Unreadable:
 			problems = append(problems, s.Name+": "+s.Why)
 		case s.isSilent():
-			problems = append(problems, s.Name+" does not answer")
+			problems = append(problems, s.Name+" does not respond")
 		}
 	}
 	if len(problems) == 0 {
-		return "it is gone, or on a node that is off"
+		return "the data source is gone, or on a node that is powered off"
 	}
 	return strings.Join(problems, "; ")
 }

@@ -9,23 +9,23 @@ import (
 )
 
 // Successor is the first new member of a recovery. Until the phase Forming it is only a Pod and a volume: it has no EtcdMember, no Service
-// leads to it, and etcd in it listens on loopback at most. So giving it up costs nothing, and another one gets a new name.
+// selects it, and its etcd listens only on loopback. So it can be discarded at any time. The next one gets a new name.
 type Successor struct {
 	State    SuccessorState
 	Name     string
 	Age      time.Duration // since it was named
 	Beside   string        // volume that it shares with the previous data; empty if it has its own
 	Hosts    []string      // volumes that it could share and has not tried, the best first
-	Source   string        // the copy that it gets; empty while any member's volume would do
+	Source   string        // name of its data source; empty while any member's volume would do
 	Outdated bool          // it would get other settings, certificates or passwords now
 	Lacks    Shortage
 	Problem  string // why it has failed, or what it waits for
 
-	GetsProven     bool // it gets the recorded settings, and not those of the spec
-	HasAlternative bool // the two differ
+	GetsProven     bool // it gets the last known good settings instead of those in the spec
+	HasAlternative bool // the last known good settings differ from the spec
 }
 
-// SuccessorState is how far a successor is.
+// SuccessorState is the progress of a successor.
 type SuccessorState int
 
 // The states of a successor. Up to SuccessorProven, it passes them in this order.
@@ -35,29 +35,29 @@ const (
 	SuccessorHasVolume                // its PVC exists, or its directory is recorded on the shared one
 	SuccessorHasPod                   // its Pod exists, and the status does not record that yet
 	SuccessorStarting                 // it waits for its node, its volume or its images, or checks them
-	SuccessorFetching                 // etcd accepts its settings, its volume has room, and it reaches the data
+	SuccessorFetching                 // etcd accepts its settings, its volume is large enough, and it can reach the source
 	SuccessorRestoring                // it has a copy of the data
 	SuccessorProven                   // etcd has opened the restored data
 	SuccessorFailed                   // it cannot use the data or the settings
 	SuccessorLost                     // its Pod, its volume or its node is gone
 )
 
-// Shortage is what keeps a successor from its place.
+// Shortage is the resource that a successor lacks.
 type Shortage int
 
 // The shortages.
 const (
 	LacksNothing  Shortage = iota
-	LacksNode              // it is not scheduled, for a reason that may pass
+	LacksNode              // it is unschedulable, possibly only for now
 	LacksNodeRoom          // the nodes are full
 	LacksVolume            // no free disk exists
 	LacksSpace             // its volume is too full, or cannot be written
 )
 
 const (
-	// volumeTimeout is how long a successor waits for a volume that Kubernetes says it cannot have: another one may just be freed.
+	// volumeTimeout is how long a successor waits after Kubernetes has denied it a volume: one may be about to be released.
 	volumeTimeout = 15 * time.Second
-	// placeTimeout is how long a new member waits for a node and a volume, if a volume of the previous members could take it instead.
+	// placeTimeout is how long a new member waits for a node and a volume before it falls back to a previous member's volume.
 	placeTimeout = 2 * time.Minute
 )
 
@@ -67,12 +67,13 @@ type Setback struct {
 	Restarts        int
 }
 
-// passingSetbacks may not happen again, so the kubelet may restart the container maxRestarts times.
-var passingSetbacks = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken, reasons.NoHealthyMember}
+// passingSetbacks may not recur, so the kubelet may restart the container maxRestarts times.
+var passingSetbacks = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
+	reasons.NoHealthyMember}
 
 const maxRestarts = 3
 
-// After returns what a setback makes of the successor.
+// After returns the state of the successor after a container failure.
 func (n Successor) After(s Setback) Successor {
 	switch {
 	case n.Beside != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
@@ -87,8 +88,8 @@ func (n Successor) After(s Setback) Successor {
 	return n
 }
 
-// prepareSuccessor chooses the source, and brings the successor as far as it can get with it. Then it has no decision: the successor is
-// proven, or it lacks only the data of a volume that is still in use.
+// prepareSuccessor chooses the source, and returns the next step or wait for the successor. It returns false once the successor is
+// verified, or lacks only the data of a volume that is still in use.
 func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	source, d, ok := chooseSource(c)
 	for _, next := range []func(Cluster, DataSource) (Decision, bool){orOtherSettings(renewSuccessor), createSuccessor, feedSuccessor} {
@@ -99,26 +100,27 @@ func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	return source, d, ok
 }
 
-// renewSuccessor names a successor if there is none, or if the present one is of no use.
+// renewSuccessor names a new successor if there is none, or if the current one is unusable.
 func renewSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	n := c.Recovery.Successor
 	hasOtherSource := n.State >= SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != OnVolume)
 	switch {
 	case n.State == NoSuccessor:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "naming the new member that gets the data")
+		return takeStep(NameSuccessor{}, reasons.Recovering, "choosing the name of the new member that restores the data")
 	case n.State == SuccessorLost:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "naming another new member: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying with another new member: "+n.Problem)
 	case n.Outdated || hasOtherSource:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "naming another new member: the data or the settings for "+n.Name+" have changed")
+		return takeStep(NameSuccessor{}, reasons.Recovering,
+			"retrying with another new member: the data or the settings for "+n.Name+" have changed")
 	case n.State != SuccessorFailed:
 		return moveSuccessor(c)
 	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "trying again: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
 	}
 	return c.failRecovery(n.Problem)
 }
 
-// moveSuccessor puts the data beside that of a previous member if the successor gets no volume. It tries one volume after the other.
+// moveSuccessor falls back to a second directory on a previous member's volume if the successor gets no volume. It tries each volume once.
 func moveSuccessor(c Cluster) (Decision, bool) {
 	n := c.Recovery.Successor
 	if why := c.refusalOf(CreateSuccessorVolume{}); why != "" {
@@ -130,14 +132,15 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 	case !isShort || n.Age < patience:
 		return noDecision()
 	case len(n.Hosts) > 0:
-		return takeStep(NameSuccessor{n.Hosts[0]}, reasons.Recovering, "restoring beside the data on "+n.Hosts[0]+": "+n.Problem)
+		return takeStep(NameSuccessor{n.Hosts[0]}, reasons.Recovering,
+			"restoring into a separate directory on the existing PVC "+n.Hosts[0]+": "+n.Problem)
 	case n.Beside == "":
 		return noDecision()
 	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
-		return takeStep(NameSuccessor{}, reasons.Recovering, "trying again: "+n.Problem)
+		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
 	}
-	return c.failRecovery("no new volume is available, and no existing one can take a second copy of the data (" + n.Problem +
-		"): add a disk, raise the quota for volumes, or increase storage.size")
+	return c.failRecovery("no new volume is available, and no existing one has space for a second copy of the data (" + n.Problem +
+		"): add a disk, raise the storage quota, or increase storage.size")
 }
 
 func createSuccessor(c Cluster, source DataSource) (Decision, bool) {
@@ -149,7 +152,8 @@ func createSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	case n.State == SuccessorHasVolume && n.Problem != "":
 		return c.awaitInRecovery(n.Problem)
 	case n.State == SuccessorHasVolume:
-		return takeStep(CreateSuccessorPod{source.Name}, reasons.Recovering, "creating the Pod "+n.Name+", which takes no clients yet")
+		return takeStep(CreateSuccessorPod{source.Name}, reasons.Recovering,
+			"creating Pod "+n.Name+" to restore the data; it serves no clients yet")
 	case n.State == SuccessorHasPod:
 		return takeStep(RecordSuccessor{}, reasons.Recovering, "recording the Pod and the volume of "+n.Name)
 	}
@@ -167,9 +171,13 @@ func feedSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	case n.State == SuccessorProven, n.State == SuccessorFetching && source.InUse:
 		return noDecision()
 	case n.Lacks == LacksNodeRoom && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
-		n.Problem += "; make room for one more member, or let the members pause first with kubectl etcd recover --yes --force"
+		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"
 	}
-	doing := map[SuccessorState]string{SuccessorStarting: "is starting for", SuccessorFetching: "fetches", SuccessorRestoring: "restores"}
+	doing := map[SuccessorState]string{
+		SuccessorStarting:  "is starting, and will restore",
+		SuccessorFetching:  "is fetching",
+		SuccessorRestoring: "is restoring",
+	}
 	message := fmt.Sprintf("the new member %s %s %s", n.Name, doing[n.State], source.describe())
 	if n.Problem != "" {
 		message += ": " + n.Problem

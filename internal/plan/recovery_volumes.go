@@ -9,28 +9,28 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Reuse decides whether members that join after a recovery take over the volumes of the previous ones. With one disk per node, or with a
-// quota, these volumes are in the way. Deleting them would lose the previous data, and a local disk may never become available again.
+// Reuse says whether members that join after a recovery reuse the previous members' volumes. With one disk per node, or a quota, those
+// volumes prevent new ones. Deleting them would lose the previous data, and a local disk may never become available again.
 type Reuse struct {
 	Recorded   bool     // the status records that no new volumes are available
 	Volumes    []string // volumes that a recovery has set aside, the best first
 	Volumeless []string // members for which no free disk exists
-	Heirs      []string // members that have taken over a volume
+	Heirs      []string // members that run on a reused volume
 
-	Places map[string]Place // to which volumes are tied; known only while a member is missing or moves
+	Places map[string]Place // node and zone of each volume; known only while a member is missing or moving
 }
 
-// Bequest is a volume that a recovery has set aside, and that a new member can take over.
+// Bequest is a volume that a recovery has set aside, and that a new member can reuse.
 type Bequest struct {
 	Volume       string
 	SetAsideAt   time.Time
 	Unproven     bool // its last member could not start on it
 	BesideMember bool // a member has its volume on the same node
-	InMemberZone bool // or in the same zone
-	OfLeader     bool // it has the data of the last leader, which stays longest and takes room
+	InMemberZone bool // a member has its volume in the same zone
+	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
 }
 
-// RankBequests returns the names of the volumes, the best first. Unproven ones take turns.
+// RankBequests returns the names of the volumes, the best first. Volumes on which a member failed to start are tried in rotation.
 func RankBequests(all []Bequest) (volumes []string) {
 	for _, b := range slices.SortedStableFunc(slices.Values(all), func(a, b Bequest) int {
 		return cmp.Or(cmp.Compare(a.drawback(), b.drawback()), a.SetAsideAt.Compare(b.SetAsideAt))
@@ -56,24 +56,24 @@ func (b Bequest) drawback() (points int) {
 	return points
 }
 
-// RecoveryPod is a Pod that a recovery has created: a successor, a reader or a sweeper.
+// RecoveryPod is a Pod that a recovery has created: a successor, an inspection Pod or a cleanup Pod.
 type RecoveryPod struct {
 	Age           time.Duration
 	Deleting      bool
-	EndOverdueFor time.Duration // time since it should have stopped, unless it was deleted by force
+	EndOverdueFor time.Duration // time since it should have stopped, unless it was force-deleted
 	HasWork       bool
 	Displaced     bool // a member needs its volume on another node
-	Broken        bool // it has ended before its work was done
-	Sweeping      bool
+	Broken        bool // it exited before its work was done
+	Sweeping      bool // it is a cleanup Pod
 }
 
 const (
-	podRetry     = 10 * time.Second // shortest time from a broken Pod to the next one
+	podRetry     = 10 * time.Second // minimum time before a failed Pod is recreated
 	sweepTimeout = 10 * time.Minute
 )
 
-// IsLeftover reports whether the Pod has to be deleted. On a node that is down, it has to be deleted again, by force: otherwise it would
-// keep its name and its volume.
+// IsLeftover reports whether the Pod must be deleted. A Pod that is stuck terminating on a dead node must be force-deleted, to release its
+// name and its volume.
 func (p RecoveryPod) IsLeftover() bool {
 	if p.Deleting {
 		return p.EndOverdueFor > podRetry
@@ -81,7 +81,7 @@ func (p RecoveryPod) IsLeftover() bool {
 	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.Sweeping && p.Age >= sweepTimeout)
 }
 
-// UnusedData is a data directory that no member uses, on a volume that has another member's.
+// UnusedData is an unused data directory on a volume that another member uses.
 type UnusedData struct {
 	Volume, Directory string
 	Since             time.Duration // since it was set aside
@@ -93,21 +93,22 @@ type UnusedData struct {
 // SweepState is the state of the Pod that deletes unused data.
 type SweepState int
 
-// The states of a sweep.
+// The states of a cleanup.
 const (
 	NotSwept SweepState = iota
 	Sweeping
 	Swept
 )
 
-// tidyUp removes what recoveries have left. Once members have stopped, the later rules do not run, so it also applies the retention policy.
+// tidyUp deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the retention
+// policy.
 func tidyUp(c Cluster) (Decision, bool) {
 	if d, ok := updateRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
 		return d, ok
 	}
 	for _, o := range c.Recovery.Leftovers {
 		if step := DeleteLeftover(o); !c.wasRefused(step) {
-			return takeStep(step, reasons.CleaningUp, fmt.Sprintf("deleting the %s %s, which no recovery needs any more", o.Kind, o.Name))
+			return takeStep(step, reasons.CleaningUp, fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
 		}
 	}
 	for _, u := range c.Recovery.Unused {
@@ -118,8 +119,8 @@ func tidyUp(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// sweepData deletes unused data, which takes room from a member. One complete copy of the previous data stays as long as a volume that was
-// set aside.
+// sweepData deletes unused data, which takes up space on a member's volume. One complete copy of the previous data is kept for
+// KeepSetAsideFor.
 func sweepData(c Cluster, u UnusedData) (Decision, bool) {
 	isCalm := c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested
 	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
@@ -133,8 +134,8 @@ func sweepData(c Cluster, u UnusedData) (Decision, bool) {
 	return noDecision()
 }
 
-// reuseVolumes gives up a joining member that gets no volume, or no node for the volume that it has taken over. The next member then takes
-// over a volume that a recovery has set aside.
+// reuseVolumes removes a joining member that gets no volume, or cannot be scheduled with its reused volume. The next member then reuses a
+// volume that a recovery has set aside.
 func reuseVolumes(c Cluster) (Decision, bool) {
 	r := c.Recovery.Reuse
 	m, ok := c.firstMember(func(m Member) bool {
@@ -146,13 +147,14 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 	case !ok || len(c.reusableVolumes()) == 0 || c.Recovery.isActive():
 		return noDecision()
 	case !r.Recorded:
-		return takeStep(RecordReuse{}, reasons.Growing, m.Name+" gets no volume: new members take over those that the recovery has set aside")
+		return takeStep(RecordReuse{}, reasons.Growing,
+			m.Name+" cannot get a new volume: new members will reuse the volumes from before the recovery")
 	}
 	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.Heirs, m.Name)}, reasons.Growing,
-		fmt.Sprintf("removing %s, so that another member can take over a volume that was set aside%s", m.Name, memberProblems([]Member{m})))
+		fmt.Sprintf("removing %s, so that another member can reuse a volume from before the recovery%s", m.Name, memberProblems([]Member{m})))
 }
 
-// newMember returns the step that creates one more member. While a recovery is prepared, it may need the volumes that were set aside.
+// newMember returns the step that creates one more member. It reuses no volume during a recovery, which may need that volume as a source.
 func (c Cluster) newMember() Step {
 	if volumes := c.reusableVolumes(); c.Recovery.Reuse.Recorded && len(volumes) > 0 && !c.Recovery.isActive() {
 		return CreateHeir{volumes[0]}
@@ -160,7 +162,8 @@ func (c Cluster) newMember() Step {
 	return CreateMember{}
 }
 
-// reusableVolumes leaves out the volumes with which a move would improve nothing. Those beside a member that stays come last.
+// reusableVolumes returns the volumes for the next member. Volumes in a node or zone to avoid come last, or are omitted if avoiding it is
+// required.
 func (c Cluster) reusableVolumes() []string {
 	r := c.Recovery.Reuse
 	avoid := PlacesToAvoid(c)

@@ -7,16 +7,17 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A member that has started since the last compaction lacks its hash. Whenever the leader asks for it, the member reads its whole
-// database, and its writes wait. docs/design/compaction.md explains that, and both remedies.
+// In etcd's periodic corruption check, the leader asks each member for the hash of the last compaction. A member that has restarted since
+// lacks that hash, so it reads its whole database each time, which blocks its writes. See docs/design/compaction.md for the two
+// remediations in this file.
 
-// maxBatchBytes is how much a batch of an optional compaction may read. From the disk, that holds the writes of all members for 0.5 s.
+// maxBatchBytes is how much a batch of an optional compaction may read. From the disk, that blocks the writes of all members for 0.5 s.
 const maxBatchBytes = 16 << 20
 
-// CompactTwice drops two more revisions, up to this one, so that no leader asks for the hash of the last compaction.
+// CompactTwice compacts two more revisions, up to this one, so that no leader asks for the hash of the last compaction.
 type CompactTwice struct{ Revision int64 }
 
-// LeadForHash moves leadership to the member without the hash.
+// LeadForHash transfers leadership to the member without the hash.
 type LeadForHash struct{ From, To Ref }
 
 func (CompactTwice) step() {}
@@ -31,7 +32,7 @@ func mindsFullHashes(c Cluster) bool {
 	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > quicklyRead && c.mayTry(hashingRemedy)
 }
 
-// mayCompactTwice reports whether two more revisions can go without harm.
+// mayCompactTwice reports whether compacting two more revisions is harmless.
 func mayCompactTwice(c Cluster) bool {
 	h := c.History
 	rows := max(h.Keys, h.Revision-h.CompactRevision, 1)
@@ -40,19 +41,19 @@ func mayCompactTwice(c Cluster) bool {
 	return areAged && hasSmallBatches && !h.KeepsAll && !c.Archiving.Down && !c.Archiving.Unsynced
 }
 
-// compactForHash acts as soon as the member answers, which is mostly before the leader asks.
+// compactForHash compacts as soon as the restarted member responds, which is usually before the leader's next check.
 func compactForHash(c Cluster) (Decision, bool) {
 	h := c.History
 	if h.LacksHash == "" || !mindsFullHashes(c) || !mayCompactTwice(c) {
 		return noDecision()
 	}
 	revision := h.CompactRevision + compaction.RemediationRevisions
-	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the hash "+
-		"of the last compaction, and would read its whole database at each of etcd's checks", revision, h.LacksHash))
+	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the "+
+		"hash of the last compaction, and would read its whole database at every etcd corruption check", revision, h.LacksHash))
 }
 
-// moveLeaderForHash gives the lead to the member without the hash, which asks nobody for it. A transfer may cost the writes in flight,
-// so it waits for a full hash as proof.
+// moveLeaderForHash transfers leadership to the member without the hash: as the leader, it does not request that hash. A transfer may fail
+// in-flight writes, so the rule waits until the member has actually hashed its whole database.
 func moveLeaderForHash(c Cluster) (Decision, bool) {
 	if c.History.Rehashes == "" || !mindsFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
 		return noDecision()
@@ -63,6 +64,6 @@ func moveLeaderForHash(c Cluster) (Decision, bool) {
 	if !hasLeader || !canLead || to.Leader() {
 		return noDecision()
 	}
-	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, reasons.MovingLeader, fmt.Sprintf("moving leadership from %[1]s to %[2]s, because as a "+
-		"follower %[2]s reads its whole database at each of etcd's checks", from.Name, to.Name))
+	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, reasons.MovingLeader, fmt.Sprintf("transferring leadership from %[1]s to %[2]s, "+
+		"because as a follower %[2]s reads its whole database at every etcd corruption check", from.Name, to.Name))
 }

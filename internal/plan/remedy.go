@@ -5,30 +5,31 @@ import (
 	"time"
 )
 
-// Each step against slowness or a lack of space has a figure that it should lower. The status keeps the last attempt of each kind, for
-// the whole cluster, because a fault may move between members. For example, a client slows down whichever member serves it:
+// A remediation is a step against slowness or a full database. Each has a metric that it should lower, and is not repeated if it fails to.
+// The status keeps the last attempt of each kind for the whole cluster, because a fault may move between members. For example, a client
+// slows down whichever member serves it:
 //
 //	slow in the Service   outcome
 //	b                     Pending    b leaves the Service, and restarts.
 //	c                     NoEffect   b returns. c is left alone, and the status says what was tried.
-//	c                     -          A person raises the CPU limit. The record goes, so the operator may try again.
+//	c                     -          A user raises the CPU limit. The record is deleted, so the operator may try again.
 
-// Attempt is the last use of a remedy.
+// Attempt is the last use of a remediation.
 type Attempt struct {
 	Step   RemedyStep
 	Member string
 	At     time.Time
 	Ago    time.Duration
-	Times  int // since the last outcome
+	Times  int // attempts since the last outcome
 
-	Before, After int64
+	Before, After int64 // the metric before and after the attempt
 	Outcome       Outcome
 
 	Limits string // Cluster.Limits at the time
 	Data   int64  // bytes in use at the time
 }
 
-// Outcome says whether a remedy has helped. Its values appear in the status.
+// Outcome says whether a remediation has helped. Its values appear in the status.
 type Outcome string
 
 // The outcomes.
@@ -52,7 +53,7 @@ func (c Cluster) lastAttempt(step RemedyStep) Attempt {
 	return Attempt{}
 }
 
-// mayTry reports whether a rule may use a remedy now.
+// mayTry reports whether a rule may use a remediation now.
 func (c Cluster) mayTry(step RemedyStep) bool {
 	a := c.lastAttempt(step)
 	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.pause())
@@ -95,7 +96,8 @@ func (c Cluster) WithRemediesJudged() Cluster {
 	return c
 }
 
-// isWorthAnotherTry waits until all members have their new limits. Otherwise the step would fail on the next one.
+// isWorthAnotherTry reports whether enough has changed to retry a failed remediation. New limits count only once all members have them.
+// Otherwise the step would fail on the next member.
 func isWorthAnotherTry(c Cluster, a Attempt) bool {
 	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
 	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsRoomForCopy(c, a)
@@ -105,13 +107,13 @@ func isWorthAnotherTry(c Cluster, a Attempt) bool {
 	return hasNewLimits || (a.Ago >= a.Step.rest() && (hasNewData || hasTroubleEnded(c, a)))
 }
 
-// awaitsRoomForCopy reports whether a defragmentation may have failed for a volume that has yet to grow.
+// awaitsRoomForCopy reports whether a defragmentation may have failed because of a volume that has yet to grow.
 func awaitsRoomForCopy(c Cluster, a Attempt) bool {
 	willGrow := func(m Member) bool { return m.Disk.TooSmall && !m.Disk.Refused && m.Disk.Obstacle == "" }
 	return a.Step == defragRemedy && a.Outcome == NoEffect && c.count(willGrow) > 0
 }
 
-// FailedRemedies says which steps have not helped, and what a person can do.
+// FailedRemedies says which steps have not helped, and what a user can do.
 func FailedRemedies(c Cluster) (reports []string) {
 	for _, a := range c.Remedies {
 		if a.HasFailed() && !hasTroubleEnded(c, a) {
@@ -121,7 +123,7 @@ func FailedRemedies(c Cluster) (reports []string) {
 	return reports
 }
 
-// failureNote is the same for some steps, to be appended to a message.
+// failureNote reports the failed attempts of these remediations, to be appended to a message.
 func (c Cluster) failureNote(steps ...RemedyStep) (note string) {
 	for _, step := range steps {
 		if a := c.lastAttempt(step); a.HasFailed() {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// RemedyStep names a remedy. Its values appear in the status.
+// RemedyStep names a remediation. Its values appear in the status.
 type RemedyStep string
 
 const (
@@ -16,14 +16,15 @@ const (
 	hashingRemedy    RemedyStep = "EndHashing"
 )
 
-// slownessTrial is how long slowness has to stay away from the other members. A routine measurement may take a third of that.
+// slownessTrial is how long no other member may become slow for a remediation to count as successful. A routine measurement may take a
+// third of that.
 const slownessTrial = 15 * time.Minute
 
-// remedyKinds says what differs between the remedies.
+// remedyKinds says what differs between the remediations.
 var remedyKinds = map[RemedyStep]struct {
-	figure string
-	pauses []time.Duration // after each attempt without an outcome: etcd may not have got the call. The last one ends the attempts
-	rest   time.Duration   // after a failure, unless limits change: load comes and goes
+	figure string          // the metric that the remediation should lower
+	pauses []time.Duration // back-off after each attempt without an outcome, since the request may be lost; also limits the attempts
+	rest   time.Duration   // cooldown after a failure, unless limits change: the load may be temporary
 }{
 	leaderRemedy:     {figure: "SlowLeaders", pauses: seconds(30, 30, 30), rest: time.Hour},
 	clientsRemedy:    {figure: "SlowMembersInService", rest: time.Hour},
@@ -39,7 +40,7 @@ func seconds(counts ...int) (all []time.Duration) {
 	return all
 }
 
-// Figure names what the step should lower.
+// Figure names the metric that the step should lower.
 func (s RemedyStep) Figure() string      { return remedyKinds[s].figure }
 func (s RemedyStep) maxAttempts() int    { return len(remedyKinds[s].pauses) }
 func (s RemedyStep) rest() time.Duration { return remedyKinds[s].rest }
@@ -51,7 +52,7 @@ func (a Attempt) pause() time.Duration {
 	return remedyKinds[a.Step].pauses[a.Times-1]
 }
 
-// attemptOf returns the remedy that a step is part of, with its figure. It is zero for other steps.
+// attemptOf returns the remediation that a step is part of, with its metric. It is zero for other steps.
 func attemptOf(c Cluster, step Step) Attempt {
 	moveClients := func(name, reason string) Attempt {
 		if reason == forDefragmentation {
@@ -72,7 +73,7 @@ func attemptOf(c Cluster, step Step) Attempt {
 		return Attempt{Step: defragRemedy, Member: m.Name, Before: m.DBSize}
 	case CompactTwice:
 		if c.History.Rehashes == "" {
-			return Attempt{} // it only prevents a full hash, so no figure can improve
+			return Attempt{} // it only prevents a full hash, so no metric can improve
 		}
 		return Attempt{Step: hashingRemedy, Member: c.History.LacksHash, Before: 1}
 	case LeadForHash:
@@ -87,14 +88,15 @@ func attemptOf(c Cluster, step Step) Attempt {
 	}
 }
 
-// countSlowInService leaves out one member. If that one is slow again after its return, it has still helped to take it out.
+// countSlowInService counts the slow members in the client Service, except the drained one. If that one is slow again after its return,
+// draining it still helped.
 func countSlowInService(c Cluster, except string) int64 {
 	return int64(c.count(func(m Member) bool {
 		return m.Name != except && hasSlowDiskOrNetwork(m) && isStaying(m) && !isWithheld(m)
 	}))
 }
 
-// judgeAttempt returns the present figure, and the outcome.
+// judgeAttempt returns the current value of the metric, and the outcome.
 func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
 	isLastAttempt := a.Times >= a.Step.maxAttempts() && a.Ago >= a.pause()
 	switch a.Step {
@@ -125,7 +127,7 @@ func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
 	}
 }
 
-// judgeDefragmentation waits until the member serves again.
+// judgeDefragmentation returns the database size and the outcome, which is pending until the member is healthy again.
 func judgeDefragmentation(c Cluster, a Attempt, isLastAttempt bool) (int64, Outcome) {
 	m, exists := c.findMember(a.Member)
 	switch {
@@ -146,7 +148,7 @@ func outcomeIf(isKnown bool, o Outcome) Outcome {
 	return OutcomePending
 }
 
-// hasTroubleEnded reports whether the figure of a failed attempt has improved by other means.
+// hasTroubleEnded reports whether the metric of a failed attempt has improved by other means.
 func hasTroubleEnded(c Cluster, a Attempt) bool {
 	if a.Step == defragRemedy && len(c.Alarms) == 0 {
 		return true
@@ -155,23 +157,25 @@ func hasTroubleEnded(c Cluster, a Attempt) bool {
 	return now == Helped
 }
 
-// Report says what has not helped, and what a person can do.
+// Report says what has not helped, and what a user can do.
 func (a Attempt) Report() string {
 	const findLoad = "look for a busy client with kubectl etcd top, or give the members more CPU or faster disks"
 	switch {
 	case a.Step == leaderRemedy:
-		return fmt.Sprintf("moving leadership away from %s did not help, so the operator leaves it where it is: %s", a.Member, findLoad)
+		return fmt.Sprintf("transferring leadership away from %s did not help, so the operator will not transfer it again: %s", a.Member,
+			findLoad)
 	case a.Step == clientsRemedy:
-		return fmt.Sprintf("another member became slow after the clients had left %s, so the operator moves no more: %s", a.Member, findLoad)
+		return fmt.Sprintf("another member became slow after clients were moved off %s, so the operator will not move them again: %s", a.Member,
+			findLoad)
 	case a.Step == hashingRemedy:
-		return fmt.Sprintf("%s still hashes its whole database at each of etcd's checks, after %d attempts to end that: "+
-			"drop the history with kubectl etcd compact", a.Member, a.Times)
+		return fmt.Sprintf("%s still hashes its whole database at every etcd corruption check, after %d attempts to fix that: "+
+			"run kubectl etcd compact", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
-		return fmt.Sprintf("the defragmentation of %s ended with an OOM kill, so the operator does not repeat it: "+
-			"raise spec.resources.limits.memory, or delete keys", a.Member)
+		return fmt.Sprintf("%s was OOM-killed during defragmentation, so the operator will not retry: raise spec.resources.limits.memory, "+
+			"or delete keys", a.Member)
 	case a.Step == defragRemedy:
-		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator does not repeat them: see the log of etcd; "+
-			"raise spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
+		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator will not retry: check the etcd container log; raise "+
+			"spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
 	}
-	return fmt.Sprintf("a compaction freed none of %d MiB: delete keys, or raise options.quotaBackendBytes", a.Before>>20)
+	return fmt.Sprintf("compaction freed none of the %d MiB in use: delete keys, or raise options.quotaBackendBytes", a.Before>>20)
 }

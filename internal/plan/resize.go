@@ -12,9 +12,9 @@ import (
 type (
 	// BeginResize writes new CPU and memory into an EtcdMember, and records there that its running Pod lacks them.
 	BeginResize struct{ Name string }
-	// ResizePod asks Kubernetes to give them to that Pod, and records the answer.
+	// ResizePod requests an in-place resize of the member's Pod, and records the response.
 	ResizePod struct{ Name string }
-	// FinishResize records that the Pod has them.
+	// FinishResize records that the Pod runs with the new resources.
 	FinishResize struct{ Name string }
 )
 
@@ -25,7 +25,7 @@ func (FinishResize) step() {}
 // ResizeMethod says how members may get new CPU and memory.
 type ResizeMethod string
 
-// The methods. Only the recommendation of an autoscaler has another one than the first.
+// The methods. Spec changes always use InPlaceOrRestart; the others apply only to autoscaler recommendations.
 const (
 	InPlaceOrRestart ResizeMethod = "InPlaceOrRestart"
 	InPlaceOnly      ResizeMethod = "InPlace"
@@ -39,17 +39,17 @@ type ResizePhase uint8
 const (
 	NoResize        ResizePhase = iota
 	ResizeByRollout             // it restarts or is replaced, as for other settings
-	ResizeHeld                  // its next Pod gets them, whenever that comes
-	ResizeWanted
-	ResizeBegun
-	ResizeAsked
-	ResizeApplied
+	ResizeHeld                  // deferred until its Pod is next recreated
+	ResizeWanted                // its EtcdMember does not have the new resources yet
+	ResizeBegun                 // its EtcdMember has the new resources
+	ResizeAsked                 // the in-place resize was requested
+	ResizeApplied               // the kubelet has applied it
 )
 
 // Resize is the progress of a change of a member's CPU and memory.
 type Resize struct {
 	Phase ResizePhase
-	Why   string // why its Pod does not get them in place
+	Why   string // why its Pod is not resized in place
 }
 
 // IsActive reports whether the operator is about to resize the Pod, or is doing so.
@@ -59,18 +59,18 @@ func (r Resize) IsActive() bool { return r.Phase >= ResizeWanted }
 type ResizeFacts struct {
 	Method     ResizeMethod
 	UnreadyFor time.Duration
-	Begun      bool // its EtcdMember has them
+	Begun      bool // its EtcdMember has the new resources
 	Asked      bool // Kubernetes was asked to resize the Pod
 	AskedAgo   time.Duration
-	Applied    bool   // the node reports them
-	Refusal    string // why the Pod cannot get them
-	Delay      string // why the node does not apply them for now
+	Applied    bool   // the kubelet reports the new resources
+	Refusal    string // why the Pod cannot be resized
+	Delay      string // why the kubelet defers the resize
 }
 
 const (
-	// delayedResizeTimeout is how long a node may lack room, or find more memory in use than the new limit allows.
+	// delayedResizeTimeout is how long the kubelet may defer a resize because the node is full, or memory usage exceeds the new limit.
 	delayedResizeTimeout = time.Minute
-	// resizeTimeout is how long a node may take that gives no reason.
+	// resizeTimeout is how long a resize may take if the kubelet gives no reason.
 	resizeTimeout = 5 * time.Minute
 )
 
@@ -86,7 +86,8 @@ func (f ResizeFacts) failure() string {
 	return ""
 }
 
-// ChooseResize decides how the member gets its CPU and memory. One that has stopped serving may need them to come back.
+// ChooseResize decides how the member gets its new resources. A member that has stopped serving is restarted, since it may need them to
+// recover.
 func ChooseResize(f ResizeFacts) Resize {
 	switch why := f.failure(); {
 	case f.UnreadyFor >= lastingFailureTimeout, why != "" && f.Method == InPlaceOrRestart:
@@ -105,12 +106,14 @@ func ChooseResize(f ResizeFacts) Resize {
 	return Resize{ResizeAsked, f.Delay}
 }
 
-// MemoryLimitTooSmall reports whether a limit can only be a mistake in the unit. No member gets it: a cluster of one would stop serving.
+// MemoryLimitTooSmall reports whether a limit is so low that its unit must be wrong. It is never applied: a single-member cluster would go
+// down.
 func MemoryLimitTooSmall(written string, bytes int64) Condition {
 	if bytes == 0 || bytes >= 1<<20 {
 		return Condition{}
 	}
-	return Condition{true, reasons.MemoryLimitTooSmall, "resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
+	return Condition{true, reasons.MemoryLimitTooSmall,
+		"resources.limits.memory is " + written + ", which is less than 1 MiB: use the unit Mi or Gi"}
 }
 
 // resizePods changes CPU and memory of one running member at a time. If a member needs a new Pod instead, the others wait for that,
@@ -136,14 +139,15 @@ func awaitsResize(m Member) bool { return m.Resize.Phase == ResizeWanted }
 func continueResize(m Member) (Decision, bool) {
 	switch {
 	case m.Resize.Phase == ResizeBegun:
-		return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "asking Kubernetes to resize the Pod of "+m.Name)
+		return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "requesting an in-place resize of Pod "+m.Name)
 	case m.Resize.Phase == ResizeApplied:
 		return takeStep(FinishResize{m.Name}, reasons.ResizingPod, m.Name+" runs with its new resources")
 	case m.Resize.Why != "":
-		return waitFor(reasons.ResizingPod, fmt.Sprintf("waiting up to %s for the node of %s: %s", delayedResizeTimeout, m.Name, m.Resize.Why),
+		return waitFor(reasons.ResizingPod,
+			fmt.Sprintf("waiting up to %s for the kubelet to resize %s: %s", delayedResizeTimeout, m.Name, m.Resize.Why),
 			progress.RetryDelay)
 	}
-	return waitFor(reasons.ResizingPod, fmt.Sprintf("waiting until %s has run with its new resources", m.Name), progress.RetryDelay)
+	return waitFor(reasons.ResizingPod, fmt.Sprintf("waiting until %s is running with its new resources", m.Name), progress.RetryDelay)
 }
 
 // hasUntriedSettings reports whether the EtcdMember of m has settings that its Pod lacks.

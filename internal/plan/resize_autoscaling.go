@@ -38,7 +38,7 @@ type Autoscaler struct {
 	Name         string
 	Method       ResizeMethod // empty if it asks for no change
 	Target       Amounts      // only the resources that it controls
-	UpperBound   Amounts      // more than this is wasted; high while the autoscaler has seen little
+	UpperBound   Amounts      // more than this is wasted; high while the autoscaler has little history
 	Min, Max     Amounts
 	ScalesLimits bool
 	Requirements []ChangeRequirement // all must be met before a running Pod changes
@@ -57,15 +57,15 @@ type ChangeRequirement struct {
 type Autoscaling struct {
 	Autoscaler
 	Requests   Amounts // the requests that members get now
-	Taken      Amounts // the part of it that comes from recommendations
+	Taken      Amounts // those requests that come from recommendations
 	Limits     Amounts // of the spec
-	DataMemory int64   // size of a volume in memory
+	DataMemory int64   // size of the in-memory volume, if any
 
 	SinceChange  time.Duration // since a recommendation was taken or withdrawn; the age of the autoscaler if none was
-	NewPolicy    bool          // the spec of the autoscaler has changed since, or none was
+	NewPolicy    bool          // the autoscaler's spec has changed since, or no recommendation was taken yet
 	Untried      bool          // not all members have run with the last recommendation yet
-	AfterFailure bool          // the settings of the spec had failed before it was taken
-	Failures     int           // recommendations that were withdrawn in a row, if the last one was
+	AfterFailure bool          // the rollout had already failed before the last recommendation was taken
+	Failures     int           // consecutive withdrawn recommendations; 0 if the last one was kept
 }
 
 const (
@@ -74,7 +74,7 @@ const (
 	slowLowerInterval = 12 * time.Hour
 	lowerInterval     = time.Hour
 	raiseInterval     = 10 * time.Minute
-	// memoryRetry is how long a member without memory waits after a withdrawal.
+	// memoryRetry is how long a member that is out of memory waits after a withdrawal.
 	memoryRetry = time.Minute
 	// baseMemory is for etcd without data. The database counts twice, because a defragmentation and a received snapshot are second copies.
 	baseMemory = 128 << 20
@@ -91,7 +91,7 @@ func AutomaticMethod(allowed ResizeMethod, members int, onDelete bool) ResizeMet
 	return allowed
 }
 
-// withdrawRecommendation gives up a recommendation that members cannot get. Otherwise it would also fail each later change of the spec.
+// withdrawRecommendation reverts a recommendation that cannot be applied. Otherwise it would also make every later spec change fail.
 func withdrawRecommendation(c Cluster) (Decision, bool) {
 	if c.Autoscaling == nil || !c.Autoscaling.Untried {
 		return noDecision()
@@ -106,10 +106,12 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	if why == "" {
 		return noDecision()
 	}
-	return takeStep(WithdrawRecommendation{why}, reasons.RecommendationWithdrawn, "members keep their previous resources: "+why)
+	return takeStep(WithdrawRecommendation{why}, reasons.RecommendationWithdrawn,
+		"autoscaler recommendation withdrawn; members keep their previous resources: "+why)
 }
 
-// takeRecommendation follows the autoscaler while nothing else changes. More memory for a member that lacks it waits for nothing.
+// takeRecommendation applies the autoscaler's recommendation while no other change is in progress. If a member is out of memory, it does
+// not wait.
 func takeRecommendation(c Cluster) (Decision, bool) {
 	a := c.Autoscaling
 	if a == nil || a.Method == "" || !isFreeToAutoscale(c) {
@@ -123,11 +125,14 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 			after[i] = to
 		}
 	}
-	if (after == a.Requests && (!a.NewPolicy || a.Taken == Amounts{})) || !c.allowsRequests(after) {
+	isUnchanged := after == a.Requests
+	updatesPolicy := a.NewPolicy && a.Taken != Amounts{}
+	if (isUnchanged && !updatesPolicy) || !c.allowsRequests(after) {
 		return noDecision()
 	}
-	return takeStep(step, reasons.Autoscaling, fmt.Sprintf("following the VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",
-		a.Name, after[CPU], after[Memory]>>20))
+	return takeStep(step, reasons.Autoscaling,
+		fmt.Sprintf("applying the recommendation of VerticalPodAutoscaler %s: members request %dm CPU and %d MiB of memory",
+			a.Name, after[CPU], after[Memory]>>20))
 }
 
 func isFreeToAutoscale(c Cluster) bool {

@@ -8,9 +8,9 @@ import (
 )
 
 // A member that ran out of memory gets more outside any rollout, because rollouts wait for its health. For example, an upgrade waits for
-// its snapshot while a, b and c are killed at 512 MiB:
+// its snapshot while a, b and c are OOM-killed at 512 MiB:
 //
-//	autoscale        records the recommendation of 1 GiB. Or a person raises spec.resources.
+//	autoscale        records the recommendation of 1 GiB. Or a user raises spec.resources.
 //	add-memory       gives a, b and c that memory and nothing else, and marks them. No rollback lowers the memory of a marked member.
 //	record-template  records their settings as the ones to roll back to.
 //	unmark-memory    removes the marks.
@@ -24,23 +24,23 @@ type (
 func (AddMemory) step()    {}
 func (UnmarkMemory) step() {}
 
-// ExtraMemory compares the memory of a member with what the spec and the autoscaler ask for, even if other settings are held back.
+// ExtraMemory compares a member's memory with the desired memory from the spec and the autoscaler, even if a rollout is deferred.
 type ExtraMemory struct {
-	Offered  bool // they ask for more than it has
+	Offered  bool // the desired memory is higher than the member's
 	TooMuch  bool // a rollout has shown that no node has that much
-	Lowered  bool // they ask for less than it keeps, and the recorded template has even less
+	Lowered  bool // the desired memory is below the member's raised memory, and the recorded template has even less
 	Relapsed bool // its container has restarted more than once
-	Marked   bool // it got more after it had run out
-	Outdated bool // a rollback would not lower its memory, or they ask for less on purpose
-	Unasked  bool // Kubernetes was not asked yet to resize its Pod
+	Marked   bool // its memory was raised after it ran out, and is protected from rollbacks
+	Outdated bool // the mark is obsolete: a rollback would not lower its memory, or less is desired on purpose
+	Unasked  bool // the in-place resize of its Pod was not requested yet
 }
 
 func isOutOfMemory(m Member) bool {
 	return m.LossReason == reasons.OutOfMemory && !m.RemovalConfirmed()
 }
 
-// mayLackMemory also covers a voter that hangs although a majority runs. Near its limit, etcd is often not killed: the kernel drops the
-// pages of its program instead, and it stands still.
+// mayLackMemory reports whether m was OOM-killed, or hangs although a majority runs. Near its limit, etcd often thrashes instead of being
+// killed, because the kernel evicts its executable pages.
 func (c Cluster) mayLackMemory(m Member) bool {
 	if !c.isTooLong(m.UnreadyFor) || isOutOfMemory(m) {
 		return isOutOfMemory(m)
@@ -50,8 +50,8 @@ func (c Cluster) mayLackMemory(m Member) bool {
 	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters()) && !c.isOtherAwaitingMemory(m)
 }
 
-// isOtherAwaitingMemory reports whether another member was given more memory, and has no node with it yet. Voters that are only cut off
-// look as if they hang. If no node has that memory, a majority must still have its Pods when the network is back.
+// isOtherAwaitingMemory reports whether another member got more memory, and is not scheduled yet. Partitioned voters look as if they hang.
+// If no node has that much memory, a majority must still have its Pods when the partition heals.
 func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	return c.count(func(o Member) bool {
 		lacksNode := isRestarting(o) || (o.Down && o.Place.Node == "")
@@ -59,7 +59,8 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	}) > 0
 }
 
-// isMemoryDue leaves a member that was killed once to its kubelet, which restarts it faster than a new Pod would start.
+// isMemoryDue reports whether m gets more memory now. After a single OOM kill it does not: the kubelet restarts it faster than a new Pod
+// starts.
 func isMemoryDue(c Cluster, m Member) bool {
 	mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
 	restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
@@ -69,21 +70,22 @@ func isMemoryDue(c Cluster, m Member) bool {
 func addMemory(c Cluster) (Decision, bool) {
 	awaitsCorrection := func(m Member) bool { return m.Memory.Lowered && m.Down && !m.CannotRestart }
 	if m, ok := c.firstMember(awaitsCorrection); ok && mayRestartUnhealthy(c, m) {
-		return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s does not serve: giving it the corrected memory", m.Name))
+		return takeStep(AddMemory{m.Name}, reasons.UpdatingMember,
+			fmt.Sprintf("%s is not serving: applying the corrected memory settings", m.Name))
 	}
 	for _, m := range c.membersThat(c.mayLackMemory) {
 		switch {
 		case !mayRestartUnhealthy(c, m):
 		case isMemoryDue(c, m):
-			return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s does not serve: giving it more memory", m.Name))
+			return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s is not serving: increasing its memory", m.Name))
 		case m.CannotRestart && m.Memory.Unasked:
-			return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "asking Kubernetes to resize the Pod of "+m.Name)
+			return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "requesting an in-place resize of Pod "+m.Name)
 		}
 	}
 	return noDecision()
 }
 
-// unmarkMemory also lets a member return to less memory if it gets no Pod with more.
+// unmarkMemory ends the rollback protection of raised memory once it is obsolete, or if no Pod can be created or scheduled with that much.
 func unmarkMemory(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.Memory.Marked }) {
 		lacksNode := m.LacksRoom && m.UnreadyFor >= roomTimeout && !isMerelySlow(m)

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// An optional restart only closes the connections of a member that serves. It restarts the container, so the member keeps its Pod, its
-// node and its volume. Nothing is evicted, so the PodDisruptionBudget has to hold drains back first:
+// An optional restart only serves to close the client connections of a working member. It restarts the container, so the member keeps its
+// Pod, node and volume. There is no eviction, so the PDB must first be tightened to block node drains:
 //
 //	BeginRestart     The status records the restart. It counts towards the fleet's limit of rollouts.
 //	Apply            The PodDisruptionBudget needs one more member.
@@ -20,7 +20,7 @@ type (
 	BeginRestart struct{ Name string }
 	// RequestRestart asks the member's launcher for that restart.
 	RequestRestart struct{ Name string }
-	// WithdrawRestart takes the request back.
+	// WithdrawRestart cancels the request.
 	WithdrawRestart struct{ Name string }
 	// EndRestart deletes the record.
 	EndRestart struct{}
@@ -32,11 +32,11 @@ func (WithdrawRestart) step() {}
 func (EndRestart) step()      {}
 
 const (
-	// RestartWindow is how long after BeginRestart the launcher may begin. A later restart would rest on an old view of the cluster.
+	// RestartWindow is how long after BeginRestart the launcher may still act. A later restart would be based on a stale view of the cluster.
 	RestartWindow = 30 * time.Second
 	// restartExpiry adds the time until the Pod shows that etcd stops.
 	restartExpiry = RestartWindow + 15*time.Second
-	// backOffReset is how long a container has to run until the kubelet restarts it at once again. Before that, it would be in
+	// backOffReset is how long a container must run before the kubelet resets its restart back-off. An earlier restart would leave it in
 	// CrashLoopBackOff for up to five minutes.
 	backOffReset = 10 * time.Minute
 )
@@ -45,7 +45,7 @@ const (
 type Container struct {
 	Obstacle     string // why its Pod allows no optional restart; empty if it does
 	HasRestarted bool   // in this Pod, for any cause
-	WasOOMKilled bool   // the one before it was
+	WasOOMKilled bool   // its last termination was an OOM kill
 
 	Phase RestartPhase
 	Since time.Duration // since BeginRestart
@@ -59,18 +59,18 @@ const (
 	NoRestart RestartPhase = iota
 	RestartPlanned
 	RestartRequested
-	RestartWithdrawn // the launcher may have read the request before
-	ContainerEnded   // the next one may run already
+	RestartWithdrawn // the launcher may have read the request already
+	ContainerEnded   // the next container may be running already
 )
 
-// endsSoon reports whether the container may end for an optional restart at any moment.
+// endsSoon reports whether the container may exit for an optional restart at any moment.
 func (c Container) endsSoon() bool {
 	return c.Phase != NoRestart && c.Phase != ContainerEnded && c.Since < restartExpiry
 }
 
 func hasOptionalRestart(m Member) bool { return m.Container.Phase != NoRestart }
 
-// restartObstacle returns why m gets no optional restart, however long the operator waits. It returns "" if there is no such reason.
+// restartObstacle returns what permanently prevents an optional restart of m, or "".
 func restartObstacle(c Cluster, m Member) string {
 	switch {
 	case c.ManualReplacement:
@@ -87,7 +87,8 @@ func restartObstacle(c Cluster, m Member) string {
 
 func wouldBackOff(m Member) bool { return m.Container.HasRestarted && m.UpFor < backOffReset }
 
-// mayRestartOptionally is the gate for all optional restarts. It has to hold until the container ends. The rules add the fleet's limit.
+// mayRestartOptionally guards all optional restarts, and must stay true until the container exits. The rules also apply the concurrency
+// limit.
 func mayRestartOptionally(c Cluster, m Member) bool {
 	isUnsteady := func(o Member) bool {
 		return o.Name != m.Name && (isSettling(o) || isRestarting(o) || hasOptionalRestart(o) || isDefragmenting(o))
@@ -125,18 +126,18 @@ func followRestart(c Cluster) (Decision, bool) {
 	case RestartPlanned:
 		holdsDrains := !slices.ContainsFunc(c.Objects, func(o Object) bool { return o.Kind == DisruptionBudget && !o.Current })
 		if mayGoOn && holdsDrains {
-			return takeStep(RequestRestart{m.Name}, restartReason(m), "stopping etcd in the Pod of "+m.Name)
+			return takeStep(RequestRestart{m.Name}, restartReason(m), "stopping etcd in Pod "+m.Name)
 		}
 	case RestartRequested:
 		if withdrawal := (WithdrawRestart{m.Name}); !mayGoOn && !c.wasRefused(withdrawal) {
-			return takeStep(withdrawal, restartReason(m), "withdrawing the restart of "+m.Name+": it is late, or no longer needed or safe")
+			return takeStep(withdrawal, restartReason(m), "cancelling the restart of "+m.Name+": it has timed out, or is no longer needed or safe")
 		}
 	default:
 	}
 	return endRestart(m, isWanted)
 }
 
-// endRestart leaves a member that does not return to the rules for failures.
+// endRestart deletes the record of a finished or expired restart. If the member does not come back, the failure rules handle it.
 func endRestart(m Member, isWanted bool) (Decision, bool) {
 	switch {
 	case m.Container.Phase == ContainerEnded:
@@ -160,9 +161,9 @@ func restartNote(c Cluster) string {
 	case restartObstacle(c, m) != "":
 		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
 	case wouldBackOff(m):
-		return RestartWaitPrefix + fmt.Sprintf("%s waits until it has run for %s, which ends the kubelet's back-off", m.Name, backOffReset)
+		return RestartWaitPrefix + fmt.Sprintf("%s is deferred until it has run for %s, to avoid CrashLoopBackOff", m.Name, backOffReset)
 	case c.NoSlot[RolloutSlot] != "":
-		return RestartWaitPrefix + fmt.Sprintf("%s waits: %s", m.Name, c.NoSlot[RolloutSlot])
+		return RestartWaitPrefix + fmt.Sprintf("%s is queued: %s", m.Name, c.NoSlot[RolloutSlot])
 	}
 	return ""
 }

@@ -36,7 +36,7 @@ func (s Source) Usable(etcdVersion string, quota int64) Restore {
 	}
 	switch {
 	case !s.Found:
-		return obstacle(reasons.Restoring, "waiting for EtcdSnapshot %s of spec.bootstrap.restore.snapshotRef, which does not exist", s.Name)
+		return obstacle(reasons.Restoring, "waiting for EtcdSnapshot %s (spec.bootstrap.restore.snapshotRef), which does not exist", s.Name)
 	case s.Failed:
 		return obstacle(reasons.RestoreFailed, "EtcdSnapshot %s has failed and contains no data%s", s.Name, details)
 	case s.Leaving:
@@ -52,14 +52,14 @@ func (s Source) Usable(etcdVersion string, quota int64) Restore {
 			"set options.quotaBackendBytes to at least %d, and storage.size to more than that",
 			s.Name, s.SizeBytes>>20, quota>>20, leastQuotaFor(s.SizeBytes))
 	case s.VerificationFailed:
-		return obstacle(reasons.RestoreFailed, "the verification of EtcdSnapshot %s found that its data is wrong: %s; to use it anyway, "+
-			"delete this EtcdCluster, and create it again with the location of the snapshot in spec.bootstrap.restore.source", s.Name, s.Finding)
+		return obstacle(reasons.RestoreFailed, "EtcdSnapshot %s failed verification: %s; to use it anyway, delete this EtcdCluster, "+
+			"and create it again with the location of the snapshot in spec.bootstrap.restore.source", s.Name, s.Finding)
 	}
 	return Restore{Wanted: true}
 }
 
 // RecoveryObstacle returns why an existing cluster cannot be recovered from the snapshot, or an empty string. A recovery does not wait for
-// a snapshot, and its advice keeps the cluster.
+// a snapshot, and never advises deleting the cluster.
 func (s Source) RecoveryObstacle(etcdVersion string, quota int64) string {
 	switch {
 	case !s.Found:
@@ -69,8 +69,8 @@ func (s Source) RecoveryObstacle(etcdVersion string, quota int64) string {
 	case !s.Complete && !s.Failed:
 		return "EtcdSnapshot " + s.Name + " is not complete yet"
 	case s.VerificationFailed:
-		return fmt.Sprintf("the verification of EtcdSnapshot %s found that its data is wrong: %s; to use it anyway, name its location "+
-			"instead", s.Name, s.Finding)
+		return fmt.Sprintf("EtcdSnapshot %s failed verification: %s; to use it anyway, specify its location instead of its name", s.Name,
+			s.Finding)
 	}
 	return s.Usable(etcdVersion, quota).Obstacle
 }
@@ -83,7 +83,7 @@ func isNewerMinor(writer, reader string) bool {
 	return writerKnown && readerKnown && r.LessMinor(w)
 }
 
-// checkRestoreSource holds a new cluster back until its snapshot is usable. It comes before any object is created, so that an unusable
+// checkRestoreSource blocks a new cluster until its snapshot is usable. It comes before any object is created, so that an unusable
 // snapshot leaves nothing behind.
 func checkRestoreSource(c Cluster) (Decision, bool) {
 	paused := c.Want == 0 && len(c.InitialMembers) == 0
@@ -126,14 +126,15 @@ func awaitRestore(c Cluster) (Decision, bool) {
 }
 
 func snapshotAuthMessage(o Origin) string {
-	return fmt.Sprintf("the snapshot has authentication enabled, and etcd rejects the operator: let spec.tls.client require client "+
-		"certificates, or set it and spec.auth.rootCredentialsSecretRef, with the password that root had when the snapshot was taken; "+
+	return fmt.Sprintf("the snapshot has authentication enabled, and etcd rejects the operator: require client certificates in "+
+		"spec.tls.client, or set both spec.tls.client and spec.auth.rootCredentialsSecretRef, "+
+		"with the password that root had when the snapshot was taken; "+
 		`if spec.tls.client is unset, run: kubectl -n %s patch etcdcluster %s --type=merge -p '{"spec":{"tls":{"client":{"auto":{}}}}}'`,
 		o.Namespace, o.Name)
 }
 
 // ExtraRestoreTime returns how much longer than usual a restore may take: 15 minutes for each GiB by which the quota is above the default.
-// With less memory than data, etcdutl and etcd read the file eight times, page by page. Only the quota limits the size of data yet unread.
+// With less memory than data, etcdutl and etcd read the file eight times, page by page. The quota is the only known bound on its size.
 func ExtraRestoreTime(extraQuota int64) time.Duration {
 	const bytesPerMinute = 1 << 30 / 15
 	const most = 23 * 60 // a request is valid for a day at most

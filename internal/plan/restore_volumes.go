@@ -15,8 +15,8 @@ type PreviousMember struct {
 	Voter        bool
 }
 
-// readRetainedVolumes holds a new cluster back until the newest of the chosen volumes is known. Orphaned members stop only after their
-// volumes have proven readable. Each volume is then read again, because its member has taken writes meanwhile.
+// readRetainedVolumes blocks a new cluster until the newest of the chosen volumes is known. Orphaned members are stopped only after their
+// volumes have proven readable. Each volume is then inspected again, because its member has accepted writes meanwhile.
 func readRetainedVolumes(c Cluster) (Decision, bool) {
 	if !c.Restore.FromVolumes || c.Want == 0 {
 		return noDecision()
@@ -31,7 +31,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	sources := c.Recovery.Sources
 	for _, s := range sources {
 		if s.State == NotRead {
-			return takeStep(ReadData{s.Name}, reasons.Restoring, "reading "+s.Name+", without changing it")
+			return takeStep(ReadData{s.Name}, reasons.Restoring, "reading "+s.Name+" (read-only)")
 		}
 	}
 	for _, s := range sources {
@@ -50,7 +50,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// stopPreviousMembers begins an outage, so the new cluster first needs its CAs and a passed startup check.
+// stopPreviousMembers stops the orphaned members. That starts an outage, so the new cluster first needs its CAs and a passed startup check.
 func stopPreviousMembers(c Cluster) (Decision, bool) {
 	previous := c.Restore.PreviousMembers
 	if len(previous)+len(c.Restore.OwnerlessPods) == 0 {
@@ -62,19 +62,19 @@ func stopPreviousMembers(c Cluster) (Decision, bool) {
 		}
 	}
 	if len(c.Restore.OwnerlessPods) > 0 {
-		return stall(reasons.VolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and go on, run: "+
+		return stall(reasons.VolumesRetained, fmt.Sprintf("Pods of the previous cluster have no owner; to stop them and continue, run: "+
 			"kubectl -n %s delete pod %s", c.Origin.Namespace, strings.Join(c.Restore.OwnerlessPods, " ")))
 	}
 	return takeStep(StopPreviousMember{previous[0].Name}, reasons.Restoring,
-		"stopping "+previous[0].Name+" of the previous cluster; its volume stays")
+		"stopping "+previous[0].Name+" of the previous cluster; its PVC is retained")
 }
 
-// retainedVolumesObstacle returns why a person has to choose again, or "". No volume is skipped: it may have the last writes.
+// retainedVolumesObstacle returns why a user has to choose again, or "". No volume is skipped: it may have the last writes.
 func (c Cluster) retainedVolumesObstacle() string {
 	for _, m := range c.Restore.PreviousMembers {
 		isChosen := slices.ContainsFunc(c.Recovery.Sources, func(s DataSource) bool { return s.Name == m.Volume })
 		if m.Voter && !isChosen {
-			return fmt.Sprintf("%s of the previous cluster may still take writes: add its volume %s, or delete that EtcdMember", m.Name, m.Volume)
+			return fmt.Sprintf("%s of the previous cluster may still accept writes: add its volume %s, or delete that EtcdMember", m.Name, m.Volume)
 		}
 	}
 	for _, s := range c.Recovery.Sources {

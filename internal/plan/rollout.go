@@ -9,16 +9,16 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Rollout is the state of applying new settings to the members. A template is a set of settings. The target is the template that members
-// get now: usually that of the spec. If that one is refused or has failed, the target is the recorded template, which all members had
-// before.
+// Rollout is the state of applying new settings to the members. A template is a set of settings. The recorded template is the last known
+// good one, which all members have run with. The target is the template that members get now: the spec's, or the recorded one if the spec's
+// was refused or has failed.
 type Rollout struct {
 	HasRecord        bool   // status records a template
 	IsNew            bool   // the target is not the recorded template
 	ChangesPlacement bool   // the target changes on which nodes members can run
 	MayExhaustMemory bool   // the target has less memory, or may need more
 	Unrecorded       bool   // all members have the same template, and it is not recorded yet
-	OnDelete         bool   // updateStrategy: members get new settings when a person deletes their Pods
+	OnDelete         bool   // updateStrategy: members get new settings when a user deletes their Pods
 	Failed           string // the member that failed with the template of the spec, and how; empty if none has
 	WillRetry        bool   // the operator retries that template by itself
 	RetryDue         bool   // it is time to retry
@@ -28,9 +28,9 @@ type Rollout struct {
 const (
 	// healthInterval is how long a member has to be connected before etcd counts it as healthy (etcdserver.HealthInterval).
 	healthInterval = 5 * time.Second
-	// maxLag is how many log entries a member may be behind the leader while another one restarts.
+	// maxLag is how many Raft entries a member may be behind the leader while another one restarts.
 	maxLag = 1000
-	// lastingFailureTimeout is how long a member may be unready with a new template if its failure does not pass by itself. Otherwise
+	// lastingFailureTimeout is how long a member may be unready with a new template if its failure is permanent. Otherwise
 	// unreadyTimeout applies, plus the time to read the database at startRate.
 	lastingFailureTimeout = 30 * time.Second
 	unreadyTimeout        = 2 * time.Minute
@@ -61,7 +61,7 @@ func isNotTemplateFault(c Cluster, m Member) bool {
 	return class.External || class.Damage == DataLost || (class.ByPlacement && !c.Rollout.ChangesPlacement)
 }
 
-// isUnreadyTooLong reports whether m has been unready for so long that this will not pass by itself.
+// isUnreadyTooLong reports whether m has been unready for too long to expect it to recover by itself.
 func isUnreadyTooLong(c Cluster, m Member) bool {
 	class := evidenceFor(m.LossReason)
 	switch {
@@ -77,7 +77,7 @@ func isUnreadyTooLong(c Cluster, m Member) bool {
 // hasFailedToStart reports whether m is unready for too long, and not because Kubernetes is slow.
 func hasFailedToStart(c Cluster, m Member) bool { return !isMerelySlow(m) && isUnreadyTooLong(c, m) }
 
-// isMerelySlow reports whether m waits for Kubernetes, and may still get what it waits for.
+// isMerelySlow reports whether m is still within the time that Kubernetes may need to provide its node, volume or image.
 func isMerelySlow(m Member) bool { return m.Pending && m.UnreadyFor < pendingTimeout }
 
 // isTooLong reports whether a member that is unready for this time will not become ready by itself.
@@ -90,13 +90,13 @@ func (c Cluster) readTime() time.Duration { return timeToRead(c.DBSize) }
 
 func timeToRead(bytes int64) time.Duration { return time.Duration(bytes/startRate) * time.Second }
 
-// excusedByOthers reports whether m cannot serve because too many other members are down: etcd answers only once it has a leader. The
-// template of m is then not to blame. Members that fail with the same new template do not count as down here. Those that have
-// only just started do, if m runs without a failure: it may have waited for them.
+// excusedByOthers reports whether m cannot serve only because too many other members are down: etcd responds only once it has a leader.
+// Then m's template is not at fault. Members that fail with the same new template do not count as down. Members that have only just started
+// do, if m runs without a failure: it may have been waiting for them.
 func excusedByOthers(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
-		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o answers only once m is back
+		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o responds only once m is back
 		isUp := (isAnswering(o) && !isLate) || awaitsIt
 		failsAlike := isOnTrial(o) && hasFailedToStart(c, o)
 		return o.Name != m.Name && o.Role != Learner && (isUp || failsAlike)
@@ -119,7 +119,7 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 	})
 }
 
-// isMissedWithoutNode reports whether m waits for a node while the failure of another voter has cost the quorum. It gets less time then.
+// isMissedWithoutNode reports whether m is unschedulable while another voter's failure has cost the quorum. A shorter timeout applies then.
 func isMissedWithoutNode(c Cluster, m Member) bool {
 	lacksNode := isVoter(m) && m.LacksRoom && !m.PodOutdated && m.UnreadyFor >= lastingFailureTimeout
 	return lacksNode && c.Voters() >= 3 && c.count(func(o Member) bool { return isVoter(o) && !o.Down }) < quorum.Size(c.Voters())
@@ -132,12 +132,13 @@ func rollBack(c Cluster) (Decision, bool) {
 	if !ok || c.Versions.needsNewerEtcd() {
 		return noDecision()
 	}
-	why := m.Name + " failed to start with the new settings"
+	why := m.Name + " failed to start with the new configuration"
 	if m.PodRefusedFor > 0 {
-		why = "Kubernetes refuses the Pod of " + m.Name + " with the new settings"
+		why = "Kubernetes rejects Pod " + m.Name + " with the new configuration"
 	}
 	failure := RecordFailure{Name: m.Name, Reason: rolloutFailureReason(m), Retry: m.PodRefusedFor > 0 && (m.Healthy() || m.Role != Voter)}
-	return takeStep(failure, reasons.RollingBack, fmt.Sprintf("%s; rolling back to the previous settings%s", why, memberProblems([]Member{m})))
+	return takeStep(failure, reasons.RollingBack,
+		fmt.Sprintf("%s; rolling back to the previous configuration%s", why, memberProblems([]Member{m})))
 }
 
 // retryTemplate deletes the record of a failure if its cause may have passed, or if the previous settings fail as well.
@@ -146,20 +147,20 @@ func retryTemplate(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if m, ok := c.firstMember(isRefusedAfterRollback); ok {
-		return takeStep(ForgetFailure{}, reasons.TryingAgain, fmt.Sprintf("Kubernetes refuses the Pod of %s with the previous settings, too; "+
-			"retrying the settings of the spec%s", m.Name, memberProblems([]Member{m})))
+		return takeStep(ForgetFailure{}, reasons.TryingAgain, fmt.Sprintf("Kubernetes also rejects Pod %s with the previous configuration; "+
+			"retrying the new configuration%s", m.Name, memberProblems([]Member{m})))
 	}
 	switch {
 	case !c.Rollout.RetryDue:
 		return noDecision()
-	case c.Rollout.RetryAddsMember: // a learner costs the spare its place, even if it never gets a Pod
-		return takeStep(CheckRefusal{}, reasons.TryingAgain, "asking Kubernetes whether it still refuses the settings of the spec")
+	case c.Rollout.RetryAddsMember: // dry run first: adding a learner removes the spare, even if the learner never gets a Pod
+		return takeStep(CheckRefusal{}, reasons.TryingAgain, "checking with a dry run whether Kubernetes still rejects the new configuration")
 	}
-	return takeStep(ForgetFailure{}, reasons.TryingAgain, "retrying the settings that Kubernetes refused")
+	return takeStep(ForgetFailure{}, reasons.TryingAgain, "retrying the configuration that Kubernetes rejected")
 }
 
-// isRefusedAfterRollback reports whether m gets no Pod although it has the previous settings again. A learner keeps those that only a new
-// member can have until it is removed.
+// isRefusedAfterRollback reports whether Kubernetes still refuses the Pod of m after the rollback. A learner with failed immutable settings
+// does not count: it keeps them until it is removed.
 func isRefusedAfterRollback(m Member) bool {
 	return m.PodRefusedFor >= lastingFailureTimeout && m.NeedsRestart == "" && (isVoter(m) || m.NeedsReplacement == "")
 }
@@ -180,8 +181,8 @@ func reportStuckRollout(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return stall(reasons.RolloutFailed, fmt.Sprintf("%s failed to start with the new settings, which cannot be rolled back, because the cluster "+
-		"version has changed already: correct the cause, or replace the member (kubectl annotate etcdmember %s "+
+	return stall(reasons.RolloutFailed, fmt.Sprintf("%s failed to start with the new configuration, which cannot be rolled back because "+
+		"the cluster version has already changed: fix the cause, or replace the member (kubectl annotate etcdmember %s "+
 		"etcd-operator.cozystack.io/replace=true); a downgrade is possible when all members are healthy%s",
 		m.Name, m.Name, memberProblems([]Member{m})))
 }
@@ -192,11 +193,11 @@ func recordTemplate(c Cluster) (Decision, bool) {
 	if !c.Rollout.Unrecorded || c.count(hasUntriedSettings) > 0 {
 		return noDecision()
 	}
-	if d, wait := awaitSettled(c, "all members have the same settings"); wait && c.Rollout.HasRecord {
+	if d, wait := awaitSettled(c, "all members have the same configuration"); wait && c.Rollout.HasRecord {
 		return d, wait
 	}
 	return takeStep(RecordTemplate{}, reasons.RecordingTemplate,
-		"all members are healthy with the same settings; recording them as the ones to roll back to")
+		"all members are healthy with the same configuration; recording it as the rollback target")
 }
 
 // updateLive gives a member the settings that need no restart.
@@ -205,7 +206,8 @@ func updateLive(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return takeStep(UpdateLiveFields{m.Name}, reasons.AdaptingMember, fmt.Sprintf("updating %s without a restart: %s", m.Name, m.NeedsLiveUpdate))
+	return takeStep(UpdateLiveFields{m.Name}, reasons.AdaptingMember,
+		fmt.Sprintf("updating %s without a restart: %s", m.Name, m.NeedsLiveUpdate))
 }
 
 // rollbackMessage returns why members have their previous settings, to be appended to a message.
@@ -213,7 +215,7 @@ func (r Rollout) rollbackMessage() string {
 	if r.Failed == "" {
 		return ""
 	}
-	return "; rolled back to the previous settings, because those of the spec failed: " + r.Failed
+	return "; rolled back to the previous configuration, because the rollout failed: " + r.Failed
 }
 
 // reportRolloutFailure reports a rollback. It comes late among the rules, because a failed template stops no other step.
@@ -221,14 +223,14 @@ func reportRolloutFailure(c Cluster) (Decision, bool) {
 	if c.Rollout.Failed == "" {
 		return noDecision()
 	}
-	outcome := "members have the previous ones"
+	outcome := "rolled back to the previous configuration"
 	if held := c.membersThat(awaitsPodDeletion); len(held) > 0 {
-		outcome = "members get the previous ones when you delete these Pods: " + memberNames(held)
+		outcome = "to roll back to the previous configuration, delete these Pods: " + memberNames(held)
 	}
 	how := "to retry, change the spec or run kubectl etcd restart with the name of the cluster"
 	if c.Rollout.WillRetry {
-		how = fmt.Sprintf("the operator retries the new settings every %s, and when the spec changes", RefusedRetry)
+		how = fmt.Sprintf("the operator retries the rollout every %s, and when the spec changes", RefusedRetry)
 	}
 	return stall(reasons.RolloutFailed,
-		fmt.Sprintf("the settings of the spec failed (%s), and %s; %s", c.Rollout.Failed, outcome, how))
+		fmt.Sprintf("rollout failed (%s); %s; %s", c.Rollout.Failed, outcome, how))
 }

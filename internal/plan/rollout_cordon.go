@@ -23,8 +23,8 @@ func awaitNode(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return waitFor(reasons.RestartRefused, fmt.Sprintf("cannot restart %s to update its %s: it might find no node, and the cluster would not "+
-		"serve%s", m.Name, m.NeedsRestart, cordonNote(c)), progress.RepairDelay)
+	return waitFor(reasons.RestartRefused, fmt.Sprintf("cannot restart %s to update its %s: its new Pod might be unschedulable, "+
+		"which would cause an outage%s", m.Name, m.NeedsRestart, cordonNote(c)), progress.RepairDelay)
 }
 
 // moveAfterDowngrade returns a reason to cancel a downgrade if a member cannot restart on its cordoned node, but could move to another

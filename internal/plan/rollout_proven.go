@@ -6,26 +6,26 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A repair is no time for an experiment: new members get settings that a voter has run with. For example, the spec names a StorageClass
-// that does not exist, and c loses its volume:
+// A repair must not depend on untested settings, so replacements get proven ones: settings that a voter has run with. For example, the spec
+// names a StorageClass that does not exist, and c loses its volume:
 //
 //	a b c    d is created with the recorded class, and takes the place of c.
 //	a b d    The rollout adds e with the new class. e never starts, and the class is rolled back.
 //
-// If it is the recorded class that is gone, d does not start. It is given up, and the next member gets the class of the spec.
+// If instead the recorded class no longer exists, d does not start. It is removed, and the next member gets the class in the spec.
 
-// SwitchSettings records which settings the successor of a recovery gets, and gives up the present successor.
+// SwitchSettings records which settings the successor of a recovery gets, and discards the current successor.
 type SwitchSettings struct{ ToProven bool }
 
 func (SwitchSettings) step() {}
 
-// IsTargetProven reports whether a voter runs with the settings that members get now, or all have run with them.
+// IsTargetProven reports whether a healthy voter runs with the target template, or the target is the recorded template.
 func IsTargetProven(c Cluster) bool {
 	return !c.Rollout.IsNew || c.count(func(m Member) bool { return isHealthyVoter(m) && m.HasNewTemplate && !hasUntriedSettings(m) }) > 0
 }
 
-// GetsFormerSettings reports whether the next new member gets the recorded settings instead of the target. An additional member tries the
-// target for a rollout. So does one that a person has asked for, or that spares a small cluster a restart on a cordoned node.
+// GetsFormerSettings reports whether the next new member gets the recorded settings instead of the target. The target goes to a surge
+// member in a rollout, to a requested replacement, and to a move that saves a small cluster a restart on a cordoned node.
 func GetsFormerSettings(c Cluster) bool {
 	switch c.lastReplacementReason() {
 	case reasons.FormerSettingsFail, reasons.Requested, reasons.NodeCordoned:
@@ -46,7 +46,8 @@ func (c Cluster) lastReplacementReason() string {
 	return ""
 }
 
-// changeLearner gives up a learner that does not start, if a voter is missing or has to go, and the next learner would get other settings.
+// changeLearner replaces a learner that does not start, if a voter is missing or must be replaced, and the next learner would get different
+// settings.
 func changeLearner(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isSuccessor(m) && failsToStart(c, m) })
 	remains := func(o Member) bool { return isVoter(o) && isStaying(o) && !o.Lost && !o.ReplacementRequested }
@@ -54,55 +55,55 @@ func changeLearner(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	if c.lastReplacementReason() == reasons.FormerSettingsFail {
-		c.MaxReplacementsPerHour++ // a trial of the new settings must not spend the budget for the way back
+		c.MaxReplacementsPerHour++ // trying the new settings must not use up the budget for returning to the recorded ones
 	}
 	reason, next := otherSettings(c, m)
 	if reason == "" || !mayStartReplacement(c, m).Allowed() {
 		return noDecision()
 	}
 	return takeStep(RecordReplacement{m.Name, reason}, reasons.ReplacingMember,
-		fmt.Sprintf("%s does not start: the next member gets %s%s", m.Name, next, memberProblems([]Member{m})))
+		fmt.Sprintf("%s fails to start: replacing it with a member that has %s%s", m.Name, next, memberProblems([]Member{m})))
 }
 
-// failsToStart gives a slow disk or image more time if the settings of m have worked before.
+// failsToStart reports whether m has failed to start. A slow disk or image pull gets more time if the settings of m have worked before.
 func failsToStart(c Cluster, m Member) bool {
 	switch {
 	case m.Answered(), m.Pending && m.HasRecordedTemplate && m.UnreadyFor < startTimeout:
 		return false
 	case m.PodRefusedFor >= lastingFailureTimeout:
 		return true
-	case !m.Down && m.LossReason == "": // it may be receiving the database, for which isLearnerStuck has the limit
+	case !m.Down && m.LossReason == "": // it may be receiving the database; isLearnerStuck limits that
 		return false
 	}
 	return !evidenceFor(m.LossReason).External && c.isTooLong(m.UnreadyFor)
 }
 
-// otherSettings returns why the learner m is given up, and what the next one gets. Both are empty if that one would fare no better, or if
-// the rule "refit" can correct m.
+// otherSettings returns why the learner m is replaced, and which settings the next one gets. Both are empty if the next one would fail too,
+// or if the rule "refit" can correct m.
 func otherSettings(c Cluster, m Member) (reason, next string) {
 	switch {
 	case m.HasNewTemplate:
 		if !IsTargetProven(c) && c.lastReplacementReason() != reasons.FormerSettingsFail {
-			return reasons.LearnerStuck, "the settings that the voters run with"
+			return reasons.LearnerStuck, "the same configuration as the voters"
 		}
 	case m.HasRecordedTemplate:
 		if needsReplacement(m) {
 			return reasons.FormerSettingsFail, "the new " + m.NeedsReplacement
 		}
-	case needsReplacement(m), c.Rollout.HasRecord && !needsRestart(m): // the second one has a volume size that was taken back
-		return reasons.LearnerStuck, "the present settings"
+	case needsReplacement(m), c.Rollout.HasRecord && !needsRestart(m): // the latter: its volume size was reverted in the spec
+		return reasons.LearnerStuck, "the current configuration"
 	}
 	return "", ""
 }
 
-// MayRecoverWithProven reports whether a successor may get the recorded settings. Their version may be too old for the data, and a person
+// MayRecoverWithProven reports whether a successor may get the recorded settings. Their version may be too old for the data, and a user
 // may restore a snapshot to go back to an older one.
 func MayRecoverWithProven(c Cluster) bool {
 	return c.Rollout.HasRecord && !c.Versions.needsNewerEtcd() && !isNewerMinor(c.Versions.LastCommon, c.Versions.Wanted)
 }
 
-// orOtherSettings extends a rule for the successor. If the recorded settings fail, it gets those of the spec: a person may have corrected
-// them. If it only finds no place, it gets the two in turn.
+// orOtherSettings wraps a rule for the successor. If the recorded settings fail, the successor gets those in the spec, which the user may
+// have corrected. If it only lacks a node or a volume, it alternates between the two.
 func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Cluster, DataSource) (Decision, bool) {
 	return func(c Cluster, source DataSource) (Decision, bool) {
 		d, ok := decide(c, source)
@@ -116,10 +117,10 @@ func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Clu
 		switch stuck := isSuccessorStuck(c, source); {
 		case n.GetsProven && (ok || stuck):
 			return takeStep(SwitchSettings{}, reasons.Recovering,
-				n.Name+" does not start with the members' settings"+n.problemNote()+": trying those of the spec")
+				n.Name+" fails to start with the last known good configuration"+n.problemNote()+": trying the current spec")
 		case !ok && stuck && MayRecoverWithProven(c):
 			return takeStep(SwitchSettings{ToProven: true}, reasons.Recovering,
-				n.Name+" does not start with the settings of the spec"+n.problemNote()+": trying those of the members")
+				n.Name+" fails to start with the current spec"+n.problemNote()+": trying the last known good configuration")
 		}
 		return d, ok
 	}

@@ -7,11 +7,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A renewal is a rolling replacement. It applies settings that an existing member cannot change, such as the StorageClass.
+
 // needsReplacement reports whether m lacks settings that only a new member can have.
 func needsReplacement(m Member) bool { return m.NeedsReplacement != "" && !m.Leaving() }
 
 // mayRenew reports whether the operator may renew m, that is, replace it by a new member to apply settings. With the update strategy
-// OnDelete, a person decides that, except for urgent settings that a restart cannot apply.
+// OnDelete, a user decides that, except for urgent settings that a restart cannot apply.
 func (c Cluster) mayRenew(m Member) bool {
 	return needsReplacement(m) && (!c.Rollout.OnDelete || (m.Urgent && m.NeedsRestart == ""))
 }
@@ -22,7 +24,7 @@ func isRenewing(c Cluster) bool {
 	return joining > 0 && c.count(func(m Member) bool { return isVoter(m) && needsReplacement(m) && !isReplacementPending(m) }) > 0
 }
 
-// renewMembers adds one member more than wanted. Then the rule "shrink" removes one with old settings. This rule is reached only while
+// renewMembers adds one surge member. Then the rule "shrink" removes one with old settings. This rule is reached only while
 // every member is healthy and ready, so if a new member fails to start, no other one is created.
 func renewMembers(c Cluster) (Decision, bool) {
 	old := c.membersThat(c.mayRenew)
@@ -34,7 +36,8 @@ func renewMembers(c Cluster) (Decision, bool) {
 		return d, wait
 	}
 	if refusal := MayAdd(c, Member{}); !refusal.Allowed() {
-		return waitForInvariant(reasons.RenewalRefused, fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal, progress.RetryDelay)
+		return waitForInvariant(reasons.RenewalRefused, fmt.Sprintf("%s; cannot add a new member yet: %s", done, refusal), refusal,
+			progress.RetryDelay)
 	}
 	if d, ok := awaitComparison(c, done); ok {
 		return d, ok

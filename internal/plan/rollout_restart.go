@@ -8,8 +8,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// needsRestart reports whether m lacks settings that it gets with a restart. This file has the rules that restart members to apply
-// settings ("roll" them). A template is the set of settings that a member was given; see Rollout.
+// This file has the rules for rolling restarts. A template is the set of settings that a member was given; see Rollout.
+
+// needsRestart reports whether m must restart to get its desired settings.
 func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving() }
 
 // isRestarting reports whether the operator is about to restart the Pod or the container of m.
@@ -27,7 +28,7 @@ func needsNewPod(m Member) bool {
 	return m.PodOutdated && !m.CannotRestart && !m.Leaving() && !m.Stopped()
 }
 
-// awaitsPodDeletion reports whether m gets its new settings when a person deletes its Pod.
+// awaitsPodDeletion reports whether m gets its new settings when a user deletes its Pod.
 func awaitsPodDeletion(m Member) bool { return needsNewPod(m) && m.OnDelete }
 
 // awaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
@@ -36,7 +37,7 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 	if !c.TrustUnknown || hasSuccessor {
 		return noDecision()
 	}
-	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls; see the condition TLSReady",
+	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls; see the TLSReady condition",
 		progress.RepairDelay)
 }
 
@@ -58,7 +59,7 @@ func correctTemplates(c Cluster) (Decision, bool) {
 		}
 		if !m.Healthy() && !m.AccessDenied() && !mayComeBack(c, m) && mayRestartUnhealthy(c, m) {
 			return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
-				fmt.Sprintf("%s does not serve; restarting it to update its %s", m.Name, m.NeedsRestart))
+				fmt.Sprintf("%s is not serving; restarting it to update its %s", m.Name, m.NeedsRestart))
 		}
 	}
 	return noDecision()
@@ -74,10 +75,10 @@ func mayRestartUnhealthy(c Cluster, m Member) bool {
 func correctSidecar(c Cluster, m Member) (Decision, bool) {
 	if to, ok := NextLeader(c, m); ok && m.Leader() {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
-			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
+			fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
 	}
 	d, ok := takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
-		fmt.Sprintf("the Pod of %s is not ready; restarting it to update its %s", m.Name, m.NeedsRestart))
+		fmt.Sprintf("Pod %s is not ready; restarting it to update its %s", m.Name, m.NeedsRestart))
 	d.CausesOutage = c.Voters() <= 2
 	return d, ok
 }
@@ -94,8 +95,9 @@ func reconnectMembers(c Cluster) (Decision, bool) {
 	}
 	m := nextToRoll(old)
 	if o, ok := c.firstMember(func(o Member) bool { return o.Name != m.Name && mayStillStart(o) }); ok {
-		return waitFor(reasons.RestartingMember, fmt.Sprintf("%s rejects the new certificates of other members and has to restart: waiting until %s "+
-			"has started", m.Name, o.Name), etcdDelay)
+		return waitFor(reasons.RestartingMember,
+			fmt.Sprintf("%s rejects the new certificates of other members and has to restart: waiting until %s "+
+				"has started", m.Name, o.Name), etcdDelay)
 	}
 	d, ok := takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 		fmt.Sprintf("restarting %s, which rejects the new certificates of other members, to update its %s", m.Name, m.NeedsRestart))
@@ -103,7 +105,8 @@ func reconnectMembers(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// reconnectLearner takes the lead from a member that cannot restart to trust the new CA. A learner gets its data only from the leader.
+// reconnectLearner transfers leadership away from a member that cannot restart to trust the new CA. A learner gets its data only from the
+// leader.
 func reconnectLearner(c Cluster) (Decision, bool) {
 	trustsNewCA := func(m Member) bool { return !m.Urgent && !m.PodOutdated && isStaying(m) }
 	leader, hasLeader := c.firstMember(isLeader)
@@ -113,7 +116,8 @@ func reconnectLearner(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return askEtcd(MoveLeader{leader.Ref(), to.Ref()}, reasons.MovingLeader,
-		fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s rejects the certificate of %[3]s", leader.Name, to.Name, learner.Name))
+		fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s rejects the certificate of %[3]s", leader.Name, to.Name,
+			learner.Name))
 }
 
 // mayStillStart reports whether m is restarting, or has been running for too short a time to say that it cannot serve. A known failure is
@@ -135,13 +139,13 @@ func mayComeBack(c Cluster, m Member) bool {
 // isListed reports whether m is a voter with a known peer URL in etcd's member list.
 func isListed(m Member) bool { return m.Role == Voter && m.ListedPeerURL != "" && !m.Leaving() }
 
-// isListedElsewhere reports whether etcd lists m under a peer URL that is neither its current nor its wanted one. This happens if a person
+// isListedElsewhere reports whether etcd lists m under a peer URL that is neither its current nor its desired one. This happens if a user
 // changed the list, or if the spec was changed back.
 func isListedElsewhere(m Member) bool {
 	return isListed(m) && m.ListedPeerURL != m.NextPeerURL && m.ListedPeerURL != m.WantedPeerURL
 }
 
-// isPeerURLChanging reports whether etcd already lists m under its wanted peer URL, but m has not restarted with it.
+// isPeerURLChanging reports whether etcd already lists m under its desired peer URL, but m has not restarted with it.
 func isPeerURLChanging(m Member) bool {
 	return isListed(m) && m.ListedPeerURL == m.WantedPeerURL && m.NextPeerURL != m.WantedPeerURL
 }
@@ -190,7 +194,7 @@ func rollMembers(c Cluster) (Decision, bool) {
 	}
 	if to, ok := leaderDuringRoll(c, m); ok && m.Leader() {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
-			fmt.Sprintf("moving leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
+			fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s restarts next", m.Name, to.Name))
 	}
 	// The member list changes before the restart, while all members can agree. If the restart fails, the member still reaches the others.
 	if isListed(m) && m.ListedPeerURL != m.WantedPeerURL {
@@ -201,7 +205,7 @@ func rollMembers(c Cluster) (Decision, bool) {
 		fmt.Sprintf("%s; restarting %s to update its %s", done, m.Name, m.NeedsRestart))
 	d.CausesOutage = c.Voters() <= 2
 	if d.CausesOutage { // one or two voters cannot avoid it
-		d.Message += "; the cluster does not serve until it is ready again"
+		d.Message += "; the cluster is unavailable until it is ready again"
 	}
 	return d, ok
 }
@@ -237,10 +241,11 @@ func awaitRestart(c Cluster) (Decision, bool) {
 	}
 	m := restarting[0]
 	if !getsNewPod(m) {
-		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or that request expires", progress.RetryDelay)
+		return waitFor(restartReason(m), "waiting until the container of "+m.Name+" restarts, or the restart request expires",
+			progress.RetryDelay)
 	}
 	if m.LossReason == reasons.PodRefused && m.Healthy() {
-		return waitFor(reasons.RestartingMember, fmt.Sprintf("%s keeps its current Pod, because Kubernetes refuses the next one%s", m.Name,
+		return waitFor(reasons.RestartingMember, fmt.Sprintf("%s keeps its current Pod, because Kubernetes rejects the new one%s", m.Name,
 			memberProblems(restarting)), etcdDelay)
 	}
 	// Another voter may have stopped since the restart was decided, for example in a drain. The member controller then keeps the Pod.

@@ -17,12 +17,12 @@ const (
 	minHeartbeats  = 3 // how many heartbeats of one member have to fit into the election timeout of another one
 )
 
-// TimerConflict returns why members with the wanted timers cannot run beside the existing ones, or an empty string if they can. A follower
+// TimerConflict returns why members with the desired timers cannot run beside the existing ones, or an empty string if they can. A follower
 // with a short election timeout starts elections against a leader with a long heartbeat interval.
 func TimerConflict(wanted Timers, existing []Timers) string {
 	for _, have := range existing {
 		if why := wanted.conflictWith(have); why != "" {
-			return fmt.Sprintf("the spec asks for heartbeats every %s and elections after %s, but %s has %s and %s: %s; "+
+			return fmt.Sprintf("heartbeat interval %s and election timeout %s are incompatible with %s (%s, %s): %s; "+
 				"change these options in smaller steps", wanted.Heartbeat, wanted.Election, have.Of, have.Heartbeat, have.Election, why)
 		}
 	}

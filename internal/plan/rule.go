@@ -14,10 +14,10 @@ type rule struct {
 	decide    func(Cluster) (Decision, bool)
 
 	does       work         // the kind of its steps; none if it only waits
-	holds      work         // the kinds of later steps that its wait holds back
+	holds      work         // the kinds of later steps that are blocked while it waits
 	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
-	turn       Slot         // the line in which it waits for other clusters
-	mayFail    bool         // the reconcile goes on if its step is refused: a quota for Services must not delay a replacement
+	turn       Slot         // the concurrency slot that it needs
+	mayFail    bool         // if its step is refused, the next rule runs: a Service quota must not delay a replacement
 	join       joinMode
 
 	ahead work // the kinds of the steps of all later rules
@@ -28,8 +28,8 @@ type work uint8
 
 const (
 	records  work = 1 << iota // statuses, owners, labels and annotations
-	room                      // more memory, larger volumes, and less history
-	repairs                   // all that gives the cluster its wanted members, and makes them serve
+	room                      // more memory, larger volumes, and compaction
+	repairs                   // everything that gives the cluster its desired members, and makes them healthy
 	rollouts                  // new settings and versions for members that serve
 	upkeep                    // moves, requested defragmentations, and the deletion of old volumes
 	spares                    // a new spare
@@ -76,11 +76,15 @@ func ruleNamed(name string) rule {
 	return rule{name: "steady", doc: "No step is needed: the cluster matches its spec."}
 }
 
-// mattersDespite reports whether r can still change the decision after a wait: with a step, or by holding back a later one.
-func (r *rule) mattersDespite(held work) bool { return (r.does|(r.holds&r.ahead))&^held != 0 }
+// mattersDespite reports whether r can still change the decision after an earlier rule's wait: by taking a step, or by blocking a later
+// one.
+func (r *rule) mattersDespite(blocked work) bool {
+	affected := r.does | (r.holds & r.ahead)
+	return affected&^blocked != 0
+}
 
-// enforce returns d, or a wait if d lacks its turn or must not interrupt its member. It also returns what a wait holds back. The zero
-// Decision leaves the report to later rules.
+// enforce returns d, or a wait if d has no concurrency slot or must not interrupt its member. It also returns the work that a wait blocks.
+// It returns the zero Decision if a later rule reports the wait.
 func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 	d.Rule = r.name
 	if r.turn.isNeeded(c, d) {
@@ -90,7 +94,8 @@ func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 		}
 	}
 	if refusal := mayTake(c, d.Step, r.interrupts); !refusal.Allowed() {
-		d, _ = waitForInvariant(reasons.RestartRefused, fmt.Sprintf("%s, but not yet: %s", d.Message, refusal), refusal, progress.RetryDelay)
+		d, _ = waitForInvariant(reasons.RestartRefused, fmt.Sprintf("%s; this step is blocked: %s", d.Message, refusal), refusal,
+			progress.RetryDelay)
 		d.Rule = r.name
 	}
 	return d, r.holds

@@ -11,18 +11,18 @@ import (
 
 const fleetLimit = "FleetLimit"
 
-// Slot names a line in which clusters wait, so that only some do the same work at once. The zero value means none.
+// Slot is a kind of concurrency slot. Slots limit how many clusters do the same kind of work at once. The zero value means none.
 type Slot uint8
 
-// The lines.
+// The kinds of slots.
 const (
 	ReplacementSlot Slot = iota + 1
 	RolloutSlot
 	MoveSlot
 )
 
-// isNeeded reports whether d, the decision of a rule with this turn, begins work that has to stay within the limit for all clusters. A
-// rollout begins with "preflight", because its snapshot would expire during a wait.
+// isNeeded reports whether d, the decision of a rule that declares this slot, starts work that needs it. An upgrade takes its slot as early
+// as "preflight", because its snapshot would expire in the queue.
 func (t Slot) isNeeded(c Cluster, d Decision) bool {
 	switch t {
 	case ReplacementSlot:
@@ -44,26 +44,29 @@ func isRollout(d Decision) bool {
 	return r.turn == RolloutSlot && r.does == rollouts
 }
 
-// leadsToOptionalRestart leaves out the step that takes a slow member out of the Service: that helps without a restart, too.
+// leadsToOptionalRestart reports whether step prepares an optional restart. Removing a slow member from the Service does not count: it
+// helps even without a restart.
 func leadsToOptionalRestart(step Step) bool {
 	withhold, _ := step.(WithholdClients)
 	_, plans := step.(BeginRestart)
 	return plans || withhold.Reason == forDefragmentation
 }
 
-// awaitSlot returns the decision to wait instead of d, and what it holds back. Later rules report other work than a rollout.
+// awaitSlot returns the wait that replaces d, and the work that it blocks. Only queued rollouts are reported here; later rules report the
+// rest.
 func awaitSlot(d Decision, why string) (Decision, work) {
 	if !isRollout(d) {
 		return Decision{}, 0
 	}
 	refusal := Refusal{fleetLimit, why}
-	wait, _ := waitForInvariant(reasons.AwaitingTurn, "members get new settings, but not yet: "+refusal.String(), refusal, progress.IdleDelay)
+	wait, _ := waitForInvariant(reasons.AwaitingTurn, "rollout is queued: "+refusal.String(), refusal, progress.IdleDelay)
 	wait.Rule = d.Rule
 	return wait, rollouts
 }
 
-// needsSlot exempts a learner, which is part of a change that has begun, and a cluster whose spare has the data already. Others cannot
-// wait: an alarm stops writes, a lost member that answers may serve wrong data, and data in memory ends with the next restart.
+// needsSlot reports whether replacing m needs a slot. A learner is part of a change in progress, and a ready spare already has the data.
+// Urgent cases cannot wait: an alarm blocks writes, a lost member that responds may serve wrong data, and in-memory data is lost at the
+// next restart.
 func needsSlot(c Cluster, m Member) bool {
 	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Answered()) || c.InMemory
 	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
@@ -98,7 +101,7 @@ func hasRolloutBegun(c Cluster) bool {
 	return c.Versions.Downgrade.Target != "" || c.count(func(m Member) bool { return isStaying(m) && !m.HasRecordedTemplate }) > 0
 }
 
-// isRolloutUrgent reports whether a repair needs the same restarts, or comes after them like the move for a drain.
+// isRolloutUrgent reports whether a repair needs the rollout's restarts, or is blocked behind them, as a move off a cordoned node is.
 func isRolloutUrgent(c Cluster) bool {
 	grows := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.NeedsRestart })
 	return len(c.Alarms) > 0 || grows || blocksDrain(c) || c.count(needsRepair) > 0
@@ -116,7 +119,7 @@ func IsRollingOut(c Cluster, d Decision, was bool) bool {
 	return was || hasRolloutBegun(c) || (isRollout(d) && d.Reason != reasons.AwaitingTurn)
 }
 
-// Rank orders the clusters in a line. The lowest comes first, and 0 is for a cluster that a wait endangers.
+// Rank orders the queued clusters, lowest first. 0 is for a cluster that waiting puts at risk.
 func (t Slot) Rank(c Cluster) int {
 	switch {
 	case t == ReplacementSlot:
@@ -127,7 +130,7 @@ func (t Slot) Rank(c Cluster) int {
 	return 1
 }
 
-// needsUpkeepSoon reports whether the cluster needs an EtcdDefrag, which a rollout may hold back.
+// needsUpkeepSoon reports whether the cluster needs an EtcdDefrag, which a rollout may block.
 func needsUpkeepSoon(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.DBSize > m.Quota/2 }) > 0
 }

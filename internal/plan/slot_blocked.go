@@ -5,8 +5,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or a person after d. It has no place in any line then,
-// because a turn measures work. It goes on without asking again.
+// IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or manual action after d. Only active work occupies a
+// concurrency slot, so a blocked cluster releases its slots. Once unblocked, it continues without queueing again.
 func IsHeldUp(c Cluster, d Decision) bool {
 	switch {
 	case d.Status == progress.Ready, d.Advances(), c.SinceLastStep < progress.ObstacleGrace, c.count(isCopying) > 0:
@@ -19,7 +19,7 @@ func IsHeldUp(c Cluster, d Decision) bool {
 
 func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down && m.LossReason == "" }
 
-// meetsObstacle leaves out a member that is being replaced: nothing waits for that one to start.
+// meetsObstacle reports whether m lacks a node, a Pod or disk space. A lost member does not count: nothing waits for it to start.
 func meetsObstacle(m Member) bool {
 	isRefused := m.LacksRoom || m.LossReason == reasons.PodRefused || m.Disk.Refused
 	return isStaying(m) && !m.Lost && (isRefused || isOnSilentNode(m))

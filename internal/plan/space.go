@@ -10,7 +10,7 @@ import (
 type Space struct{ Quota, Volume int64 }
 
 const (
-	// maxVolumeShare is the largest quota without a warning, in percent of the volume. The rest is for the log and etcd's own snapshots.
+	// maxVolumeShare is the largest quota without a warning, in percent of the volume. The rest is for the WAL and etcd's own snapshots.
 	maxVolumeShare = 80
 	// maxQuotaShare is how large a database may be, in percent of its quota, so that etcd can accept writes for some time.
 	maxQuotaShare = 90
@@ -21,26 +21,27 @@ func QuotaNearVolumeSize(s Space) Condition {
 	if s.Quota == 0 || s.Volume == 0 || s.Quota <= s.Volume/100*maxVolumeShare {
 		return Condition{}
 	}
-	return Condition{true, reasons.QuotaLeavesNoRoom, fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
-		"but the write-ahead log needs space too, and etcd stops when a volume is full: set options.quotaBackendBytes to at most %d, or "+
-		"enlarge the volumes", s.Quota*100/s.Volume, s.Quota, s.Volume, s.Volume/100*maxVolumeShare)}
+	return Condition{true, reasons.QuotaLeavesNoRoom,
+		fmt.Sprintf("the quota of the database is %d %% of the smallest volume (%d of %d bytes), "+
+			"but the WAL needs space too, and etcd stops when a volume is full: set options.quotaBackendBytes to at most %d, or "+
+			"enlarge the volumes", s.Quota*100/s.Volume, s.Quota, s.Volume, s.Volume/100*maxVolumeShare)}
 }
 
-// SmallVolume reports whether a volume lacks room for a log of the usual size beside a full database, although the quota has a good share.
+// SmallVolume reports whether a volume is too small for a full database plus a typical WAL, although the quota is within maxVolumeShare.
 func SmallVolume(s Space) Condition {
 	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+logSize || QuotaNearVolumeSize(s).Holds {
 		return Condition{}
 	}
 	needed := max(s.Quota, logSize) + logSize // the default quota grows with the volume, to half of it
-	return Condition{true, reasons.NoRoomForLog, fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a write-ahead log "+
-		"of %d MiB, so a defragmentation may find no room, and many writes may stop all members: raise spec.storage.size to at least %s",
+	return Condition{true, reasons.NoRoomForLog, fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a WAL of "+
+		"%d MiB; defragmentation may run out of space, and heavy writes may stop all members: raise spec.storage.size to at least %s",
 		s.Volume>>20, s.Quota>>20, logSize>>20, sizeText(needed))}
 }
 
 // sizeText returns a size as users write it in a spec, rounded up.
 func sizeText(bytes int64) string { return fmt.Sprintf("%dMi", (bytes+1<<20-1)>>20) }
 
-// FitsQuota reports whether a database leaves enough room below a quota.
+// FitsQuota reports whether a database leaves enough headroom below a quota.
 func FitsQuota(database, quota int64) bool { return database <= quota/100*maxQuotaShare }
 
 // leastQuotaFor returns the smallest quota for which FitsQuota is true.
@@ -52,15 +53,16 @@ func QuotaBelowDatabase(quota, database int64) Condition {
 	if FitsQuota(database, quota) {
 		return Condition{}
 	}
-	return Condition{true, reasons.QuotaBelowDatabase, fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
-		"refuse all writes: set options.quotaBackendBytes to at least %d, or compact and defragment first",
-		quota>>20, database>>20, leastQuotaFor(database))}
+	return Condition{true, reasons.QuotaBelowDatabase,
+		fmt.Sprintf("the new quota would be %d MiB, but the database has %d MiB, so etcd would soon "+
+			"refuse all writes: set options.quotaBackendBytes to at least %d, or compact and defragment first",
+			quota>>20, database>>20, leastQuotaFor(database))}
 }
 
 // isFull reports whether m would soon raise NOSPACE again.
 func isFull(m Member) bool { return !FitsQuota(m.DBSize, m.Quota) }
 
-// hasRoom reports whether all listed members have answered and have room. Any member can raise the alarm, and it stops writes for all.
+// hasRoom reports whether all listed members have responded and are below their quota. Any one can raise NOSPACE, which blocks all writes.
 func hasRoom(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered() || isFull(m)) }) == 0
 }
@@ -70,23 +72,23 @@ func alarmNote(c Cluster) string {
 	if len(c.Alarms) == 0 {
 		return ""
 	}
-	return "; etcd refuses writes: see the condition Available"
+	return "; etcd refuses writes: see the Available condition"
 }
 
-// fullMembers names one member whose database is full, and the remedy, to be appended to the message about the alarm NOSPACE.
+// fullMembers names one member whose database is full, and the fix, to be appended to the NOSPACE message.
 func fullMembers(c Cluster) string {
 	m, ok := c.firstMember(func(m Member) bool { return isFull(m) && !canDefragment(c, m) }) // while it is full, no member is defragmented
 	if !ok {
 		m, ok = c.firstMember(isFull)
 	}
 	if !ok {
-		return "; the operator disarms the alarm when every member answers and has room" + spaceWaitsFor(c)
+		return "; the operator disarms the alarm when every member responds and is below its quota" + spaceWaitsFor(c)
 	}
 	return fmt.Sprintf(": the database of %s uses %d MiB of its quota of %d MiB", m.Name, m.DBSize>>20, m.Quota>>20) +
 		spaceRemedy(c, afterRestart(m)) + spaceWaitsFor(c)
 }
 
-// spaceRemedy says what gives the full database of m room again.
+// spaceRemedy says how to free space in the full database of m.
 func spaceRemedy(c Cluster, m Member) string {
 	most := m.Quota / 100 * maxUsedShare
 	if c.Space.Volume > 0 {
@@ -100,20 +102,20 @@ func spaceRemedy(c Cluster, m Member) string {
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
 	case most < 1<<20:
-		return "; its volume has no room for a defragmentation, so deleting keys is not enough: raise spec.storage.size, " +
+		return "; its volume has no space for a defragmentation, so deleting keys is not enough: raise spec.storage.size, " +
 			"and options.quotaBackendBytes if it is set"
 	case !hasFreeSpace(c, m):
 		return "; raise options.quotaBackendBytes, or " + deleteKeys
 	}
-	return free + "; its volume has no room for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
+	return free + "; its volume has no space for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
 }
 
-// spaceWaitsFor names the voters without which the alarm NOSPACE cannot end, to be appended to a message.
+// spaceWaitsFor names the unhealthy voters that prevent clearing NOSPACE, to be appended to a message.
 func spaceWaitsFor(c Cluster) string {
 	down := c.membersThat(func(m Member) bool { return isVoter(m) && !m.Healthy() })
 	if len(c.Alarms) == 0 || isCorrupt(c) || len(down) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; the end of NOSPACE waits for the return or replacement of %s: until then, the operator neither defragments "+
-		"the other members nor restarts them for a larger quota", memberNames(down))
+	return fmt.Sprintf("; cannot clear NOSPACE until %s recovers or is replaced: until then, "+
+		"the operator neither defragments the other members nor restarts them with a larger quota", memberNames(down))
 }

@@ -14,36 +14,36 @@ import (
 const keptHistory = compaction.KeptHistory
 
 const (
-	// countingTimeout limits how long the operator waits after a compaction until all members report the freed space ("count" it; see
-	// countFreeSpace), once one of them has reported some. Meanwhile, the rules after "compact" in next.go do not run.
+	// countingTimeout limits the wait after a compaction for all members to report the freed space (see countFreeSpace), once one of them has.
+	// Meanwhile, the rules after "compact" in rules.go do not run.
 	countingTimeout = 3 * time.Minute
 	// firstCount applies instead of countingTimeout while no member has reported free space. Most likely there is none.
 	firstCount = 10 * time.Second
-	// recountInterval is how soon members count their free space again: the history may have been dropped without the operator, or while it
-	// was down. Each count is a step, and so restarts the timeouts that run from the last step: they expire only if they are shorter.
+	// recountInterval is how often members recompute their free space: a client may have compacted, or the operator may have been down. Each
+	// recount is a step and resets SinceLastStep, so only shorter timeouts can expire.
 	recountInterval = 30 * time.Minute
 )
 
-// History is the history of the keys, which uses space in the database until it is dropped.
+// History describes the old revisions of keys, which use space in the database until they are compacted.
 type History struct {
 	Revision int64 // the newest revision
 
-	// Planned is the revision up to which the operator drops the history once Since has reached keptHistory; 0 if nothing is planned.
+	// Planned is the revision up to which the operator compacts once Since has reached keptHistory; 0 if nothing is planned.
 	Planned int64
-	Dropped bool          // the operator has dropped the history up to Planned
+	Dropped bool          // the operator has compacted up to Planned
 	Since   time.Duration // time since the compaction was planned or, once it is done, since it was done
 
 	// These concern compactions before the database is full: see space_compact_early.go.
 	UsedAtMark   int64 // bytes in use when the compaction was planned
-	HasRetention bool  // the spec says how much history stays
+	HasRetention bool  // the spec sets a compaction retention
 	LargestQuota int64 // the quota on volumes of spec.storage.maxSize
 
 	KeepsAll   bool  // the spec turns compaction off
-	BatchLimit int64 // rows that a compaction reads while it holds writes
+	BatchLimit int64 // rows per compaction batch; writes are blocked during a batch
 	compaction.Findings
 }
 
-// isDue reports whether the history has to be dropped, or the free space counted again.
+// isDue reports whether a compaction must be scheduled, or the free space recomputed.
 func (h History) isDue() bool {
 	return h.Planned == 0 || (h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned))
 }
@@ -60,14 +60,14 @@ func compactHistory(c Cluster) (Decision, bool) {
 	switch {
 	case h.isDue():
 		return takeStep(ScheduleCompaction{}, reasons.DroppingHistory,
-			fmt.Sprintf("the database is full; in %s, the operator compacts it, which drops the earlier values of keys", keptHistory))
+			fmt.Sprintf("the database is full; the operator compacts it in %s, which discards old revisions", keptHistory))
 	case h.Dropped:
 		return countFreeSpace(c, full)
 	case h.Since < c.compactionDelay():
 		return noDecision()
 	}
 	return takeStep(Compact{h.Planned}, reasons.DroppingHistory,
-		fmt.Sprintf("the database is full; dropping its history before revision %d", h.Planned))
+		fmt.Sprintf("the database is full; compacting up to revision %d", h.Planned))
 }
 
 // countFreeSpace makes every member write to its database, because a member counts the space that a compaction has freed only at its next
@@ -84,7 +84,7 @@ func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 		return noDecision()
 	}
 	d, ok := askEtcd(UpdatePeerURL{m.Ref(), m.ListedPeerURL}, reasons.DroppingHistory,
-		"the database is full; waiting until all members report the space that the dropped history has freed")
+		"the database is full; waiting until all members report the space that the compaction has freed")
 	d.RequeueAfter = progress.RetryDelay
 	return d, ok
 }

@@ -8,35 +8,36 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Without a retention, the history grows until the database is full, and is dropped then. The operator drops its older part before that.
-// etcd uses the freed pages again, so the file stops growing, and needs no defragmentation. For example, with 10 % of present data:
+// Without auto-compaction, old revisions accumulate until the database is full. The operator compacts earlier, up to a revision that it has
+// recorded in the status: the mark. etcd reuses the freed pages, so the file stops growing and needs no defragmentation. For example, with
+// live keys at 10 % of the quota:
 //
 //	in use   revision
 //	50 %     4000       The status marks revision 4000, and archivers store everything up to it.
-//	70 %     6000       The history before the mark is dropped. That of the last 2000 revisions stays.
+//	70 %     6000       The operator compacts up to the mark. The last 2000 revisions stay.
 //	30 %     6000       The mark is gone, until half of the quota is in use again.
 //
-// If present keys fill the database, a compaction frees nothing. The mark then moves on without one.
+// If live keys fill the database, a compaction would free nothing. The mark then advances without a compaction.
 
 // Shares of the quota that are in use, in percent.
 const (
 	markShare     = 50
 	compactShare  = 70 // below maxShareForSpare, and below the share at which an upgrade waits
-	archiverShare = 85 // up to here, an archiver that is behind keeps the history; afterwards its archive gets a gap
+	archiverShare = 85 // up to here, compaction waits for a lagging archiver; beyond it, the archive gets a gap
 	lastShare     = 95 // from here on, the operator relies neither on a client nor on its estimate of what is freed
 	noticedShare  = 2  // a smaller change may come from the pages of open transactions
 )
 
 const (
-	// clientCycle is after how long kube-apiserver has compacted a revision: two intervals of five minutes, and some time to notice.
+	// clientCycle is how long kube-apiserver needs to compact a revision: two five-minute intervals, and some time to detect that.
 	clientCycle = 11 * time.Minute
-	// safeLead is how long before the database would be full the operator stops waiting for a client.
+	// safeLead is how long before the database would be full the operator stops waiting for a client to compact.
 	safeLead = 2 * progress.IdleDelay
-	// lastLead is the same for the history of the last seconds. NOSPACE would cost clients more than its loss.
+	// lastLead is the same margin for keeping the revisions of the last seconds. NOSPACE would hurt clients more than losing those.
 	lastLead = keptHistory / 2
 )
 
-// CompactEarly drops the history up to a revision while etcd still accepts writes.
+// CompactEarly compacts up to a revision while etcd still accepts writes.
 type CompactEarly struct{ Revision int64 }
 
 func (CompactEarly) step() {}
@@ -57,7 +58,7 @@ type MarkChange int
 // The changes.
 const (
 	KeepMark MarkChange = iota
-	SetMark             // to the present revision and use
+	SetMark             // to the current revision and usage
 	DropMark
 )
 
@@ -81,23 +82,24 @@ func (c Cluster) databaseUse() (u databaseUse) {
 // MostInUse returns how many bytes the fullest database uses.
 func (c Cluster) MostInUse() int64 { return c.databaseUse().used }
 
-// wouldLoseHistory reports whether the operator would drop the history later anyway, and nobody has said how much to keep.
+// wouldLoseHistory reports whether no retention is configured, and the operator would have to compact at NOSPACE anyway.
 func (c Cluster) wouldLoseHistory() bool {
 	quota := c.databaseUse().quota
 	return quota > 0 && !c.History.HasRetention && !c.willOutgrow(quota) && c.Join == nil && !c.Disabled
 }
 
-// willOutgrow reports whether the members get more than this quota by themselves, when their databases are almost full.
+// willOutgrow reports whether automatic volume growth will raise the quota before the databases are full.
 func (c Cluster) willOutgrow(quota int64) bool {
 	volumesWillGrow := c.VolumeGrowth.Limit > c.Space.Volume && !VolumeGrowthBlocked(c).Holds
 	volumesHaveGrown := c.VolumeGrowth.Limit > 0 && c.Space.Quota > quota && mayRestartForGrowth(c)
 	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
 }
 
-// hasMark is false for a record without the use. That one was made for an alarm, or an older definition has dropped the field.
+// hasMark reports whether a mark is set. A record without UsedAtMark is none: it was made for an alarm, or an older CRD pruned the field.
 func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAtMark > 0 }
 
-// NextMark decides about the mark. It is no step, because a cluster that gets one stays ready. During an alarm, compactHistory decides.
+// NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,
+// compactHistory decides.
 func NextMark(c Cluster) MarkChange {
 	h := c.History
 	u := c.databaseUse()
@@ -112,13 +114,14 @@ func NextMark(c Cluster) MarkChange {
 		return KeepMark
 	case u.used >= u.share(markShare) && h.Revision > 0:
 		return SetMark
-	case isYoung: // it keeps the reconciles frequent
+	case isYoung: // a recent mark keeps the requeue interval short
 		return KeepMark
 	}
 	return DropMark
 }
 
-// hasOutgrownMark reports whether a compaction is due by size. The history since the mark takes at least a fifth of the room of then.
+// hasOutgrownMark reports whether a compaction is due by size: usage has reached compactShare, and has grown by at least a fifth of the
+// space that was free at the mark.
 func (h History) hasOutgrownMark(u databaseUse) bool {
 	leastGrowth := max((u.quota-h.UsedAtMark)/5, u.share(1))
 	return u.used >= max(u.share(compactShare), h.UsedAtMark+leastGrowth)
@@ -131,7 +134,7 @@ func (h History) isMarkUseless(u databaseUse) bool {
 	return hasShrunk || ((h.Planned <= h.CompactRevision || hasOnlyNewKeys) && h.hasOutgrownMark(u))
 }
 
-// canWait reports whether the history before the mark is still wanted, and the database has room for it.
+// canWait reports whether clients may still need the revisions before the mark, and the database has space for them.
 func (h History) canWait(u databaseUse) bool {
 	growth := max(h.Growth, (u.used-h.UsedAtMark)/max(int64(h.Since.Seconds()), 1))
 	usedAfter := func(d time.Duration) int64 { return u.used + growth*int64(d.Seconds()) }
@@ -141,11 +144,11 @@ func (h History) canWait(u databaseUse) bool {
 	case h.ClientCompacts:
 		return u.used < u.share(lastShare) && usedAfter(safeLead) < u.quota
 	}
-	// A client's compaction fails after one of the operator, so it would never be noticed.
+	// Give clients time to compact first. After the operator's compaction, theirs would fail and never be detected.
 	return h.Since < clientCycle && usedAfter(safeLead) < u.share(maxShareForSpare)
 }
 
-// compactEarly drops the history before the mark.
+// compactEarly compacts up to the mark.
 func compactEarly(c Cluster) (Decision, bool) {
 	h := c.History
 	u := c.databaseUse()
@@ -157,10 +160,10 @@ func compactEarly(c Cluster) (Decision, bool) {
 	if !h.hasOutgrownMark(u) || h.isMarkUseless(u) || h.canWait(u) || awaitsArchiver || h.SendsSnapshot {
 		return noDecision()
 	}
-	return takeStep(CompactEarly{h.Planned}, reasons.DroppingHistory, fmt.Sprintf("the database uses %d of its %d MiB; dropping its history "+
-		"before revision %d, so that it does not fill up. To keep another part, set options.autoCompactionRetention",
+	return takeStep(CompactEarly{h.Planned}, reasons.DroppingHistory, fmt.Sprintf("the database uses %d of its %d MiB; compacting up to "+
+		"revision %d, so that it does not fill up. To control how much history is kept, set options.autoCompactionRetention",
 		u.used>>20, u.quota>>20, h.Planned))
 }
 
-// requeueAfter returns how soon a database with a young record may have grown by much. No watch reports that.
+// requeueAfter returns when to check the database size again: the newer the mark, the sooner. No watch event reports growth.
 func (h History) requeueAfter() time.Duration { return max(h.Since/4, progress.RetryDelay) }

@@ -8,19 +8,19 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Limits for the defragmentation that the operator begins by itself, when a full database has raised the alarm NOSPACE.
+// Limits for the defragmentation that the operator begins by itself, when a full database has raised the NOSPACE alarm.
 const (
 	// maxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
 	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
 	maxUsedShare = 80
-	// logSize is the usual size of a member's write-ahead log, in bytes: six files of 64 MiB.
+	// logSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
 	logSize = 6 * 64 << 20
-	// shortLogSize applies to Member.ShortLog: two files, the one that etcd prepares, and the size of one for the file system.
+	// shortLogSize applies to Member.ShortLog: two WAL files, one preallocated file, and as much again for the file system.
 	shortLogSize = 4 * 64 << 20
 )
 
 // hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
-// used space of 0 means that it is unknown. After a failure, compactions go on, and so show whether keys were deleted.
+// used space of 0 means that it is unknown. After a failure, compactions continue, and so show whether keys were deleted.
 func hasFreeSpace(c Cluster, m Member) bool {
 	used := usedSpace(c, m)
 	return used > 0 && used <= m.Quota/100*maxUsedShare && !c.lastAttempt(defragRemedy).HasFailed()
@@ -36,17 +36,17 @@ func usedSpace(c Cluster, m Member) int64 {
 	return m.DBInUse
 }
 
-// canDefragment reports whether a defragmentation gives m enough room, and has space for its copy of the data.
+// canDefragment reports whether a defragmentation would free enough space in m, and the volume can hold the temporary copy.
 func canDefragment(c Cluster, m Member) bool {
 	return hasFreeSpace(c, m) && hasRoomForCopy(c, m)
 }
 
-// hasRoomForCopy reports whether the volume of m has room for a copy of its data, beside the database and the log.
+// hasRoomForCopy reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.
 func hasRoomForCopy(c Cluster, m Member) bool {
 	return c.Space.Volume == 0 || dataSize(c) <= roomForCopy(c, m)
 }
 
-// roomForCopy estimates the free space on the volume of m. A short log counts only during an alarm: otherwise writes let it grow.
+// roomForCopy estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
 func roomForCopy(c Cluster, m Member) int64 {
 	if m.ShortLog && len(c.Alarms) > 0 {
 		return c.Space.Volume - m.DBSize - shortLogSize
@@ -54,30 +54,30 @@ func roomForCopy(c Cluster, m Member) int64 {
 	return c.Space.Volume - m.DBSize - logSize
 }
 
-// afterRestart returns m with the write-ahead log that a restart would leave.
+// afterRestart returns m with the WAL that a restart would leave.
 func afterRestart(m Member) Member {
 	m.ShortLog = m.ShortLog || m.CanShortenLog
 	return m
 }
 
-// needsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old log files.
+// needsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old WAL files.
 func needsShorterLog(c Cluster, m Member) bool {
 	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
 }
 
-// needsLongerProbe reports whether the liveness probe of m would end the defragmentation of its full database.
+// needsLongerProbe reports whether the liveness probe of m would kill etcd during the defragmentation of its full database.
 func needsLongerProbe(c Cluster, m Member) bool {
 	return m.ProbeTooShort && len(c.Alarms) > 0 && !isCorrupt(c) && isFull(m) && canDefragment(c, m)
 }
 
-// getsMoreSpace reports whether m is about to get a quota or a volume with more room. That comes first, because a defragmentation that
-// fails again and again would hold it up.
+// getsMoreSpace reports whether m is about to get a larger quota or volume. That comes first, because a repeatedly failing defragmentation
+// would block it.
 func getsMoreSpace(c Cluster, m Member) bool {
 	return (needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota)) || (c.mayRenew(m) && m.Disk.TooSmall)
 }
 
 // nextFullMember finds the member whose full database is defragmented next, the leader last. etcd refuses writes until every member has
-// room, so it finds one only if every full database can be defragmented.
+// free space, so it finds one only if every full database can be defragmented.
 func nextFullMember(c Cluster) (Member, bool) {
 	if len(c.Alarms) == 0 {
 		return Member{}, false

@@ -10,14 +10,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Spare describes the learner that waits to take the place of a lost voter. It is not in Cluster.Members, so no other rule waits for it.
-// It is never promoted, restarted or repaired: it is either enlisted, which makes it an ordinary new member, or dropped.
+// Spare describes the learner that is kept ready to replace a lost voter. It is not in Cluster.Members, so no other rule waits for it. As a
+// spare it is never promoted, restarted or repaired. It is either enlisted, which makes it an ordinary joining member, or removed.
 //
 // For example, the node of c loses power:
 //
 //	voters   learner
-//	a b c    spare s    c is silent. Because s is ready, c counts as lost after seconds, and is removed.
-//	a b      spare s    s still answers, and is enlisted.
+//	a b c    spare s    c is unreachable. Because s is ready, c counts as lost after seconds, and is removed.
+//	a b      spare s    s still responds, and is enlisted.
 //	a b      s          The rule "join" checks s again, and promotes it. If s has just died, a and b are still a quorum.
 //	a b s    spare t    The cluster is whole again, and gets a new spare.
 type Spare struct {
@@ -28,14 +28,14 @@ type Spare struct {
 
 	GracePeriod  time.Duration // spec.memberReplacement.spareGracePeriodSeconds
 	NeedsOwnZone bool          // no two members may run in one zone
-	Quota        int64         // the quota of a new spare, without its margin; after volumes have grown, that is more than running voters have
+	Quota        int64         // quota of a new spare, without its margin; may exceed that of running voters after volume growth
 }
 
 const (
 	minVotersForSpare = 3
 	// spareRequeue is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
 	spareRequeue = 3 * time.Second
-	// spareSilence is how long a missing voter waits for a spare that has just stopped answering.
+	// spareSilence is how long the operator waits for a spare that has just stopped responding, while a voter is missing.
 	spareSilence = 10 * time.Second
 	// spareTimeout is how long a spare may be unready, in addition to the time that its database needs at learnerRate.
 	spareTimeout = 5 * time.Minute
@@ -44,8 +44,8 @@ const (
 	maxShareForSpare = 80
 	// spareSlack is by how many bytes the databases of two members may differ without a defragmentation, however small they are.
 	spareSlack = 16 << 20
-	// spareMinAge is how long a spare stays although its database has much free space. While the leader still has its whole log, each new
-	// spare replays it, and becomes as large as the voters were before their defragmentation.
+	// spareMinAge is how long a spare is kept despite a fragmented database. While the leader still has its whole Raft log, each new spare
+	// replays it, and becomes as large as the voters were before their defragmentation.
 	spareMinAge = time.Hour
 )
 
@@ -83,7 +83,7 @@ func (c Cluster) isSpare(name string) bool {
 	return is
 }
 
-// alsoForSpares extends a rule that concerns one member alone.
+// alsoForSpares applies a per-member rule to the members first, and then to the spares.
 func alsoForSpares(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {
 		if d, ok := decide(c); ok {
@@ -93,7 +93,7 @@ func alsoForSpares(decide func(Cluster) (Decision, bool)) func(Cluster) (Decisio
 	}
 }
 
-// dropSpare removes a spare that is in the way or of no use.
+// dropSpare removes a spare that blocks other work or is unusable.
 func dropSpare(c Cluster) (Decision, bool) {
 	for _, m := range c.Spare.Members {
 		switch {
@@ -106,36 +106,37 @@ func dropSpare(c Cluster) (Decision, bool) {
 			return askEtcd(Remove{m.Ref()}, reasons.DroppingSpare, fmt.Sprintf("removing the spare %s from etcd", m.Name))
 		case isStaying(m):
 			if why := cmp.Or(spareInTheWay(c, m), spareFailure(c, m), spareMismatch(c, m)); why != "" {
-				return takeStep(MarkLeaving{m.Name, reasons.SpareDropped, false}, reasons.DroppingSpare, fmt.Sprintf("dropping the spare %s: %s", m.Name, why))
+				return takeStep(MarkLeaving{m.Name, reasons.SpareDropped, false}, reasons.DroppingSpare,
+					fmt.Sprintf("removing the spare %s: %s", m.Name, why))
 			}
 		}
 	}
 	return noDecision()
 }
 
-// spareInTheWay returns what the spare m would hinder, or an empty string.
+// spareInTheWay returns why the spare m is not desired or blocks other work, or an empty string.
 func spareInTheWay(c Cluster, m Member) string {
 	switch {
 	case !c.WantsSpare():
-		return "the spec asks for none, or for fewer than three members"
+		return "the spare is disabled, or replicas is below 3"
 	case m.ShouldPause:
 		return "it was paused"
 	case m.Answered() && isFull(m) && !hasFreeSpace(c, m):
-		return "its database is nearly full, and would stop all writes"
+		return "its database is nearly full, and NOSPACE would block all writes"
 	case c.count(isJoiner) > 0:
-		return "another member joins, and etcd accepts only one learner"
+		return "another member is joining, and etcd accepts only one learner"
 	case len(c.Alarms) > 0:
 		return "etcd has raised an alarm, and a learner can be neither defragmented nor compared"
 	case c.Recovery.isActive():
-		return "a recovery replaces all members"
+		return "a recovery is replacing all members"
 	case c.Versions.Downgrade.Target != "":
-		return "a downgrade begins"
+		return "a downgrade is starting"
 	}
-	return c.blame("may need its room", claimsRoomOfSpare)
+	return c.blame("may need the spare's node capacity or quota", claimsRoomOfSpare)
 }
 
-// spareFailure returns why the spare m is given up, or an empty string. Even a lost one stays for replacementPace, because each new one
-// costs the leader a copy of its database.
+// spareFailure returns why the spare m counts as failed, or an empty string. Even a lost spare is kept for replacementPace, because the
+// leader must send its whole database to each new one.
 func spareFailure(c Cluster, m Member) string {
 	switch unready := c.Spare.UnreadyFor; {
 	case m.Admitted && m.Role == Unlisted:
@@ -159,13 +160,13 @@ func spareMismatch(c Cluster, m Member) string {
 	switch {
 	case !c.IsWhole():
 	case lacksSettings(m), m.Disk.TooSmall:
-		return "the members get other settings"
+		return "its configuration is outdated"
 	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
 	case nodes[m.Place.Node] > 0:
 		return "it shares its node with a voter"
 	case HasNeverRun(m) && slices.ContainsFunc(c.Spare.Avoids, mayUse):
-		return "it waits for a node, and avoids one that a voter has left"
+		return "it is unscheduled, and its affinity excludes a node that is now free"
 	}
 	return ""
 }
@@ -177,8 +178,8 @@ func lacksSettings(m Member) bool {
 // HasNeverRun reports whether a new member still waits for its first node.
 func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" && !m.Lost }
 
-// enlistSpare makes the spare an ordinary new member if one is missing. If the spare is of no use for that, or in the wrong place, the rule
-// "grow" creates a member, and the spare is dropped.
+// enlistSpare makes the spare an ordinary joining member if a member is missing. If the spare is unusable or in the wrong node or zone, the
+// rule "grow" creates a member, and the spare is removed.
 func enlistSpare(c Cluster) (Decision, bool) {
 	m, ok := c.Spare.Current()
 	isMissing := c.count(isStaying)-c.count(isReplacementPending) < c.Want
@@ -188,9 +189,10 @@ func enlistSpare(c Cluster) (Decision, bool) {
 	}
 	switch {
 	case m.Healthy() && !m.Stopping():
-		return takeStep(EnlistSpare{m.Name}, reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: the spare %s becomes one", m.Name))
+		return takeStep(EnlistSpare{m.Name}, reasons.EnlistingSpare,
+			fmt.Sprintf("the cluster needs a voter: preparing the spare %s for promotion", m.Name))
 	case c.Spare.UnreadyFor < spareSilence:
-		return waitFor(reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: waiting up to %s for an answer of the spare %s",
+		return waitFor(reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: waiting up to %s for the spare %s to respond",
 			spareSilence, m.Name), progress.RetryDelay)
 	}
 	return noDecision()
@@ -201,7 +203,7 @@ func keepSpare(c Cluster) (Decision, bool) {
 	m, exists := c.Spare.Current()
 	switch {
 	case !c.WantsSpare() || !c.IsWhole():
-	case spareObstacle(c) == "": // a present spare is an obstacle too
+	case spareObstacle(c) == "": // an existing spare also counts as an obstacle
 		return takeStep(CreateSpare{}, reasons.AddingSpare, "creating a spare")
 	case !exists, m.Recorded:
 	case m.Role == Unlisted && MayAdd(c, m).Allowed():
@@ -217,7 +219,7 @@ func keepSpare(c Cluster) (Decision, bool) {
 func spareObstacle(c Cluster) string {
 	switch {
 	case !c.IsWhole():
-		return "a member is unhealthy, joins or leaves"
+		return "a member is unhealthy, joining or leaving"
 	case len(c.Alarms) > 0:
 		return "etcd has raised an alarm"
 	case c.Versions.Downgrade.Target != "":
@@ -226,15 +228,15 @@ func spareObstacle(c Cluster) string {
 		return "the previous spare is still leaving"
 	}
 	return cmp.Or(
-		c.blame("has to get new settings first", c.getsSettingsSoon),
+		c.blame("has to be updated first", c.getsSettingsSoon),
 		c.blame(fmt.Sprintf("uses more than %d %% of the quota", maxShareForSpare), func(m Member) bool {
 			return m.DBSize > c.Spare.Quota/100*maxShareForSpare
 		}),
 		MayAdd(c, Member{}).Why)
 }
 
-// getsSettingsSoon reports whether m is part of a rollout that is under way, and that a new spare would not outlast. A rollout that waits
-// for a turn, a snapshot or a person may take days.
+// getsSettingsSoon reports whether m is part of an active rollout, which would soon make a new spare outdated. A rollout that waits for a
+// slot, a snapshot or a user does not count: that may take days.
 func (c Cluster) getsSettingsSoon(m Member) bool {
 	isDue := m.Urgent || m.NextPeerURL != m.WantedPeerURL || c.count(isSettling) > 0
 	return isRestarting(m) || m.Resize.Phase > ResizeWanted || (isDue && (lacksSettings(m) || awaitsResize(m)))
@@ -246,18 +248,19 @@ func SpareReady(c Cluster) Condition {
 	case !c.Spare.Wanted || c.Want == 0, c.Standby.Wanted:
 		return Condition{}
 	case !c.WantsSpare():
-		return Condition{false, reasons.SpareMissing, "a spare needs three or more replicas: fewer cannot remove a lost voter"}
+		return Condition{false, reasons.SpareMissing,
+			"a spare needs three or more replicas: a smaller cluster has no quorum to remove a lost voter"}
 	case c.firstRefusal(true) != "":
 		return Condition{false, reasons.SpareMissing, c.firstRefusal(true)}
 	case !exists:
-		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other work comes first")}
+		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other operations have priority")}
 	case c.Spare.IsReady():
 		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
 	case m.LacksRoom && HasNeverRun(m):
-		return Condition{false, reasons.SpareNotReady, m.Name + " needs room " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
+		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
 	case m.Answered():
 		return Condition{false, reasons.SpareNotReady, m.Name + " has not caught up with the leader"}
 	default:
-		return Condition{false, reasons.SpareNotReady, m.Name + ": " + cmp.Or(m.Problem, "it does not answer")}
+		return Condition{false, reasons.SpareNotReady, m.Name + ": " + cmp.Or(m.Problem, "it does not respond")}
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// This file checks places before a spare is created, enlisted or dropped. A spare must not keep a voter from its place, and must not cost
-// the tolerance for the loss of a zone for longer than a move takes. For example, the voters are in the zones a, b and c, and the spare is
-// in a. It takes the place of the voter in c only in a repair, and only if a move then leads back to c, or if c has no node any more.
+// This file has the topology checks for a spare. A spare must not make a voter unschedulable, and may reduce zone fault tolerance only for
+// as long as a move takes. For example, the voters are in zones a, b and c, and the spare is in a. It replaces the voter in c only after a
+// failure, and only if a member can then move back to c, or c has no nodes left.
 
-// scheduleTimeout is how long a voter waits for a node before a spare leaves that is known to be in its way.
+// scheduleTimeout is how long a voter may be unschedulable before a spare that is known to block it is removed.
 const scheduleTimeout = 10 * time.Second
 
-// PlacesToAvoidForSpare returns where a new spare must not run. One that waits could take the place of a restarting voter. And the node
-// that a stuck voter has left is the emptiest, so the scheduler would prefer it.
+// PlacesToAvoidForSpare returns where a new spare must not run. A pending spare could take the node of a restarting voter. The node that a
+// stuck voter has left is excluded too: it is the emptiest, so the scheduler would prefer it.
 func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 	nodes := countPlaces(c, nodeOf)
 	for _, r := range c.RecentReplacements {
@@ -32,8 +32,8 @@ func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 	return avoid
 }
 
-// keepsZones reports whether the spare may vote beside the members that stay, although a voter could be at one of the other places
-// instead. mayDetour lets it crowd a zone until a move mends that.
+// keepsZones reports whether promoting the spare keeps the voters spread over zones. stay are the remaining members, and others are the
+// nodes where a voter could run instead. mayDetour accepts a crowded zone if a later move will fix it.
 func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 	spare, _ := c.Spare.Current()
 	c.Members = stay
@@ -48,14 +48,14 @@ func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 	return mayDetour && wouldMove && !forbidsMoves(c) && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
 
-// maySpareOust reports whether the spare may take the place of the voter m, which could still come back. If the volume of m is tied to
-// its node, there may be no way back: that volume is kept, and may hold the only disk of the zone.
+// maySpareOust reports whether the spare may replace the voter m, which could still recover. If m has a local volume, no member may be able
+// to return to its zone: the volume is retained, and may occupy the zone's only disk.
 func maySpareOust(c Cluster, m Member) bool {
 	stay := c.membersThat(func(o Member) bool { return isStaying(o) && o.Name != m.Name })
 	return keepsZones(c, stay, []Place{m.Place}, m.Portable)
 }
 
-// isWellPlaced reports whether the spare is at a good place for the member that is missing.
+// isWellPlaced reports whether the spare's node and zone are suitable for the missing member.
 func isWellPlaced(c Cluster, spare Member) bool {
 	if c.count(isMoving) > 0 {
 		return spare.Cordoned == No && !PlacesToAvoid(c).has(spare.Place)
@@ -69,7 +69,8 @@ func mayNeedRoomOfSpare(m Member) bool {
 	return m.LacksRoom && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
-// claimsRoomOfSpare reports whether m has also waited long enough. New settings may fit on no node at all, and are then rolled back.
+// claimsRoomOfSpare is like mayNeedRoomOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and are then
+// rolled back.
 func claimsRoomOfSpare(m Member) bool {
 	patience := roomTimeout
 	if m.HinderedBySpare == Yes && !m.HasNewTemplate {

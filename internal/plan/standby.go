@@ -11,29 +11,29 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Standby is a restore that has not ended: its only member follows an archive, and starts etcd after the promotion.
+// Standby is the state of a standby cluster. Its only member continuously restores an archive, and starts etcd only after the promotion.
 type Standby struct {
-	Wanted    bool // it is not promoted yet
+	Wanted    bool // the cluster is a standby, and not promoted yet
 	Promoted  bool
 	Paused    bool // it would stop right after its promotion
-	Asked     bool // a person has asked for the promotion
-	Unstarted bool // its member has no data of etcd, so it can take any setting
+	Asked     bool // a user has asked for the promotion
+	Unstarted bool // its member has never started etcd, so any setting can still change
 
 	HasData      bool
-	Loading      bool // its Pod answers, and has no data yet
+	Loading      bool // its Pod responds, and has no data yet
 	ReachesStore bool
 	DBSize       int64
 	Lag          time.Duration
 	Problem      string
 
-	Lacks     string // the settings that only an unstarted member can take
+	Lacks     string // pending changes of settings that can only be applied before the first start
 	Unsecured bool   // the certificates of spec.tls are not ready
-	OldPod    bool   // its Pod is of an older operator, and would replace the password of root
-	Distrusts bool   // its Pod holds the copy in memory, and its CAs would reject the operator or new members
+	OldPod    bool   // an older operator created its Pod, which would overwrite the root password
+	Distrusts bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
 
-	Compared bool   // its Pod has compared it with the primary
+	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck
 	Obstacle string // see PromotionCheck
-	AuthOff  bool   // the primary's clients need no login
+	AuthOff  bool   // the primary has authentication disabled
 }
 
 const (
@@ -41,31 +41,33 @@ const (
 	standbyPatience = time.Minute
 )
 
-// IsBehind reports whether a standby has not been able to follow for a while.
+// IsBehind reports whether a standby has lagged behind the archive for a while.
 func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyPatience }
 
-// Unfit returns why a promotion would not serve the clients of the primary, or an empty string.
+// Unfit returns why the standby could not serve the primary's clients after a promotion, or an empty string.
 func (s Standby) Unfit() string {
 	switch {
 	case !s.Wanted:
 		return ""
 	case s.Unsecured:
-		return "the certificates of spec.tls are not ready: see the condition TLSReady"
+		return "the certificates of spec.tls are not ready: see the TLSReady condition"
 	case s.Obstacle != "":
 		return s.Obstacle
 	case s.Lacks != "":
-		return "a standby in memory needs the archive to take the current " + s.Lacks + " of the spec: repair the store, or undo the edit"
+		return "an in-memory standby must reload the archive to update its " + s.Lacks + ": restore access to the object store, " +
+			"or revert the change"
 	case s.Distrusts && s.ReachesStore:
-		return "its Pod would reject the operator or new members: see the condition TLSReady"
+		return "its Pod does not trust the certificates of the operator or new members: see the TLSReady condition"
 	case s.Distrusts:
-		return "its Pod would reject the operator or new members, and a new Pod has to load the archive again: repair the store"
+		return "its Pod does not trust the certificates of the operator or new members, and a new Pod must reload the archive: " +
+			"restore access to the object store"
 	case s.Paused:
-		return "spec.replicas is 0, so it would pause at once: set it as on the running primary"
+		return "spec.replicas is 0, so the cluster would pause immediately: set it to the size of the running primary"
 	}
 	return ""
 }
 
-// awaitPromotion keeps the member of a standby as the spec says, and promotes it when it is asked to and could serve.
+// awaitPromotion keeps the standby member in sync with the spec, and promotes it on request once it is ready.
 func awaitPromotion(c Cluster) (Decision, bool) {
 	if d, ok := renewStandby(c); ok {
 		return d, ok
@@ -73,7 +75,7 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	problems := memberProblems(c.Members)
 	switch s := c.Standby; {
 	case c.count(Member.DataLost) > 0:
-		return stall(reasons.RestoreFailed, "the standby has lost its copy"+problems+"; delete this EtcdCluster, and create it again")
+		return stall(reasons.RestoreFailed, "the standby has lost its data"+problems+"; delete this EtcdCluster, and create it again")
 	case s.Asked:
 		return promoteStandby(c)
 	case !s.HasData:
@@ -81,18 +83,19 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	case s.IsBehind():
 		return waitFor(reasons.StandbyBehind, "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, progress.RepairDelay)
 	case s.Unfit() != "":
-		return waitFor(reasons.StandbyUnfit, "a promotion would not serve: "+s.Unfit(), progress.RepairDelay)
+		return waitFor(reasons.StandbyUnfit, "the standby is not ready for promotion: "+s.Unfit(), progress.RepairDelay)
 	case c.count(isOutdatedPod) > 0:
-		return waitFor(reasons.Restoring, "waiting for the standby's Pod with the current settings"+problems, progress.RetryDelay)
+		return waitFor(reasons.Restoring, "waiting for the standby Pod to restart with the new configuration"+problems, progress.RetryDelay)
 	}
 	promote := fmt.Sprintf("kubectl etcd -n %s promote %s", c.Origin.Namespace, c.Origin.Name)
 	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Standby, RequeueAfter: progress.RepairDelay,
-		Message: "following the archive; to make the cluster serve: " + promote + laterSettings(c)}, true
+		Message: "following the archive; to promote the standby, run: " + promote + laterSettings(c)}, true
 }
 
 func isOutdatedPod(m Member) bool { return m.PodOutdated }
 
-// renewStandby gives an unstarted member every setting. A restart disturbs nobody, and the volume keeps the copy.
+// renewStandby applies all pending settings to a member that has not started etcd. The restart affects no clients, and the volume keeps the
+// data.
 func renewStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	if !s.Unstarted || len(c.Members) != 1 {
@@ -103,15 +106,16 @@ func renewStandby(c Cluster) (Decision, bool) {
 		return replaceStandbyInMemory(c, m)
 	}
 	if lacks := cmp.Or(m.NeedsRestart, s.Lacks); lacks != "" {
-		return takeStep(RenewStandby{m.Name}, reasons.Standby, fmt.Sprintf("giving %s the current %s of the spec", m.Name, lacks))
+		return takeStep(RenewStandby{m.Name}, reasons.Standby, fmt.Sprintf("updating %s to match the spec: %s", m.Name, lacks))
 	}
 	if s.Asked && s.OldPod && !m.PodOutdated {
-		return takeStep(RenewStandby{m.Name}, reasons.Standby, "giving "+m.Name+" a new Pod, which keeps the passwords of the primary")
+		return takeStep(RenewStandby{m.Name}, reasons.Standby, "recreating Pod "+m.Name+", so that the promotion keeps the primary's passwords")
 	}
 	return noDecision()
 }
 
-// replaceStandbyInMemory gives up a copy only while the archive is at hand to load it again, or if the edit is about reaching it.
+// replaceStandbyInMemory replaces an in-memory member to apply settings. That discards its data, so the archive must be reachable, unless
+// the change itself concerns access to the archive.
 func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	s := c.Standby
 	lacks := cmp.Or(m.NeedsReplacement, s.Lacks)
@@ -119,16 +123,16 @@ func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
 	case m.DataLost():
-		return takeStep(next, reasons.Restoring, m.Name+" has lost its copy in memory: choosing the name of the next member")
+		return takeStep(next, reasons.Restoring, m.Name+" has lost its in-memory data: choosing the name of its replacement")
 	case lacks != "" && mayReload:
-		return takeStep(next, reasons.Restoring, fmt.Sprintf("replacing %s, for the current %s of the spec", m.Name, lacks))
+		return takeStep(next, reasons.Restoring, fmt.Sprintf("replacing %s to update its %s", m.Name, lacks))
 	case s.Asked && s.OldPod && s.ReachesStore:
-		return takeStep(next, reasons.Restoring, "replacing "+m.Name+" by a member that keeps the passwords of the primary")
+		return takeStep(next, reasons.Restoring, "replacing "+m.Name+", so that the promotion keeps the primary's passwords")
 	}
 	return noDecision()
 }
 
-// dropReplacedStandby comes before the next member is created, so that a standby never has two.
+// dropReplacedStandby deletes a replaced member before the next one is created, so that a standby never has two.
 func dropReplacedStandby(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return !slices.Contains(c.InitialMembers, m.Name) && !m.Recorded })
 	if !ok || !c.Standby.Wanted {
@@ -137,16 +141,16 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 	return takeStep(DeleteMember{m.Name}, reasons.Restoring, "deleting "+m.Name+", which has never run etcd")
 }
 
-// promoteStandby waits for all that cannot be repaired once etcd has started.
+// promoteStandby records the promotion. It first waits for everything that cannot be fixed once etcd has started.
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
 	case s.Unsecured, s.Lacks != "", s.Distrusts, locksOut:
-		return waitFor(reasons.StandbyUnfit, "the promotion waits: "+s.Unfit(), progress.RetryDelay)
+		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.Unfit(), progress.RetryDelay)
 	case s.Loading:
-		return waitFor(reasons.Restoring, "the promotion waits for the first data: "+s.Problem, progress.RetryDelay)
+		return waitFor(reasons.Restoring, "the promotion is waiting for the initial data: "+s.Problem, progress.RetryDelay)
 	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
-		return waitFor(reasons.Restoring, "the promotion waits for the standby's Pod"+memberProblems(c.Members), progress.RetryDelay)
+		return waitFor(reasons.Restoring, "the promotion is waiting for the standby Pod"+memberProblems(c.Members), progress.RetryDelay)
 	}
 	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasons.Restoring, "promoting the standby")
 }
@@ -154,7 +158,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 // laterSettings returns a note on the settings that only a new volume can have.
 func laterSettings(c Cluster) string {
 	if m, ok := c.firstMember(needsReplacement); ok {
-		return fmt.Sprintf("; it gets the current %s once it serves", m.NeedsReplacement)
+		return fmt.Sprintf("; the change of %s is applied once the cluster is serving", m.NeedsReplacement)
 	}
 	return ""
 }

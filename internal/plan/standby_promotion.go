@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Site is what clients notice of the spec of a primary or a standby.
+// Site is the part of a primary's or standby's spec that affects clients.
 type Site struct {
 	Version, Options string
 	VolumeSize       int64
@@ -24,27 +24,27 @@ type PromotionCheck struct {
 	Own     Site
 	Primary *Site // nil if the archive has no spec
 
-	AuthOn       bool // in the primary's data
+	AuthOn       bool // authentication is enabled in the primary's data
 	RootAccepted bool // the standby's Secret has the password of root in that data
 
-	ReplacesRoot, ReplacesAll bool // a person has asked for that
+	ReplacesRoot, ReplacesAll bool // the user promotes with --overwrite root, or --overwrite all
 }
 
-// Obstacle returns why a promotion would lock out the operator or the clients, with the edit that prevents it. It may be empty.
+// Obstacle returns why a promotion would lock out the operator or the clients, and how to fix that. It is empty if it would not.
 func (t PromotionCheck) Obstacle() string {
-	const isOn = "the primary has authentication on: "
+	const isOn = "the primary has authentication enabled: "
 	own := t.Own
 	replacesRoot := t.ReplacesRoot && own.EnablesAuth
 	switch {
 	case !t.AuthOn && own.EnablesAuth && !t.ReplacesAll:
-		return "the primary has authentication off, so clients without a login would be refused: set spec.auth.enabled to false, or " +
-			"accept that by promoting with --overwrite all"
+		return "the primary has authentication disabled, so its clients would be rejected for lack of credentials: " +
+			"set spec.auth.enabled to false, or accept that by promoting with --overwrite all"
 	case !t.AuthOn:
 		return ""
 	case !own.TLS:
-		return isOn + "set spec.tls.client and spec.auth as there"
+		return isOn + "set spec.tls.client and spec.auth to match the primary"
 	case own.RootSecret == "" && !own.ClientCertificates:
-		return isOn + "set spec.auth as there, with rootCredentialsSecretRef"
+		return isOn + "set spec.auth to match the primary, including rootCredentialsSecretRef"
 	}
 	if replacesRoot {
 		return ""
@@ -55,18 +55,18 @@ func (t PromotionCheck) Obstacle() string {
 func (t PromotionCheck) rootObstacle() string {
 	remedy := ""
 	if t.Own.EnablesAuth {
-		remedy = ", or replace it by promoting with --overwrite root"
+		remedy = ", or replace the password by promoting with --overwrite root"
 	}
 	switch secret := t.Own.RootSecret; {
 	case secret != "" && !t.RootAccepted:
-		return "Secret " + secret + " lacks the password that root has on the primary: put it there" + remedy
+		return "Secret " + secret + " does not contain the primary's root password: update the Secret" + remedy
 	case secret == "" && t.Own.EnablesAuth && t.Primary != nil && t.Primary.RootSecret != "":
-		return "root has a password on the primary: name a Secret with it in spec.auth.rootCredentialsSecretRef" + remedy
+		return "root has a password on the primary: set spec.auth.rootCredentialsSecretRef to a Secret that contains it" + remedy
 	}
 	return ""
 }
 
-// Differences returns what else changes with a promotion, first for clients.
+// Differences lists what changes with a promotion without blocking it. Changes for clients come first.
 func (t PromotionCheck) Differences() (all []string) {
 	if need := t.clientsNeed(); need != "" {
 		all = append(all, need)
@@ -83,7 +83,7 @@ func (t PromotionCheck) Differences() (all []string) {
 		all = append(all, fmt.Sprintf("the primary has larger volumes: set spec.storage.size to %dMi", (primary.VolumeSize+1<<20-1)>>20))
 	}
 	if primary.Options != own.Options {
-		all = append(all, "the primary has other options: set spec.options to "+primary.Options)
+		all = append(all, "the primary has different options: set spec.options to "+primary.Options)
 	}
 	return all
 }
@@ -115,31 +115,35 @@ func (t PromotionCheck) clientsNeed() string {
 // FormerPrimary is what a promoted cluster knows of the archive that it has followed.
 type FormerPrimary struct {
 	Archive string // its URI
-	Problem string // why it is unknown
+	Problem string // why the archive cannot be read
 
 	Writes               bool   // another cluster has stored a segment in the last minutes, and no end record
 	WritesSincePromotion bool   // that segment is later than the promotion
-	End                  string // the last point of such a cluster, or empty
-	HasLostWrites        bool   // that point continues the one that was promoted
+	End                  string // the latest point that the other cluster has archived, or empty
+	HasLostWrites        bool   // End has writes after the point at which the standby was promoted
 
-	Paused bool // the promoted cluster itself
+	Paused bool // the promoted cluster is paused
 }
 
-// TwoPrimaries reports whether the former primary runs beside the promoted cluster. If it cannot be known, isKnown is false.
+// TwoPrimaries reports a split brain: the former primary is still running after the promotion. isKnown is false if that cannot be
+// determined.
 func TwoPrimaries(p FormerPrimary) (v Condition, isKnown bool) {
 	const retire = "; once the former primary is gone, remove spec.standby and spec.bootstrap"
 	switch {
 	case p.Paused:
 		return Condition{false, reasons.Paused, "this cluster is paused"}, true
 	case p.Problem != "":
-		return Condition{false, reasons.FormerArchiveUnknown, "cannot tell whether " + p.Archive + " still gets writes: " + p.Problem + retire}, false
+		return Condition{false, reasons.FormerArchiveUnknown,
+			"cannot tell whether " + p.Archive + " still receives writes: " + p.Problem + retire}, false
 	case p.WritesSincePromotion:
-		return Condition{true, reasons.FormerPrimaryRuns, "another cluster has written to " + p.Archive + " in the last minutes, and nothing " +
-			"merges the data of the two: keep clients away from one of them, and set its spec.replicas to 0, also in Git"}, true
+		return Condition{true, reasons.FormerPrimaryRuns, "split brain: another cluster is still writing to " + p.Archive +
+			", and the data is diverging: keep clients away from one of the two, and set its spec.replicas to 0, also in Git"}, true
 	case p.Writes:
-		return Condition{false, reasons.FormerArchiveUnknown, p.Archive + " got writes until the promotion: waiting whether they go on"}, false
+		return Condition{false, reasons.FormerArchiveUnknown,
+			p.Archive + " received writes until the promotion; checking whether the old primary is still active"}, false
 	case p.HasLostWrites:
-		return Condition{false, reasons.FormerPrimaryStopped, p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire}, true
+		return Condition{false, reasons.FormerPrimaryStopped, p.Archive + " has writes up to " + p.End + " that this cluster lacks" + retire},
+			true
 	}
 	return Condition{false, reasons.FormerPrimaryStopped, "no other cluster writes to " + p.Archive + retire}, true
 }

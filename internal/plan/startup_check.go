@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// StartupResult is the result of a startup check: etcd starts once with the settings of the spec, alone and without data.
+// StartupResult is the result of a startup check: etcd starts once with the settings in the spec, alone and without data.
 type StartupResult int
 
 // The results.
@@ -19,7 +19,7 @@ const (
 	StartupPassed
 	// StartupRefused: etcd does not start with these settings. Another check would have the same result.
 	StartupRefused
-	// StartupPrevented: the check was impossible for a reason that may pass by itself.
+	// StartupPrevented: the check could not run, for a reason that may be transient.
 	StartupPrevented
 )
 
@@ -38,17 +38,17 @@ type StartupCheck struct {
 	Ignored  Condition // why the template lacks the custom image, flags or variables of the spec
 }
 
-// StartupCheckPod is the Pod of a startup check.
+// StartupCheckPod is the startup check Pod.
 type StartupCheckPod struct {
 	Exists        bool
 	Deleting      bool          // it is being deleted
-	EndOverdueFor time.Duration // time since it should have stopped; 0 once it has been deleted by force
+	EndOverdueFor time.Duration // time since it should have stopped; 0 once it has been force-deleted
 	Current       bool          // it was created for the current template
 	EndedByNode   bool          // it was stopped from outside, for example by an eviction
 	Result        StartupResult
 	Message       string
-	Obstacle      string // why it does not start, in the words of the kubelet
-	Unscheduled   string // why no node can take it, in the words of the scheduler
+	Obstacle      string // why it does not start, as the kubelet reports it
+	Unscheduled   string // why it is unschedulable, as the scheduler reports it
 	Repelled      bool   // the required anti-affinity of the members may keep it off their nodes
 	Age           time.Duration
 }
@@ -61,7 +61,7 @@ const (
 	schedulingTimeout = 20 * time.Second
 	// preventedRetry is how long to wait before a check is repeated that was impossible.
 	preventedRetry = 5 * time.Minute
-	// podEndTimeout is how long a deleted Pod may take to stop before it is deleted by force.
+	// podEndTimeout is how long a deleted Pod may take to stop before it is force-deleted.
 	podEndTimeout = time.Minute
 	// startupCheckHold is how long restarts for other settings wait for a startup check, so that no member restarts twice in a row.
 	startupCheckHold = 30 * time.Second
@@ -78,7 +78,7 @@ func (p StartupCheckPod) outcome() (StartupResult, string) {
 		return StartupPrevented, p.Obstacle
 	}
 	if p.Result == StartupUnknown && p.Unscheduled != "" && p.Repelled && p.Age >= schedulingTimeout {
-		return StartupPassed, "the startup check was skipped, because no node takes the Pod: " + p.Unscheduled
+		return StartupPassed, "the startup check was skipped, because its Pod is unschedulable: " + p.Unscheduled
 	}
 	return p.Result, p.Message
 }
@@ -86,19 +86,19 @@ func (p StartupCheckPod) outcome() (StartupResult, string) {
 // runStartupCheck takes the steps of a startup check. Only restarts wait for it.
 func runStartupCheck(c Cluster) (Decision, bool) {
 	r := c.StartupCheck
-	subject := fmt.Sprintf("etcd %s with the options of the spec", r.Version)
+	subject := fmt.Sprintf("etcd %s with the new configuration", r.Version)
 	result, why := r.Pod.outcome()
 	switch {
 	case r.Pod.EndOverdueFor >= podEndTimeout:
 		return takeStep(EndStartupCheck{Forced: true}, reasons.Rehearsing,
-			"deleting the Pod of the startup check by force, because its node does not respond")
+			"force-deleting the startup check Pod, because its node is unreachable")
 	case r.Pod.Deleting, r.isSettled() && !r.Pod.Exists:
 		return noDecision()
 	case r.isSettled(), r.Pod.Exists && (!r.Pod.Current || r.Pod.EndedByNode):
-		return takeStep(EndStartupCheck{}, reasons.Rehearsing, "deleting the Pod of the startup check")
+		return takeStep(EndStartupCheck{}, reasons.Rehearsing, "deleting the startup check Pod")
 	case !r.Pod.Exists:
 		return takeStep(StartStartupCheck{}, reasons.Rehearsing,
-			"starting "+subject+" in a Pod of its own, before any member gets these settings")
+			"startup check: running "+subject+" in a separate Pod before the rollout")
 	}
 	switch result {
 	case StartupUnknown:
@@ -115,7 +115,7 @@ func servedMessage(subject, whySkipped string) string {
 	if whySkipped != "" {
 		return subject + ": " + whySkipped
 	}
-	return subject + " starts and serves"
+	return subject + " passed the startup check"
 }
 
 // StartupCheckTakesLong reports whether the startup check has failed, has an obstacle, or has lasted for startupCheckHold. The settings
@@ -141,7 +141,7 @@ func awaitStartupCheck(c Cluster) (Decision, bool) {
 // check stops no other step.
 func reportStartupCheck(c Cluster) (Decision, bool) {
 	r := c.StartupCheck
-	failure := fmt.Sprintf("no member gets the new settings, because their startup check with etcd %s failed: %s", r.Version, r.Message)
+	failure := fmt.Sprintf("rollout is blocked: the startup check with etcd %s failed: %s", r.Version, r.Message)
 	switch {
 	case r.Obstacle.Holds:
 		return stall(r.Obstacle.Reason, r.Obstacle.Message)
@@ -150,19 +150,20 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	case r.Result == StartupRefused:
 		return stall(reasons.RehearsalFailed, failure)
 	case r.Result == StartupPrevented:
-		return stall(reasons.RehearsalFailed, fmt.Sprintf("%s; it is repeated every %s", failure, preventedRetry))
+		return stall(reasons.RehearsalFailed, fmt.Sprintf("%s; it is retried every %s", failure, preventedRetry))
 	}
-	message := fmt.Sprintf("waiting for the Pod that checks whether etcd %s starts with the options of the spec", r.Version)
+	message := fmt.Sprintf("waiting for the startup check of etcd %s with the new configuration", r.Version)
 	switch {
 	case r.Pod.Unscheduled != "":
-		message += ": no node takes it: " + r.Pod.Unscheduled
+		message += ": its Pod is unschedulable: " + r.Pod.Unscheduled
 	case r.Pod.Obstacle != "":
 		message += ": " + r.Pod.Obstacle
 	}
 	return waitFor(reasons.Rehearsing, message, progress.RetryDelay)
 }
 
-// reportIgnoredSettings may last for ever, so it comes after the rules that it would hide.
+// reportIgnoredSettings reports custom settings that are not allowed. That state may be permanent, so the rule comes after all that it
+// would hide.
 func reportIgnoredSettings(c Cluster) (Decision, bool) {
 	if ignored := c.StartupCheck.Ignored; ignored.Holds {
 		return stall(ignored.Reason, ignored.Message)

@@ -49,24 +49,24 @@ type (
 	GrantEmptyStart struct{ Member Ref }
 	// AdmitMember writes etcd's current member list into the EtcdMember of a learner, so that its Pod may start.
 	AdmitMember struct{ Member Ref }
-	// Nudge writes a log entry without effect to etcd. A learner may need one more entry before it serves; see awaitStart.
+	// Nudge writes a no-op Raft entry to etcd. A learner may need one more entry before it serves; see awaitStart.
 	Nudge struct{ Member Ref }
 	// Promote makes a learner that has caught up a voter.
 	Promote struct{ Member Ref }
-	// MoveLeader moves leadership from a member that is about to stop to another one.
+	// MoveLeader transfers leadership from a member that is about to stop to another one.
 	MoveLeader struct{ From, To Ref }
 	// RelieveLeader does the same for a slow member, and first records the attempt in status.
 	RelieveLeader struct{ From, To Ref }
-	// WithholdClients records in an EtcdMember that the client Service has to leave it out.
+	// WithholdClients records in an EtcdMember that the client Service must exclude it.
 	WithholdClients struct{ Name, Reason string }
 	// ReturnClients deletes that record.
 	ReturnClients struct{ Name string }
-	// KeepPod withdraws FreeClients.
+	// KeepPod cancels a pending FreeClients.
 	KeepPod struct{ Name string }
-	// FreeClients gives a stuck member a new Pod with the settings that it has, so that its clients connect again.
+	// FreeClients recreates the Pod of a stuck member with unchanged settings, so that its clients reconnect.
 	FreeClients struct {
 		Name  string
-		Times int // for the record: such restarts in a row, with this one
+		Times int // consecutive such restarts, including this one
 	}
 	// UpdatePeerURL changes the peer URL of a member in etcd's member list. The other members then connect to it there.
 	UpdatePeerURL struct {
@@ -96,7 +96,7 @@ type (
 	RestoreRecord struct{ Name string }
 	// SetAside takes a volume that no voter needs out of use. The volume is kept for a while.
 	SetAside struct{ Volume string }
-	// DropVolume deletes a volume that was set aside: it has expired, or it is empty and a quota leaves no room for a new one.
+	// DropVolume deletes a volume that was set aside: it has expired, or it is empty and uses quota that a new one needs.
 	DropVolume struct{ Volume string }
 	// DeleteCopy deletes a Pod or an EtcdMember that was created from a backup or an export.
 	DeleteCopy Copy
@@ -113,18 +113,18 @@ type (
 		Member Ref
 		Reason string // why the database is unchanged; empty if it was defragmented
 	}
-	// ScheduleCompaction records in status that the history up to the current revision will be dropped. The step does not contain that
-	// revision, because it changes with every write.
+	// ScheduleCompaction records in status that a compaction up to the current revision is planned. The step does not contain that revision,
+	// because it changes with every write.
 	ScheduleCompaction struct{}
-	// Compact drops the history before a revision.
+	// Compact compacts up to a revision.
 	Compact struct{ Revision int64 }
-	// RenewStandby gives all settings of the spec and a new Pod to the member of a standby, which has never run etcd.
+	// RenewStandby gives all settings in the spec and a new Pod to the member of a standby, which has never run etcd.
 	RenewStandby struct{ Name string }
 	// RecordStandbyMember records that member as the initial one, after the status was lost.
 	RecordStandbyMember struct{ Name string }
 	// RecordPromotion records that a standby may serve.
 	RecordPromotion struct{ KeepsAccess bool }
-	// UpdateMember writes the settings that need a restart into an EtcdMember, and the wanted peer URL once etcd lists it. Then the
+	// UpdateMember writes the settings that need a restart into an EtcdMember, and the desired peer URL once etcd lists it. Then the
 	// operator replaces the Pod. If ByHand is set, it waits until a user deletes the Pod.
 	UpdateMember struct {
 		Name   string
@@ -134,7 +134,7 @@ type (
 	UpdateLiveFields struct{ Name string }
 	// RecordTemplate records the settings of all members in status, to roll back to.
 	RecordTemplate struct{}
-	// RecordFailure records in status that a member failed to start with the settings of the spec.
+	// RecordFailure records in status that a member failed to start with the settings in the spec.
 	RecordFailure struct {
 		Name, Reason string
 		Retry        bool // the operator retries them by itself
@@ -143,14 +143,14 @@ type (
 	ForgetFailure struct{}
 	// CheckRefusal deletes that record if a dry run shows that Kubernetes accepts a new member now. Otherwise it postpones the retry.
 	CheckRefusal struct{}
-	// StartStartupCheck creates the Pod of a startup check.
+	// StartStartupCheck creates the startup check Pod.
 	StartStartupCheck struct{}
 	// RecordStartupCheck records the result of a startup check in status.
 	RecordStartupCheck struct {
 		Result  StartupResult
 		Message string
 	}
-	// EndStartupCheck deletes the Pod of a startup check. If Forced is set, it does not wait for the Pod's node.
+	// EndStartupCheck deletes the startup check Pod. If Forced is set, it does not wait for the Pod's node.
 	EndStartupCheck struct{ Forced bool }
 	// ExpandVolumeOf writes the size that the spec asks for into an EtcdMember. Its volume is then expanded in place.
 	ExpandVolumeOf struct{ Name string }
@@ -164,7 +164,7 @@ type (
 	EnableDowngrade struct{ Target string }
 	// CancelDowngrade cancels the downgrade in etcd.
 	CancelDowngrade struct{}
-	// RecordTakeOver records in status how far the take-over of a cluster of version 0.5 is.
+	// RecordTakeOver records in status how far the legacy adoption of a cluster of version 0.5 is.
 	RecordTakeOver struct{ Phase LegacyAdoptionPhase }
 	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
 	ShareVolume struct{ Name string }
@@ -172,7 +172,7 @@ type (
 	ConvertMember struct{ Name string }
 	// ReleaseMember removes the finalizer of the earlier operator from the EtcdMember of a member that has left etcd.
 	ReleaseMember struct{ Name string }
-	// PauseMember stops a member's Pod and keeps its volume and its place in etcd.
+	// PauseMember stops a member's Pod and keeps its volume and its etcd membership.
 	PauseMember struct{ Name string }
 	// ResumeMember lets a paused member start again.
 	ResumeMember struct{ Name string }
@@ -183,19 +183,19 @@ type (
 		Phase RecoveryPhase
 		Why   string // why it failed
 	}
-	// ReadData creates a Pod that reads a copy of the data, and changes nothing in it.
+	// ReadData creates an inspection Pod, which reads a data source without changing it.
 	ReadData struct{ Source string }
 	// DeleteLeftover deletes a Pod or a volume that a recovery has created.
 	DeleteLeftover Leftover
 	// NameSuccessor records the first new member of a recovery in status, and the volume that it shares, if any.
 	NameSuccessor struct{ Beside string }
-	// CreateSuccessorVolume creates its volume, or records its directory on the shared one.
+	// CreateSuccessorVolume creates the successor's volume, or records its directory on the shared one.
 	CreateSuccessorVolume struct{}
-	// CreateSuccessorPod creates its Pod, which restores a copy of the data and then waits.
+	// CreateSuccessorPod creates the successor's Pod, which restores the data and then waits.
 	CreateSuccessorPod struct{ Source string }
 	// RecordSuccessor records that Pod and its volume in status.
 	RecordSuccessor struct{}
-	// ConnectSuccessor tells that Pod the address of the Pod that sends a copy of the data.
+	// ConnectSuccessor gives the successor the address of the Pod that streams the data.
 	ConnectSuccessor struct{ Source string }
 	// SavePresentData creates an EtcdSnapshot of members that cannot pause.
 	SavePresentData struct{}
@@ -203,17 +203,17 @@ type (
 	BeginStop struct{}
 	// ChooseData records in status from which copy of the data the cluster forms again. It is the point of no return.
 	ChooseData struct{ Source string }
-	// RecordReuse records in status that new members take over volumes that a recovery has set aside.
+	// RecordReuse records in status that new members reuse volumes that a recovery has set aside.
 	RecordReuse struct{}
-	// CreateHeir creates the EtcdMember of an additional member that takes over such a volume.
+	// CreateHeir creates the EtcdMember of an additional member that reuses such a volume.
 	CreateHeir struct{ Volume string }
-	// SweepData creates a Pod that deletes an unused data directory.
+	// SweepData creates a cleanup Pod that deletes an unused data directory.
 	SweepData struct{ Volume, Directory string }
 	// ForgetData records on the volume that this directory is gone.
 	ForgetData struct{ Volume, Directory string }
 	// RetireMember marks a member as removed during a recovery, when no etcd is left to remove it from. Its volume is set aside.
 	RetireMember struct{ Name string }
-	// FormAgain gives the cluster a new identity: in one write, it forgets its cluster ID, and gets a token and an initial member.
+	// FormAgain gives the cluster a new identity: one status write clears the cluster ID, and sets a new cluster token and initial member.
 	FormAgain struct{}
 )
 
@@ -324,7 +324,7 @@ type Decision struct {
 	Reason       string  // one CamelCase word
 	Message      string  // the step, or the condition that is waited for, with numbers; it only changes with the situation
 	Refusal      Refusal // the invariant that forbids the step of the rule, if it waits because of that
-	Slot         Slot    // the line in which the cluster needs a turn for this; none if it needs none
+	Slot         Slot    // the concurrency slot that this decision needs; zero if none
 	StepFailed   bool    // it waits because the step of the rule has failed
 	CausesOutage bool    // the step interrupts the service of the cluster, so its Event is recorded before it
 	// RequeueAfter is how long to wait before the next reconcile even if nothing changes. Zero means no wait.

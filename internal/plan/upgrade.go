@@ -14,7 +14,7 @@ import (
 type Versions struct {
 	Wanted         string          // version that the spec asks for
 	LastCommon     string          // last version that all members had, as recorded in status
-	Failed         bool            // a member failed to start with the settings of the spec
+	Failed         bool            // a member failed to start with the settings in the spec
 	Cluster        string          // cluster version of etcd, as last reported by a member; an older etcd does not start
 	OldestCluster  string          // lowest cluster version so far, as recorded in status
 	NeedsNewerEtcd bool            // with LastCommon, a member cannot read its own data any more
@@ -35,7 +35,7 @@ type Versions struct {
 type MemberVersion struct {
 	Name              string
 	Given             string // version in its EtcdMember
-	KeepsUntilDeleted string // version of its Pod, if it gets Given only when a person deletes that Pod; otherwise empty
+	KeepsUntilDeleted string // version of its Pod, if it gets Given only when a user deletes that Pod; otherwise empty
 	Runs              string // version that its etcd reports
 	Storage           string // version of its data format; etcd 3.5 does not report it
 }
@@ -43,7 +43,7 @@ type MemberVersion struct {
 // Tristate is a yes or no that may be unknown.
 type Tristate int
 
-// The answers.
+// The values of Tristate.
 const (
 	Unknown Tristate = iota
 	Yes
@@ -84,9 +84,9 @@ type VersionTarget int
 
 // The targets.
 const (
-	// TargetSpec: the settings of the spec.
+	// TargetSpec: the settings in the spec.
 	TargetSpec VersionTarget = iota
-	// TargetSpecWithoutVersion: the settings of the spec, except the version, which has to wait.
+	// TargetSpecWithoutVersion: the settings in the spec, except the version, which has to wait.
 	TargetSpecWithoutVersion
 	// TargetCurrent: members keep their settings. The version is expected to change soon, and the other settings change with it.
 	TargetCurrent
@@ -94,7 +94,7 @@ const (
 	TargetLastCommon
 )
 
-// Route says which settings members get now, and why these are not yet those of the spec.
+// Route says which settings members get now, and why they differ from the spec.
 type Route struct {
 	Target    VersionTarget
 	NoWayBack bool // a rollback to the last common settings is impossible; the settings of the newest member replace them
@@ -139,31 +139,36 @@ func (v Versions) chooseRoute(c Cluster, low, high etcdversion.Version) Route {
 	return v.routeToStart(c, wanted, low)
 }
 
-// KnownCrash explains why members could crash with the wanted version, or returns an empty string. It does not hold up a change that has
-// begun, and leaves changes that are impossible anyway to CheckVersionChange.
+// KnownCrash explains why members could crash with the desired version, or returns an empty string. It does not block a change in progress,
+// and leaves changes that are impossible anyway to etcdversion.CheckChange.
 func (v Versions) KnownCrash() string {
 	wanted, _ := etcdversion.Parse(v.Wanted)
 	low, high, known := v.givenRange()
-	if !known || !wanted.CrashesOnLogOf(v.OldestCluster) || high.CrashesOnLogOf(v.OldestCluster) || low.CrashesOnLogOf(v.OldestCluster) ||
-		etcdversion.CheckChange(low, wanted, false).Refusal != "" {
+	if !known || !wanted.CrashesOnLogOf(v.OldestCluster) {
+		return ""
+	}
+	hasBegun := high.CrashesOnLogOf(v.OldestCluster) || low.CrashesOnLogOf(v.OldestCluster)
+	if hasBegun || etcdversion.CheckChange(low, wanted, false).Refusal != "" {
 		return ""
 	}
 	i, _ := etcdversion.FindMinor(wanted)
-	return fmt.Sprintf("etcd %s crashes on log entries of etcd %s, which this cluster has run: set version to %s",
+	return fmt.Sprintf("etcd %s crashes on WAL entries written by etcd %s, which this cluster has run: set version to %s",
 		wanted, v.OldestCluster, etcdversion.Minors[i].Newest())
 }
 
 // OldestSoFar returns the next value of OldestCluster.
 func (v Versions) OldestSoFar() string {
 	oldest, recorded := etcdversion.Parse(v.OldestCluster)
-	if now, known := etcdversion.Parse(v.Cluster); known && !now.LessMinor(etcdversion.Minors[0].Of) && (!recorded || now.LessMinor(oldest)) {
-		return now.MinorString() // etcd reports 3.0 until the members have agreed on a version
+	now, known := etcdversion.Parse(v.Cluster)
+	isAgreed := known && !now.LessMinor(etcdversion.Minors[0].Of) // etcd reports 3.0 until the members have agreed on a version
+	if isAgreed && (!recorded || now.LessMinor(oldest)) {
+		return now.MinorString()
 	}
 	return v.OldestCluster
 }
 
-// routeForNewerData returns the route if the data is newer than the version of every member, so that none can start. Only the minor
-// version of the data works, so members get it without any checks.
+// routeForNewerData returns the rollout target if the data is newer than the version of every member, so that none can start. Only the
+// minor version of the data works, so members get it without any checks.
 func routeForNewerData(wanted, oldest etcdversion.Version) Route {
 	if wanted.WithoutPatch() == oldest {
 		return Route{Kind: etcdversion.Upgrade}
@@ -172,12 +177,12 @@ func routeForNewerData(wanted, oldest etcdversion.Version) Route {
 	if i, known := etcdversion.FindMinor(oldest); known {
 		next = etcdversion.Minors[i].Newest().String()
 	}
-	refusal := fmt.Sprintf("the data of the members has the format of etcd %s, which older versions cannot read: set version to %s first",
+	refusal := fmt.Sprintf("the members' data has the storage format of etcd %s, which older versions cannot read: set version to %s first",
 		oldest.MinorString(), next)
 	return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Upgrade, Refusal: refusal}
 }
 
-// routeToStart returns the route while no member has another minor version yet.
+// routeToStart returns the rollout target while no member has another minor version yet.
 func (v Versions) routeToStart(c Cluster, wanted, low etcdversion.Version) Route {
 	way := etcdversion.CheckChange(low, wanted, c.InMemory)
 	switch first := v.patchBefore(wanted); {
@@ -195,7 +200,7 @@ func (v Versions) routeToStart(c Cluster, wanted, low etcdversion.Version) Route
 	return Route{Target: TargetCurrent, Kind: way.Kind, Pending: true}
 }
 
-// patchBefore returns the patch that members need before they can be upgraded to the wanted minor version, or an empty string. It keeps
+// patchBefore returns the patch that members need before they can be upgraded to the desired minor version, or an empty string. It keeps
 // returning that patch until the status records it, because members would otherwise go back to the recorded, older patch.
 func (v Versions) patchBefore(wanted etcdversion.Version) string {
 	low, high, known := v.givenRange()
@@ -237,7 +242,7 @@ func (v Versions) needsNewerEtcd() bool {
 	return recorded && base.LessMinor(v.OldestUsable())
 }
 
-// routeWhileMixed returns the route while members have two minor versions.
+// routeWhileMixed returns the rollout target while members have two minor versions.
 func (v Versions) routeWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) Route {
 	kind := etcdversion.Upgrade
 	if base.WithoutPatch() == high.WithoutPatch() {
@@ -246,8 +251,9 @@ func (v Versions) routeWhileMixed(wanted, base, low, high etcdversion.Version, m
 	toLow := wanted.WithoutPatch() == low.WithoutPatch()
 	toHigh := wanted.WithoutPatch() == high.WithoutPatch()
 	lowering := v.Downgrade == Downgrade{low.MinorString(), Lowering}
+	revertsUpgrade := kind == etcdversion.Upgrade && v.Downgrade.Target == ""
 	switch {
-	case toLow && (lowering || (kind == etcdversion.Upgrade && v.Downgrade.Target == "")), toHigh && v.Downgrade.Target == "":
+	case toLow && (lowering || revertsUpgrade), toHigh && v.Downgrade.Target == "":
 		return Route{Kind: kind}
 	case toLow || v.Downgrade.Target != "":
 		return Route{Target: TargetCurrent, Kind: kind, Pending: true}
@@ -291,7 +297,7 @@ func awaitClusterVersion(c Cluster) (Decision, bool) {
 			low.MinorString(), low.MinorString()), progress.RetryDelay)
 	}
 	if behind := v.memberNotOnStorage(low); behind != "" {
-		return waitFor(reasons.AwaitingClusterVersion, fmt.Sprintf("all members run etcd %s; waiting until the data of %s has that version, too",
+		return waitFor(reasons.AwaitingClusterVersion, fmt.Sprintf("all members run etcd %s; waiting until the storage version of %s matches",
 			low.MinorString(), behind), progress.RetryDelay)
 	}
 	return noDecision()
@@ -323,7 +329,8 @@ func (v Versions) memberNotOnStorage(minor etcdversion.Version) string {
 	for _, m := range v.Members {
 		runs, ok := etcdversion.Parse(m.Runs)
 		isOldest := runs.WithoutPatch() == etcdversion.Minors[0].Of && runs.WithoutPatch() == minor.WithoutPatch()
-		if !ok || (!etcdversion.IsOfMinor(m.Storage, minor) && (m.Storage != "" || !isOldest)) {
+		hasFormat := etcdversion.IsOfMinor(m.Storage, minor) || (m.Storage == "" && isOldest)
+		if !ok || !hasFormat {
 			return m.Name
 		}
 	}

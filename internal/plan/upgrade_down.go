@@ -46,7 +46,7 @@ func (c Cluster) downgradeObstacle() string {
 	case v.Failed:
 		return "a member failed to start with the older version"
 	case !etcdversion.IsOfMinor(v.Wanted, target):
-		return fmt.Sprintf("the spec asks for etcd %s", v.Wanted)
+		return fmt.Sprintf("the spec requests etcd %s", v.Wanted)
 	}
 	return cmp.Or(c.joinReason(), c.moveAfterDowngrade())
 }
@@ -58,7 +58,7 @@ func (c Cluster) joinReason() string {
 	case ok:
 		return fmt.Sprintf("%s has to be replaced, and no member can join during a downgrade", lost.Name)
 	case c.Want > c.count(isStaying):
-		return fmt.Sprintf("the spec asks for %d members, the cluster has %d, and no member can join during a downgrade",
+		return fmt.Sprintf("the spec requests %d members, the cluster has %d, and no member can join during a downgrade",
 			c.Want, c.count(isStaying))
 	case c.count(isJoiner) > 0:
 		return "a member is joining, which is impossible during a downgrade"
@@ -112,7 +112,8 @@ func lowerMembers(c Cluster) (Decision, bool) {
 	case high.WithoutPatch() == target.WithoutPatch() && v.Enabled == No:
 		return finishDowngrade(v)
 	case high.WithoutPatch() == target.WithoutPatch():
-		return waitFor(reasons.AwaitingDowngrade, "all members run the older version; waiting until etcd ends the downgrade", progress.RetryDelay)
+		return waitFor(reasons.AwaitingDowngrade, "all members run the older version; waiting until etcd completes the downgrade",
+			progress.RetryDelay)
 	case v.Enabled == No && !slices.ContainsFunc(v.Members, isLowered):
 		return takeStep(RecordDowngrade{Downgrade{v.Downgrade.Target, Enabling}}, reasons.EnablingDowngrade,
 			"starting the downgrade again: it was cancelled in etcd before any member had the older version")
@@ -121,7 +122,8 @@ func lowerMembers(c Cluster) (Decision, bool) {
 }
 
 func finishDowngrade(v Versions) (Decision, bool) {
-	return takeStep(RecordDowngrade{}, reasons.Downgraded, fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
+	return takeStep(RecordDowngrade{}, reasons.Downgraded,
+		fmt.Sprintf("the downgrade is finished: all members run etcd %s", v.Downgrade.Target))
 }
 
 // raiseMembers handles the phase Cancelling, in which rollMembers restarts the members with the newer version. The cancellation is complete

@@ -15,7 +15,7 @@ import (
 type Check struct {
 	Name    string
 	OK      bool
-	Later   bool   // it fails now, but is expected to pass later without the help of a person
+	Later   bool   // it fails now, but is expected to pass later without manual action
 	Message string // the result, for messages
 }
 
@@ -36,7 +36,7 @@ const (
 	ComparedUnclear = "ComparedUnclear"
 )
 
-// snapshotHold is how long the other settings of the spec wait for the snapshot before an upgrade, so that members restart only once.
+// snapshotHold is how long the other settings in the spec wait for the snapshot before an upgrade, so that members restart only once.
 const snapshotHold = time.Minute
 
 // maxQuotaUsage is how full a database may be, in percent of its quota. It should not become full while the members run different versions.
@@ -76,7 +76,7 @@ func checkMembers(c Cluster) Check {
 	hasItsSize := c.countPresent() == c.Want && c.Voters() == c.Want && c.countLearners() == 0
 	ok := c.isFormed() && c.Listed && hasItsSize && healthy == c.Want
 	check := checkOf(MembersHealthy, ok, fmt.Sprintf("%d of %d members are healthy and ready voters", healthy, c.Want),
-		fmt.Sprintf("%d of %d members are healthy and ready voters; all have to be, and no member may be joining or leaving", healthy, c.Want))
+		fmt.Sprintf("%d of %d members are healthy and ready voters; all must be, and no member may be joining or leaving", healthy, c.Want))
 	if check.OK {
 		check = checkNodes(c, check)
 	}
@@ -88,7 +88,7 @@ func checkMembers(c Cluster) Check {
 func checkNodes(c Cluster, check Check) Check {
 	if m, cordoned := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) }); cordoned {
 		check.OK = false
-		check.Message = m.Name + " cannot restart: it might find no node, and the cluster would not serve" + cordonNote(c)
+		check.Message = m.Name + " cannot restart: its new Pod might be unschedulable, which would cause an outage" + cordonNote(c)
 	}
 	return check
 }
@@ -98,7 +98,7 @@ func checkVersions(c Cluster) Check {
 	low, _, _ := c.Versions.givenRange()
 	why := c.Versions.unfinishedChange()
 	if wanted, ok := etcdversion.Parse(c.Versions.Wanted); ok && c.Versions.patchBefore(wanted) != "" {
-		why = fmt.Sprintf("members are updated to etcd %s first: from an older patch, an upgrade to %s is impossible",
+		why = fmt.Sprintf("members are updated to etcd %s first: older patch releases cannot be upgraded to %s",
 			c.Versions.patchBefore(wanted), wanted.MinorString())
 	}
 	check := checkOf("OneVersion", why == "",
@@ -110,12 +110,12 @@ func checkVersions(c Cluster) Check {
 // unfinishedChange returns what is left of the previous change of the version, or an empty string.
 func (v Versions) unfinishedChange() string {
 	if v.Enabled == Yes && v.Downgrade.Target == "" { // checked first, because such a downgrade also changes the cluster version
-		return "etcd has a downgrade enabled that the operator did not begin: end it with etcdctl downgrade cancel"
+		return "a downgrade was enabled in etcd outside the operator: cancel it with etcdctl downgrade cancel"
 	}
 	low, high, known := v.givenRange()
 	for _, m := range v.Members {
 		if m.Runs != m.Given {
-			return fmt.Sprintf("%s has to run etcd %s, and does not report that version yet", m.Name, m.Given)
+			return fmt.Sprintf("%s should run etcd %s, but does not report that version yet", m.Name, m.Given)
 		}
 	}
 	switch {
@@ -124,16 +124,16 @@ func (v Versions) unfinishedChange() string {
 	case !etcdversion.IsOfMinor(v.Cluster, low):
 		return fmt.Sprintf("the members do not report the cluster version %s yet", low.MinorString())
 	case v.memberNotOnStorage(low) != "":
-		return fmt.Sprintf("%s does not report yet that its data has the format of etcd %s", v.memberNotOnStorage(low), low.MinorString())
+		return fmt.Sprintf("%s does not report the storage version %s yet", v.memberNotOnStorage(low), low.MinorString())
 	}
 	return ""
 }
 
-// checkStartup requires that etcd has started once with the wanted version and options, in a separate Pod. This check comes before the
+// checkStartup requires that etcd has started once with the desired version and options, in a separate Pod. This check comes before the
 // snapshot, because a change that etcd refuses needs no snapshot.
 func checkStartup(r StartupCheck, wanted string) Check {
 	const name = startupCheckName
-	what := fmt.Sprintf("etcd %s with the options of the spec", wanted)
+	what := fmt.Sprintf("etcd %s with the new configuration", wanted)
 	switch {
 	case r.Obstacle.Holds:
 		return Check{Name: name, Message: r.Obstacle.Message}
@@ -153,7 +153,7 @@ func checkSnapshot(s UpgradeSnapshot) Check {
 	const name = "Snapshot"
 	switch {
 	case !s.Wanted:
-		return Check{Name: name, OK: true, Message: "none is taken: no EtcdSnapshotSchedule or EtcdSnapshot of the cluster has a destination"}
+		return Check{Name: name, OK: true, Message: "skipped: no EtcdSnapshotSchedule or EtcdSnapshot of the cluster has a destination"}
 	case s.Taken != "":
 		return Check{Name: name, OK: true, Message: s.Taken + " is complete"}
 	case s.Taking != "":
@@ -174,13 +174,13 @@ func (s UpgradeSnapshot) progress() string {
 
 func allOK(checks []Check) bool { return FailingChecks(checks) == "" }
 
-// needsPeople reports whether a check fails that a person has to fix. Members then get the other settings of the spec without the new
+// needsPeople reports whether a check fails that a user has to fix. Members then get the other settings in the spec without the new
 // version. A failed startup check does not count: etcd refused the version together with the options, so members must get neither.
 func needsPeople(checks []Check) bool {
 	return slices.ContainsFunc(checks, func(c Check) bool { return !c.OK && !c.Later && c.Name != startupCheckName })
 }
 
-// takesLong reports whether a check that should pass by itself is taking too long. Members then get the other settings of the spec without
+// takesLong reports whether a check that should pass by itself is taking too long. Members then get the other settings in the spec without
 // the new version, because the check may need these settings to pass.
 func takesLong(c Cluster) bool {
 	snapshot := c.Versions.UpgradeSnapshot
@@ -225,7 +225,8 @@ func takeUpgradeSnapshot(v Versions) (Decision, bool) {
 		return waitFor(reasons.AwaitingSnapshot,
 			fmt.Sprintf("waiting for the snapshot %s before etcd changes to %s%s", s.Taking, v.Wanted, s.progress()), progress.RetryDelay)
 	case s.Failed != "":
-		return waitFor(reasons.SnapshotFailed, fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed), progress.RepairDelay)
+		return waitFor(reasons.SnapshotFailed, fmt.Sprintf("cannot change etcd to %s without a snapshot: %s", v.Wanted, s.Failed),
+			progress.RepairDelay)
 	}
 	return takeStep(TakeSnapshotNow{}, reasons.TakingSnapshot, fmt.Sprintf("taking a snapshot before etcd changes to %s", v.Wanted))
 }
@@ -242,7 +243,7 @@ func FailingChecks(checks []Check) string {
 }
 
 // UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
-// spec asks for no other minor version, the verdict has no reason.
+// spec asks for no other minor version, the condition has no reason.
 func UpgradeReady(c Cluster) (Condition, []Check) {
 	route := ChooseRoute(c)
 	v := c.Versions

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// VolumeGrowth describes how volumes grow by themselves. All sizes are in bytes.
+// VolumeGrowth describes automatic volume expansion. All sizes are in bytes.
 type VolumeGrowth struct {
 	Limit   int64 // spec.storage.maxSize; 0 turns growth off
 	Volumes []GrowingVolume
@@ -16,16 +16,16 @@ type VolumeGrowth struct {
 // GrowingVolume is the bound volume of a member that stays.
 type GrowingVolume struct {
 	Member       string
-	Usable       int64  // the size that the defaults of etcd follow
+	Usable       int64  // the size from which etcd's defaults, such as the quota, are derived
 	Requested    int64  // more than Usable while the volume grows
 	Capacity     int64  // may be more than was requested
-	LongestLog   int64  // the size of the write-ahead log with the largest writes
+	LongestLog   int64  // worst-case WAL size, with the largest allowed writes
 	Fixed        bool   // its StorageClass does not expand volumes
 	Refusal      string // why the API server or the storage does not grant Requested
-	NeedsRestart bool   // only a restart gives the member the room that it needs
+	NeedsRestart bool   // the member must restart to use the added space
 }
 
-// GrowVolumeOf writes into an EtcdMember which size its volume should get, and which one it has got, in bytes.
+// GrowVolumeOf records the requested and the reached volume size in an EtcdMember, in bytes.
 type GrowVolumeOf struct {
 	Name               string
 	Requested, Reached int64
@@ -33,11 +33,13 @@ type GrowVolumeOf struct {
 
 func (GrowVolumeOf) step() {}
 
-// mayRestartForGrowth reports whether members restart to use volumes that have grown by themselves. A smaller cluster would stop serving.
+// mayRestartForGrowth reports whether members restart to use automatically expanded volumes. With fewer than three voters, that would cause
+// an outage.
 func mayRestartForGrowth(c Cluster) bool { return min(c.Want, c.count(isVoter)) >= 3 }
 
-// neededVolumeSize returns the room for a database that is a quarter larger than now, with either the longest log, or the usual log and
-// the copy of a defragmentation. Only kubelets know the real use of a volume, and a log fills it faster than it could be expanded.
+// neededVolumeSize returns the space for a database 25 % larger than now, plus either the worst-case WAL, or a typical WAL and a
+// defragmentation's copy. This is an estimate: only kubelets know the real usage, and a WAL can fill a volume faster than it can be
+// expanded.
 func neededVolumeSize(c Cluster) int64 {
 	var log int64
 	database := c.Standby.DBSize
@@ -55,7 +57,7 @@ func neededVolumeSize(c Cluster) int64 {
 }
 
 // wantedVolumeSize returns the size for all volumes. It doubles, because some clouds allow only a few expansions a day. It is 0 while
-// volumes are on their way to spec.storage.size, which a user may still take back.
+// volumes are still expanding to spec.storage.size, which the user may revert.
 func wantedVolumeSize(c Cluster) (size int64) {
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return m.Disk.TooSmall || m.Disk.NotRequested }) {
 		return 0
@@ -70,7 +72,7 @@ func wantedVolumeSize(c Cluster) (size int64) {
 	return min(size, limit)
 }
 
-// nextRequest returns the size to request for v. An open request is never raised, and a lower limit takes it back.
+// nextRequest returns the size to request for v. A pending request is never raised, but is reduced if the limit was lowered.
 func (v GrowingVolume) nextRequest(wanted, limit int64) int64 {
 	if v.Requested > v.Usable {
 		wanted = min(v.Requested, limit)
@@ -81,7 +83,7 @@ func (v GrowingVolume) nextRequest(wanted, limit int64) int64 {
 	return max(wanted, v.Usable)
 }
 
-// growVolumes never waits, so a volume that does not grow holds up nothing else.
+// growVolumes expands volumes before they fill up. It never waits, so a volume that does not grow blocks nothing else.
 func growVolumes(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
 		return noDecision()
@@ -94,14 +96,14 @@ func growVolumes(c Cluster) (Decision, bool) {
 		}
 		if next := v.nextRequest(wanted, c.VolumeGrowth.Limit); next != v.Requested {
 			return takeStep(GrowVolumeOf{v.Member, next, v.Usable}, reasons.GrowingVolume,
-				fmt.Sprintf("requesting %s instead of %s for the volume of %s; database and log may need %s",
+				fmt.Sprintf("requesting %s instead of %s for the volume of %s; database and WAL may need %s",
 					sizeText(next), sizeText(v.Requested), v.Member, sizeText(neededVolumeSize(c))))
 		}
 	}
 	return noDecision()
 }
 
-// VolumeGrowthBlocked reports whether members get no more room unless a person acts.
+// VolumeGrowthBlocked reports whether automatic expansion needs manual action.
 func VolumeGrowthBlocked(c Cluster) Condition {
 	if c.VolumeGrowth.Limit == 0 {
 		return Condition{}
@@ -118,15 +120,15 @@ func (v GrowingVolume) blocked(c Cluster) Condition {
 	switch limit := c.VolumeGrowth.Limit; {
 	case v.Fixed && v.Capacity < limit:
 		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
-			"raise spec.storage.size when members need more room, and the operator replaces them", v.Member)}
+			"raise spec.storage.size when members need more space, and the operator replaces them", v.Member)}
 	case v.Refusal != "":
-		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s does not grow to %s: %s",
+		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s cannot be expanded to %s: %s",
 			v.Member, sizeText(v.Requested), v.Refusal)}
 	case v.NeedsRestart && c.Listed && !mayRestartForGrowth(c):
-		return Condition{true, reasons.GrowthNeedsRestart, fmt.Sprintf("%s needs a restart to use its larger volume, which interrupts a cluster of "+
-			"one or two: when that suits you, run kubectl delete pod %[1]s", v.Member)}
+		return Condition{true, reasons.GrowthNeedsRestart, fmt.Sprintf("%s needs a restart to use its larger volume, "+
+			"which causes a short outage with one or two members: at a convenient time, run kubectl delete pod %[1]s", v.Member)}
 	case v.Usable >= limit && neededVolumeSize(c) > v.Usable:
-		return Condition{true, reasons.VolumeLimitReached, fmt.Sprintf("database and log may need more than the %s that the volume of %s has: "+
+		return Condition{true, reasons.VolumeLimitReached, fmt.Sprintf("database and WAL may need more than the %s that the volume of %s has: "+
 			"raise spec.storage.maxSize", sizeText(v.Usable), v.Member)}
 	}
 	return Condition{}

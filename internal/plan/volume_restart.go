@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// WithRestartsForRoom returns c with a restart for each member that gets room only in a new Pod. It completes every observation, because
-// other controllers also wait for restarts.
+// WithRestartsForRoom sets NeedsRestart on each member that needs a new Pod to gain disk space. It is applied to every observation, and not
+// only in Next, because other controllers also wait for restarts.
 func (c Cluster) WithRestartsForRoom() Cluster {
 	for i, m := range c.Members {
 		if why := restartForRoom(c, m); why != "" {
@@ -25,7 +25,7 @@ func restartForRoom(c Cluster, m Member) string {
 	switch {
 	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
 	case needsShorterLog(c, m):
-		return "write-ahead log (too long for a defragmentation)"
+		return "WAL (too large for a defragmentation)"
 	case needsLongerProbe(c, m):
 		return "liveness probe (too short for a defragmentation)"
 	case hasGrown && (mayRestartForGrowth(c) || isIdle):

@@ -8,11 +8,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Disk describes how the size of a member's volume compares with the wanted size. The zero value means that it is large enough, or that the
-// member has no volume.
+// Disk describes how the size of a member's volume compares with the desired size. The zero value means that it is large enough, or that
+// the member has no volume.
 type Disk struct {
-	TooSmall         bool          // it is smaller than wanted
-	NotRequested     bool          // its EtcdMember does not ask for the wanted size yet
+	TooSmall         bool          // it is smaller than desired
+	NotRequested     bool          // its EtcdMember does not ask for the desired size yet
 	Fixed            bool          // it cannot be expanded: only a new member can have a larger one
 	Obstacle         string        // why it can neither be expanded nor replaced, for messages; empty if it can
 	Refused          bool          // the API server or the storage has refused the expansion
@@ -32,7 +32,7 @@ type Growth struct {
 	Larger bool // it is larger than the current size
 	Moves  bool // the spec asks for another StorageClass or medium, too
 	Fixed  bool // volumes cannot be expanded: only new members can have the new size
-	Failed bool // a member failed to start with the settings of the spec, and the size may be the cause
+	Failed bool // a member failed to start with the settings in the spec, and the size may be the cause
 }
 
 // CanGrowAhead reports whether volumes get the new size before members get the other new settings. A full volume may be the very reason why
@@ -63,9 +63,9 @@ func updateRetention(c Cluster) (Decision, bool) {
 	o := c.WrongOwners[0]
 	if o.Retain {
 		return takeStep(SetVolumeRetention(o), reasons.RetainingVolume,
-			fmt.Sprintf("marking the volume %s to be kept when the cluster is deleted", o.Volume))
+			fmt.Sprintf("marking PVC %s to be kept when the cluster is deleted", o.Volume))
 	}
-	return takeStep(SetVolumeRetention(o), reasons.OwningVolume, fmt.Sprintf("marking the volume %s to be deleted with the cluster", o.Volume))
+	return takeStep(SetVolumeRetention(o), reasons.OwningVolume, fmt.Sprintf("marking PVC %s to be deleted with the cluster", o.Volume))
 }
 
 // expandVolumes expands one volume at a time, so that the first one shows whether the storage supports that. After expansionTimeout, the
@@ -84,10 +84,11 @@ func awaitExpansion(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	return waitFor(reasons.ExpandingVolume, fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress), progress.RetryDelay)
+	return waitFor(reasons.ExpandingVolume, fmt.Sprintf("waiting until the volume of %s is expanded: %s", m.Name, m.Disk.Progress),
+		progress.RetryDelay)
 }
 
-// awaitVolumes reports why volumes are still smaller than wanted. Nothing else waits for that.
+// awaitVolumes reports why volumes are still smaller than desired. Nothing else waits for that.
 func awaitVolumes(c Cluster) (Decision, bool) {
 	short := c.membersThat(func(m Member) bool { return m.Disk.TooSmall && m.NeedsReplacement == "" && !m.Leaving() })
 	if len(short) == 0 || c.Want == 0 {
@@ -116,14 +117,14 @@ func awaitsLargerVolume(c Cluster, m Member) bool {
 	return m.LossReason == reasons.DiskFull && m.Disk.TooSmall && m.Disk.Fixed && !m.Leaving() && MayRemove(c, m).Allowed()
 }
 
-// awaitLargerVolume asks a person to have such a member replaced. The operator does not decide that itself, because the data of the member
+// awaitLargerVolume asks a user to have such a member replaced. The operator does not decide that itself, because the data of the member
 // is intact.
 func awaitLargerVolume(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return awaitsLargerVolume(c, m) })
 	if !ok {
 		return noDecision()
 	}
-	return stall(reasons.VolumeFull, fmt.Sprintf("the volume of %[1]s is full and cannot be expanded; while %[1]s is down, the other members "+
-		"are not replaced to get larger volumes; the cluster works without %[1]s, so have it replaced first: "+
+	return stall(reasons.VolumeFull, fmt.Sprintf("the volume of %[1]s is full and cannot be expanded, and no other member gets a larger "+
+		"volume while %[1]s is down; the cluster has a quorum without %[1]s, so replace it first: "+
 		"kubectl annotate etcdmember %[1]s etcd-operator.cozystack.io/replace=true", m.Name))
 }
