@@ -21,9 +21,9 @@ func reportDisabled(c Cluster) (Decision, bool) {
 		"reconciliation is disabled by the annotation etcd-operator.cozystack.io/reconcile=disabled; remove it to continue", progress.IdleDelay)
 }
 
-// reportNameConflicts keeps a new cluster from forming while a foreign object has a name that the cluster needs. For a cluster that has
+// reportNamesTaken keeps a new cluster from forming while a foreign object has a name that the cluster needs. For a cluster that has
 // formed or is being recovered, the later rule awaitObjects reports the conflict instead, so that members are still repaired.
-func reportNameConflicts(c Cluster) (Decision, bool) {
+func reportNamesTaken(c Cluster) (Decision, bool) {
 	if len(c.NameConflicts) == 0 || c.isFormed() || c.Recovery.HasStopped() {
 		return noDecision()
 	}
@@ -39,7 +39,8 @@ func stallForNames(c Cluster) (Decision, bool) {
 func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects, Object{Kind: kind}) }
 
 // applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
-// An orphaned client Service is left alone until then, too: it is the evidence that makes askAboutFirstData wait for the user's choice.
+// An orphaned client Service is left alone until then, too: it is the evidence that makes awaitInitialDataChoice wait for the user's
+// choice.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
 		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.Orphaned) && !MayServeClients(c)
@@ -69,7 +70,7 @@ func awaitObjects(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// createInitialMembers records the names of the members that will form a new cluster; awaitFormation then creates them. If members or
+// createInitialMembers records the names of the members that will form a new cluster; formCluster then creates them. If members or
 // volumes exist that the status does not record, the cluster may have formed before, so no second one is started.
 func createInitialMembers(c Cluster) (Decision, bool) {
 	switch {
@@ -119,8 +120,8 @@ func awaitRoot(c Cluster) (Decision, bool) {
 	return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPending, progress.RepairDelay)
 }
 
-// awaitFormation creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
-func awaitFormation(c Cluster) (Decision, bool) {
+// formCluster creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
+func formCluster(c Cluster) (Decision, bool) {
 	if c.isFormed() {
 		return noDecision()
 	}

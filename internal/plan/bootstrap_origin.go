@@ -52,9 +52,9 @@ func StartDecision(uid string, fromSnapshot bool) string {
 	return "nothing-" + uid
 }
 
-// askAboutFirstData blocks a new cluster if the user probably expects it to have the data of a previous one. It also blocks while the
+// awaitInitialDataChoice blocks a new cluster if the user probably expects it to have the data of a previous one. It also blocks while the
 // chosen snapshot is unusable, because the choice cannot be changed later.
-func askAboutFirstData(c Cluster) (Decision, bool) {
+func awaitInitialDataChoice(c Cluster) (Decision, bool) {
 	asksLater := c.Want == 0 && !c.Origin.Orphaned // a paused cluster would adopt the orphaned objects, which destroys the evidence
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()

@@ -78,8 +78,8 @@ func awaitOutside(c Cluster) (Decision, bool) {
 		memberNames(down), memberProblems(down)), progress.RetryDelay)
 }
 
-// reachOutside blocks later rules until the member list can be read. It finishes the join once no external member is listed.
-func reachOutside(c Cluster) (Decision, bool) {
+// reachExternal blocks later rules until the member list can be read. It finishes the join once no external member is listed.
+func reachExternal(c Cluster) (Decision, bool) {
 	switch {
 	case c.Listed && len(c.Join.Outside) == 0 && c.isInStage(JoinOwn):
 		return takeStep(FinishJoin{}, reasons.Joined, "no external member is left: the join is complete, and spec.join can be removed")
@@ -102,8 +102,8 @@ func mayServeUnseen(c Cluster) bool {
 	return c.count(func(m Member) bool { return isVoter(m) && m.Ready }) > 0
 }
 
-// reportLostPlace stalls if another tool has removed managed members from etcd. It would remove their replacements too.
-func reportLostPlace(c Cluster) (Decision, bool) {
+// reportLostMembership stalls if another tool has removed managed members from etcd. It would remove their replacements too.
+func reportLostMembership(c Cluster) (Decision, bool) {
 	removed := c.membersThat(func(m Member) bool { return isExpelled(m) && !m.ReplacementRequested })
 	if len(removed) == 0 || c.isInStage(JoinLeave) {
 		return noDecision()
@@ -113,8 +113,8 @@ func reportLostPlace(c Cluster) (Decision, bool) {
 		"etcd-operator.cozystack.io/replace=true, or set spec.join.stage to Leave", memberNames(removed)))
 }
 
-// giveLeadBack transfers leadership to an external member if no managed member can keep it.
-func giveLeadBack(c Cluster) (Decision, bool) {
+// giveLeadershipBack transfers leadership to an external member if no managed member can keep it.
+func giveLeadershipBack(c Cluster) (Decision, bool) {
 	m, leads := c.firstMember(isLeader)
 	_, hasSuccessor := NextLeader(c, m)
 	outside := c.outside()
@@ -153,8 +153,8 @@ func stallWithoutOutside() (Decision, bool) {
 	return stall(reasons.NoOutsideMember, "no external voter is left, so only the managed members have the data: set spec.join.stage to Own")
 }
 
-// retireOutside removes stopped external members from etcd, and transfers leadership to a managed member.
-func retireOutside(c Cluster) (Decision, bool) {
+// retireExternal removes stopped external members from etcd, and transfers leadership to a managed member.
+func retireExternal(c Cluster) (Decision, bool) {
 	if m, ok := c.outside().firstMember(func(m Member) bool { return mayRetire(c, m).Allowed() }); ok {
 		return askEtcd(Remove{m.Ref()}, reasons.RetiringMember, fmt.Sprintf("removing the external member %s from etcd: it has stopped", m.Name))
 	}
@@ -167,8 +167,8 @@ func retireOutside(c Cluster) (Decision, bool) {
 		fmt.Sprintf("transferring leadership from the external member %s to %s", from.Name, to.Name))
 }
 
-// keepLearner keeps new members compatible with the external cluster, even if either side changes during the join.
-func keepLearner(c Cluster) (Decision, bool) {
+// followAsLearner keeps new members compatible with the external cluster, even if either side changes during the join.
+func followAsLearner(c Cluster) (Decision, bool) {
 	refusal := checkFit(c)
 	if d, ok := correctLearner(c, refusal.Allowed()); ok {
 		return d, ok

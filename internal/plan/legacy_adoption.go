@@ -44,15 +44,15 @@ func isInherited(m Member) bool { return m.Inherited }
 // isVoterOnRecord reports whether m is known to vote, by etcd's member list or by its records while that cannot be read.
 func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 
-// takeOver decides the next step of a legacy adoption, and blocks all other rules until it is complete. To them, members without the new
-// labels would seem to be missing, and their volumes would seem foreign.
-func takeOver(c Cluster) (Decision, bool) {
+// takeOverLegacyCluster decides the next step of a legacy adoption, and blocks all other rules until it is complete. To them, members
+// without the new labels would seem to be missing, and their volumes would seem foreign.
+func takeOverLegacyCluster(c Cluster) (Decision, bool) {
 	t := c.LegacyAdoption
 	switch {
 	case !t.Open:
 		return noDecision()
 	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // first, because a user may delete a cluster that cannot be adopted
-		return updateRetention(c)
+		return ensureVolumeRetention(c)
 	case t.Unstarted:
 		return startAgain(c)
 	case t.Conflict != "":

@@ -7,9 +7,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// bringUpJoining takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
+// joinNewMember takes the next step for a new member. It is added to etcd as a learner, gets the permission to start on an empty volume,
 // gets the member list, starts, and is promoted once it has caught up. etcd accepts only one learner, so an existing learner comes first.
-func bringUpJoining(c Cluster) (Decision, bool) {
+func joinNewMember(c Cluster) (Decision, bool) {
 	if m, ok := c.firstMember(func(m Member) bool { return isJoiner(m) && m.Role == Learner }); ok {
 		return bringUpMember(c, m)
 	}
@@ -78,8 +78,8 @@ func awaitStart(c Cluster, m Member) (Decision, bool) {
 	return d, ok
 }
 
-// addMembers creates an EtcdMember if the cluster has fewer members than desired, not counting those that leave or are being replaced.
-func addMembers(c Cluster) (Decision, bool) {
+// growCluster creates an EtcdMember if the cluster has fewer members than desired, not counting those that leave or are being replaced.
+func growCluster(c Cluster) (Decision, bool) {
 	pending := c.count(isReplacementPending)
 	have := c.count(isStaying) - pending
 	refusal := MayAdd(c, Member{})

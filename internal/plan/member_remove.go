@@ -99,9 +99,9 @@ func awaitRemoval(c Cluster) (Decision, bool) {
 	return waitForInvariant(reasons.RemovalRefused, fmt.Sprintf("cannot remove %s yet: %s", m.Name, refusal), refusal, progress.RetryDelay)
 }
 
-// removeSurplus marks the least needed member as leaving if there are more members than desired. One extra member is allowed while it joins
+// shrinkCluster marks the least needed member as leaving if there are more members than desired. One extra member is allowed while it joins
 // to replace a voter with old settings.
-func removeSurplus(c Cluster) (Decision, bool) {
+func shrinkCluster(c Cluster) (Decision, bool) {
 	staying := c.membersThat(isStaying)
 	pending := c.count(isReplacementPending)
 	_, busy := c.firstMember(func(m Member) bool { return m.Leaving() && !m.RemovalConfirmed() })
@@ -142,9 +142,9 @@ func awaitDeparture(c Cluster) (Decision, bool) {
 		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), progress.RetryDelay)
 }
 
-// awaitEnd reports removed members whose Pod or volume still exists after endTimeout. It comes late among the rules: etcd has removed these
-// members, so their Pods and volumes do no harm.
-func awaitEnd(c Cluster) (Decision, bool) {
+// awaitStuckTermination reports removed members whose Pod or volume still exists after endTimeout. It comes late among the rules: etcd has
+// removed these members, so their Pods and volumes do no harm.
+func awaitStuckTermination(c Cluster) (Decision, bool) {
 	pods := c.membersThat(func(m Member) bool { return isEndOverdue(m) && !m.Stopped() })
 	volumes := c.membersThat(func(m Member) bool { return isEndOverdue(m) && m.Stopped() })
 	switch {

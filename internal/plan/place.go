@@ -44,7 +44,7 @@ func PlacesToAvoid(c Cluster) CrowdedPlaces {
 	return crowded // a move may try a suspect node, because the old member stays until the new one votes
 }
 
-// predecessor returns the member that the next new one replaces. In a rolling replacement, that is the one that removeSurplus would choose.
+// predecessor returns the member that the next new one replaces. In a rolling replacement, that is the one that shrinkCluster would choose.
 func predecessor(c Cluster) (Member, bool) {
 	if m, ok := c.firstMember(isReplacementPending); ok {
 		return m, true

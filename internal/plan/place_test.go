@@ -31,7 +31,7 @@ func renewAll(t *testing.T, c Cluster) {
 		next.Members = slices.Concat(c.Members, votersAt(place.Node+"/"+place.Zone))
 		next.Members[c.Want].Name = c.Members[c.Want-1].Name + "+"
 		next.Members[old-1].Health = Leads
-		d, _ := removeSurplus(next)
+		d, _ := shrinkCluster(next)
 		next.Members[old-1].Health = Serves
 		leaving, ok := d.Step.(MarkLeaving)
 		next.Members = next.membersThat(func(m Member) bool { return m.Name != leaving.Name })

@@ -103,7 +103,7 @@ const (
 // tidyUp deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the retention
 // policy.
 func tidyUp(c Cluster) (Decision, bool) {
-	if d, ok := updateRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
+	if d, ok := ensureVolumeRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
 		return d, ok
 	}
 	for _, o := range c.Recovery.Leftovers {

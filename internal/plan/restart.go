@@ -114,8 +114,8 @@ func restartReason(m Member) string {
 	return reasons.FreeingClients
 }
 
-// followRestart takes the steps after BeginRestart.
-func followRestart(c Cluster) (Decision, bool) {
+// restartContainer takes the steps after BeginRestart.
+func restartContainer(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(hasOptionalRestart)
 	if !ok {
 		return noDecision()

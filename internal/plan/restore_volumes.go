@@ -21,7 +21,7 @@ func readRetainedVolumes(c Cluster) (Decision, bool) {
 	if !c.Restore.FromVolumes || c.Want == 0 {
 		return noDecision()
 	}
-	if _, isUndecided := askAboutFirstData(c); isUndecided {
+	if _, isUndecided := awaitInitialDataChoice(c); isUndecided {
 		return noDecision()
 	}
 	if why := c.retainedVolumesObstacle(); why != "" {

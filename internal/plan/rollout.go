@@ -141,8 +141,8 @@ func rollBack(c Cluster) (Decision, bool) {
 		fmt.Sprintf("%s; rolling back to the previous configuration%s", why, memberProblems([]Member{m})))
 }
 
-// retryTemplate deletes the record of a failure if its cause may have passed, or if the previous settings fail as well.
-func retryTemplate(c Cluster) (Decision, bool) {
+// tryTemplateAgain deletes the record of a failure if its cause may have passed, or if the previous settings fail as well.
+func tryTemplateAgain(c Cluster) (Decision, bool) {
 	if c.Rollout.Failed == "" {
 		return noDecision()
 	}

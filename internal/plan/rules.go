@@ -29,13 +29,13 @@ var stages = []stage{
 var formingRules = []rule{
 	{name: "disabled", decide: reportDisabled, holds: allWork, join: alsoInJoin,
 		doc: "The annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster."},
-	{name: "take-over", decide: takeOver, does: repairs, holds: allWork,
+	{name: "take-over", decide: takeOverLegacyCluster, does: repairs, holds: allWork,
 		doc: "Legacy adoption: a cluster of operator 0.5 gets the records and labels of this version. Its Pods keep running, " +
 			"and no other step is taken until that is complete."},
 	{name: "recover", decide: recoverCluster, does: repairs, holds: allWork, interrupts: Stop, mayFail: true,
 		doc: "Once confirmed in spec.recovery, a new member restores the data. Then all members stop, and the new one bootstraps the " +
 			"cluster. Until then, a failure, a timeout or a withdrawn request keeps the previous members."},
-	{name: "names-taken", decide: reportNameConflicts, holds: allWork, join: alsoInJoin,
+	{name: "names-taken", decide: reportNamesTaken, holds: allWork, join: alsoInJoin,
 		doc: "No cluster is formed while a name that it needs belongs to an object outside the cluster."},
 	{name: "copies", decide: deleteCopies, does: repairs, mayFail: true, join: alsoInJoin,
 		doc: "Pods and EtcdMembers that were created from a backup or an export are deleted: nothing runs with them, and they have no data."},
@@ -43,7 +43,7 @@ var formingRules = []rule{
 		doc: "A cluster that starts from retained volumes reads all of them. Then it stops orphaned members, and reads their volumes again."},
 	{name: "namesake", decide: awaitPreviousCluster, holds: allWork, join: alsoInJoin,
 		doc: "Previous cluster with the same name: no cluster is formed while its objects still exist."},
-	{name: "first-data", decide: askAboutFirstData, holds: allWork,
+	{name: "first-data", decide: awaitInitialDataChoice, holds: allWork,
 		doc: "A new cluster waits for the user to choose its initial data if it or its PVCs come from a backup. It also waits if it finds " +
 			"retained PVCs with its name, and has deletionProtection or follows a deletion with --cascade=orphan."},
 	{name: "restore", decide: checkRestoreSource, holds: allWork,
@@ -59,7 +59,7 @@ var formingRules = []rule{
 		doc: "With spec.join, no cluster is bootstrapped. The external cluster is validated, and recorded with its members."},
 	{name: "protect", decide: awaitRoot, holds: allWork,
 		doc: "Authentication first: with authentication enabled, a new cluster gets no member until the operator has root's credentials."},
-	{name: "form", decide: awaitFormation, does: repairs, holds: allWork &^ room, interrupts: Restart,
+	{name: "form", decide: formCluster, does: repairs, holds: allWork &^ room, interrupts: Restart,
 		doc: "All initial members start at once. One that cannot start, or that rejects the operator, restarts with corrected settings. " +
 			"The cluster ID is recorded once."},
 }
@@ -82,7 +82,7 @@ var recordRules = []rule{
 var urgentRules = []rule{
 	{name: "return-clients", decide: returnClients, does: records, mayFail: true,
 		doc: "A member returns to the client Service when it is no longer slow or being defragmented, or the Service lacks a majority."},
-	{name: "restart-container", decide: followRestart, does: records, interrupts: Restart, mayFail: true,
+	{name: "restart-container", decide: restartContainer, does: records, interrupts: Restart, mayFail: true,
 		doc: "A planned container restart begins once the PDB blocks drains. It is cancelled if it is no longer needed, " +
 			"or another member fails."},
 	{name: "add-memory", decide: addMemory, does: room, interrupts: Restart, mayFail: true, join: alsoInJoin,
@@ -95,9 +95,9 @@ var urgentRules = []rule{
 		doc: "An autoscaler's recommendation is withdrawn if it fails, or if it needs a restart that is not allowed."},
 	{name: "autoscale", decide: takeRecommendation, does: room, join: alsoInJoin,
 		doc: "An autoscaler's recommendation is recorded while all members are healthy and nothing else changes, or if one lacks memory."},
-	{name: "try-again", decide: retryTemplate, does: repairs,
+	{name: "try-again", decide: tryTemplateAgain, does: repairs,
 		doc: "Settings that Kubernetes refused are retried after a while, or as soon as it refuses the previous settings too."},
-	{name: "retain-volumes", decide: updateRetention, does: records, mayFail: true, join: alsoInJoin,
+	{name: "retain-volumes", decide: ensureVolumeRetention, does: records, mayFail: true, join: alsoInJoin,
 		doc: "Each volume is set to stay or to be deleted with the cluster, as the retention policy says."},
 	{name: "expand", decide: expandVolumes, does: room, mayFail: true, join: alsoInJoin,
 		doc: "A volume that is smaller than spec.storage.size is expanded if its class allows that, even if its member is unhealthy."},
@@ -122,7 +122,7 @@ var urgentRules = []rule{
 		doc: "After a permanent loss of quorum, the remaining volumes are read, to show what a recovery can save."},
 	{name: "barred", decide: reportAccessDenied, holds: memberWork,
 		doc: "Access denied: if no majority can be queried because members reject the operator's credentials, nothing is changed."},
-	{name: "reach-outside", decide: reachOutside, does: repairs, holds: memberWork, join: onlyInJoin,
+	{name: "reach-outside", decide: reachExternal, does: repairs, holds: memberWork, join: onlyInJoin,
 		doc: "A join waits for etcd's member list. It is complete once no external member is listed in stage Own."},
 	{name: "no-member-list", decide: reportNoMemberList, holds: memberWork,
 		doc: "Without a linearizable read of etcd's member list, the membership is not changed."},
@@ -140,14 +140,14 @@ var repairRules = []rule{
 	{name: "stranger", decide: removeUnknownMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "Unknown member: if etcd lists a member without an EtcdMember, no member changes until it is removed. " +
 			"The operator removes only a member that it once added, after its volume is gone and, for a voter, its Pod too."},
-	{name: "lost-place", decide: reportLostPlace, holds: memberWork, join: onlyInJoin,
+	{name: "lost-place", decide: reportLostMembership, holds: memberWork, join: onlyInJoin,
 		doc: "Lost membership: if another tool removes members during a join, they are replaced only on request."},
 	{name: "expelled", decide: replaceExpelled, does: repairs, join: alsoInJoin,
 		doc: "A member that was removed from etcd without the operator is cleaned up."},
 	{name: "cancel-downgrade", decide: cancelDowngrade, does: repairs,
 		doc: "A downgrade is cancelled before a member is replaced or added, or when the spec asks for another version. A downgrade that the " +
 			"operator did not begin is cancelled only for a new member."},
-	{name: "give-back", decide: giveLeadBack, does: repairs, join: onlyInJoin,
+	{name: "give-back", decide: giveLeadershipBack, does: repairs, join: onlyInJoin,
 		doc: "Before the managed members leave a cluster that they have joined, leadership returns to an external member."},
 	{name: "remove-leaving", decide: removeLeaving, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "A leaving member transfers leadership and is then removed from etcd."},
@@ -159,7 +159,7 @@ var repairRules = []rule{
 		doc: "While a voter is missing, a learner that does not start is replaced if the next one would get other settings."},
 	{name: "replace-lost", decide: replaceLost, does: repairs, turn: ReplacementSlot, join: alsoInJoin,
 		doc: "The replacement of a lost member is recorded, then the member is marked as leaving: one at a time, within a budget."},
-	{name: "retire", decide: retireOutside, does: repairs, join: onlyInJoin,
+	{name: "retire", decide: retireExternal, does: repairs, join: onlyInJoin,
 		doc: "In stage Own of a join, a managed member becomes the leader, and external members are removed after they have stopped."},
 	{name: "disarm", decide: disarmAlarms, does: repairs,
 		doc: "CORRUPT is disarmed when its member is gone and all voters hold the same data, NOSPACE when all databases are below the quota."},
@@ -174,22 +174,22 @@ var repairRules = []rule{
 			"Otherwise it would read its whole database at every etcd corruption check."},
 	{name: "defragment", decide: defragment, does: repairs, interrupts: FullDefrag,
 		doc: "If databases were full and keys have been deleted since, their space is freed in one member at a time, the leader last."},
-	{name: "shrink", decide: removeSurplus, does: repairs, holds: memberWork, join: alsoInJoin,
+	{name: "shrink", decide: shrinkCluster, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If there are more members than desired, the least needed one is marked as leaving."},
 	{name: "reuse-volumes", decide: reuseVolumes, does: repairs,
 		doc: "If new members get no volumes after a recovery, they reuse those of the previous members."},
 	{name: "make-room", decide: makeRoom, does: repairs, holds: memberWork,
 		doc: "If a quota refuses the volume of a new member, an empty volume that was set aside is deleted. Before that, all voters must be " +
 			"healthy, and a comparison must have shown that their data is equal."},
-	{name: "follow", decide: keepLearner, does: repairs, holds: memberWork, interrupts: Restart, join: onlyInJoin,
+	{name: "follow", decide: followAsLearner, does: repairs, holds: memberWork, interrupts: Restart, join: onlyInJoin,
 		doc: "During a join, new members must be compatible with the external cluster. A learner is removed before it exceeds its quota."},
-	{name: "join", decide: bringUpJoining, does: repairs, holds: memberWork, join: alsoInJoin,
+	{name: "join", decide: joinNewMember, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "Any new member (not only with spec.join) is added to etcd as a learner, started, and promoted when it has caught up."},
 	{name: "await-removal", decide: awaitRemoval, holds: memberWork, join: alsoInJoin,
 		doc: "While the removal of a member is refused, nothing new begins, except that the last voter gets a replacement."},
 	{name: "enlist-spare", decide: enlistSpare, does: repairs, holds: memberWork,
 		doc: "If a member is missing, the spare becomes an ordinary learner, which is promoted next."},
-	{name: "grow", decide: addMembers, does: repairs, holds: memberWork, join: alsoInJoin,
+	{name: "grow", decide: growCluster, does: repairs, holds: memberWork, join: alsoInJoin,
 		doc: "If there are fewer members than desired, one more is created, with settings that a voter has run with."},
 }
 
@@ -220,7 +220,7 @@ var waitingRules = []rule{
 		doc: "Rejected objects and name conflicts are reported. They do not block the replacement of members."},
 	{name: "await-stage", decide: awaitStage, holds: plannedWork, join: onlyInJoin,
 		doc: "A join waits for a comparison of the data, for its next stage, or for the stop of an external member."},
-	{name: "confirm-version", decide: awaitClusterVersion, holds: plannedWork,
+	{name: "confirm-version", decide: confirmClusterVersion, holds: plannedWork,
 		doc: "After a change of the minor version, etcd has to agree on it, and etcd converts the data of every member."},
 }
 
@@ -247,7 +247,7 @@ var changeRules = []rule{
 		interrupts: RequestedDefrag, turn: RolloutSlot, mayFail: true,
 		doc: "The member that an EtcdDefrag names is defragmented, while all members are healthy and none sends a snapshot. A leader first " +
 			"transfers leadership. With more than 64 MiB of data, the member first leaves the client Service and restarts its container."},
-	{name: "preflight", decide: prepareVersionChange, does: rollouts, holds: rollouts, turn: RolloutSlot,
+	{name: "preflight", decide: runPreflight, does: rollouts, holds: rollouts, turn: RolloutSlot,
 		doc: "Before a change of the minor version, all checks have to pass. A snapshot is taken if a destination is known."},
 	{name: "lead-for-hash", decide: moveLeaderForHash, does: upkeep, mayFail: true,
 		doc: "A member that reads its whole database at every etcd corruption check becomes the leader, if compaction cannot fix that."},
@@ -272,7 +272,7 @@ var reportRules = []rule{
 		doc: "With OnDelete, the message names the Pods that have to be deleted and the members that have to be replaced by hand."},
 	{name: "await-pause", decide: awaitPause,
 		doc: "If pausing would lose data, that is reported, and the cluster keeps its previous size."},
-	{name: "await-end", decide: awaitEnd,
+	{name: "await-end", decide: awaitStuckTermination,
 		doc: "Stuck terminating: if the Pod or PVC of a removed member remains, that is reported. Nothing waits for it."},
 	{name: "await-certificates", decide: awaitCertificates,
 		doc: "Certificates have to match the spec. Problems that have to be repaired by hand are reported."},

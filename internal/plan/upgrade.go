@@ -282,9 +282,9 @@ func (v Versions) givenRange() (low, high etcdversion.Version, known bool) {
 	return low, high, known
 }
 
-// awaitClusterVersion waits for etcd after the last member has got another minor version. Within some seconds, etcd agrees on the new
+// confirmClusterVersion waits for etcd after the last member has got another minor version. Within some seconds, etcd agrees on the new
 // cluster version and converts the databases.
-func awaitClusterVersion(c Cluster) (Decision, bool) {
+func confirmClusterVersion(c Cluster) (Decision, bool) {
 	v := c.Versions
 	low, high, known := v.givenRange()
 	shareMinor := known && low.WithoutPatch() == high.WithoutPatch()

@@ -188,9 +188,9 @@ func takesLong(c Cluster) bool {
 		c.count(func(m Member) bool { return !m.Leaving() && isUnreadyTooLong(c, m) }) > 0
 }
 
-// prepareVersionChange prepares a change of the minor version: it reports failing checks, takes the snapshot, and begins a downgrade. It
+// runPreflight prepares a change of the minor version: it reports failing checks, takes the snapshot, and begins a downgrade. It
 // comes late among the rules, after everything that has to be finished first.
-func prepareVersionChange(c Cluster) (Decision, bool) {
+func runPreflight(c Cluster) (Decision, bool) {
 	r := ChooseRoute(c)
 	v := c.Versions
 	if !r.Pending || r.Kind == etcdversion.SameMinor || r.First != "" || v.Downgrade.Target != "" {

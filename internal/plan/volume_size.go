@@ -54,9 +54,9 @@ func isExpanding(m Member) bool {
 		m.Healthy() && m.NeedsReplacement == "" && !m.Leaving()
 }
 
-// updateRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes early
-// among the rules, because the cluster may be deleted at any moment.
-func updateRetention(c Cluster) (Decision, bool) {
+// ensureVolumeRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes
+// early among the rules, because the cluster may be deleted at any moment.
+func ensureVolumeRetention(c Cluster) (Decision, bool) {
 	if len(c.WrongOwners) == 0 {
 		return noDecision()
 	}
