@@ -74,7 +74,7 @@ var RemovalInvariants = []Invariant{
 		"If the data has diverged without a majority, the voter has `replace=diverged`, or it has failed and another voter has the same data.",
 		dataUndisputed,
 	},
-	ofJoin("OutsideCanServe", "in stage Leave, a healthy voter is removed only if the external voters have a quorum on their own.",
+	joinInvariant("OutsideCanServe", "in stage Leave, a healthy voter is removed only if the external voters have a quorum on their own.",
 		outsideCanServe),
 }
 
@@ -94,7 +94,7 @@ var AdditionInvariants = append([]Invariant{
 			"3.6.11, etcd adds a member only if all voters are healthy.",
 		quorumWithOneMore,
 	},
-}, fitInvariants...)
+}, compatibilityInvariants...)
 
 // PromotionInvariants have to hold before a learner becomes a voter.
 var PromotionInvariants = []Invariant{
@@ -123,7 +123,7 @@ var PromotionInvariants = []Invariant{
 			"that has just died.",
 		quorumWithoutLearner,
 	},
-	ofJoin("StageAllows", "the stage is Vote or Own.", stageIsOneOf(JoinVote, JoinOwn)),
+	joinInvariant("StageAllows", "the stage is Vote or Own.", stageIsOneOf(JoinVote, JoinOwn)),
 }
 
 // ReplacementInvariants have to hold before the replacement of a member begins.
@@ -169,7 +169,7 @@ func notTheLastVoter(c Cluster, m Member) string {
 // votersWithout counts the voters that would remain without m, and the healthy ones among them.
 func votersWithout(c Cluster, m Member) (n, healthy int) {
 	n = c.Voters()
-	healthy = c.HealthyVoters() - countLucky(c, m)
+	healthy = c.HealthyVoters() - countUnreliableVoters(c, m)
 	if m.Role != Voter {
 		return n, healthy
 	}
@@ -179,9 +179,9 @@ func votersWithout(c Cluster, m Member) (n, healthy int) {
 	return n - 1, healthy
 }
 
-// countLucky counts the voters other than m that are healthy now, but will probably fail the next read: stuck voters, and voters whose
-// container is about to restart.
-func countLucky(c Cluster, m Member) int {
+// countUnreliableVoters counts the voters other than m that are healthy now, but will probably fail the next read: stuck voters, and voters
+// whose container is about to restart.
+func countUnreliableVoters(c Cluster, m Member) int {
 	return c.count(func(o Member) bool {
 		return o.Name != m.Name && isHealthyVoter(o) && (o.Stuck != "" || o.Container.endsSoon())
 	})
@@ -233,7 +233,7 @@ func quorumWithOneMore(c Cluster, _ Member) string {
 	n := c.Voters()
 	healthy := c.HealthyVoters()
 	need := quorum.Size(n + 1)
-	if c.Versions.addsOnlyToWhole() {
+	if c.Versions.needsAllVotersToAdd() {
 		need = n
 	}
 	if n == 1 || healthy >= need {

@@ -13,9 +13,9 @@ import (
 func disarmAlarms(c Cluster) (Decision, bool) {
 	for _, a := range c.Alarms {
 		switch {
-		case a.Corrupt && c.DataAgrees && c.isCured(a):
+		case a.Corrupt && c.DataAgrees && c.isCauseRemoved(a):
 			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming CORRUPT: all voters hold the same data again")
-		case !a.Corrupt && !isCorrupt(c) && hasRoom(c):
+		case !a.Corrupt && !isCorrupt(c) && isBelowQuota(c):
 			return askEtcd(DisarmAlarm{a}, reasons.DisarmingAlarm, "disarming NOSPACE: the database of every member is below its quota again")
 		}
 	}
@@ -26,9 +26,9 @@ func isCorrupt(c Cluster) bool {
 	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt })
 }
 
-// isCured reports whether the member that caused the alarm a is gone. If etcd does not know which member it was, isCured reports whether
-// the replacement of any member with different data was recorded recently.
-func (c Cluster) isCured(a Alarm) bool {
+// isCauseRemoved reports whether the member that caused the alarm a is gone. If etcd does not know which member it was, isCauseRemoved
+// reports whether the replacement of any member with different data was recorded recently.
+func (c Cluster) isCauseRemoved(a Alarm) bool {
 	if a.ID == 0 {
 		return slices.ContainsFunc(c.RecentReplacements, func(b RecentReplacement) bool {
 			return b.Reason == reasons.DataDiverged || b.Reason == reasons.DataInconsistent

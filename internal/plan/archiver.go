@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// archiverPatience limits each wait for the archiver of a continuous backup, because a backup must not block the cluster.
-const archiverPatience = 15 * time.Second
+// archiverTimeout limits each wait for the archiver of a continuous backup, because a backup must not block the cluster.
+const archiverTimeout = 15 * time.Second
 
 // Archiving is what the archivers of a cluster still have to do. It is empty without continuous backup.
 type Archiving struct {
@@ -21,25 +21,25 @@ type Archiving struct {
 // awaitSync delays the pause of the first member until the archiver has synced. Without a quorum, it cannot read further changes.
 func awaitSync(c Cluster) (Decision, bool) {
 	hasBegun := c.count(func(m Member) bool { return m.ShouldPause }) > 0
-	if a := c.Archiving; !a.Unsynced || !c.Listed || hasBegun || a.Waited >= archiverPatience {
+	if a := c.Archiving; !a.Unsynced || !c.Listed || hasBegun || a.Waited >= archiverTimeout {
 		return noDecision()
 	}
-	return waitFor(reasons.Pausing, fmt.Sprintf("waiting up to %s for the archiver to upload the latest changes", archiverPatience), etcdDelay)
+	return waitFor(reasons.Pausing, fmt.Sprintf("waiting up to %s for the archiver to upload the latest changes", archiverTimeout), etcdDelay)
 }
 
 // awaitUnsealing delays resuming until the archive's end record is withdrawn. A standby takes that record as proof that no writes follow.
 func awaitUnsealing(c Cluster) (Decision, bool) {
-	if a := c.Archiving; !a.Sealed || c.count(isNotPaused) > 0 || a.Waited >= archiverPatience {
+	if a := c.Archiving; !a.Sealed || c.count(isNotPaused) > 0 || a.Waited >= archiverTimeout {
 		return noDecision()
 	}
 	return waitFor(reasons.Resuming,
-		fmt.Sprintf("waiting up to %s for the archiver to reopen the archive, which is marked as ended", archiverPatience), etcdDelay)
+		fmt.Sprintf("waiting up to %s for the archiver to reopen the archive, which is marked as ended", archiverTimeout), etcdDelay)
 }
 
 // compactionDelay returns the time between planning a compaction and carrying it out.
 func (c Cluster) compactionDelay() time.Duration {
 	if c.Archiving.Unsynced {
-		return keptHistory + archiverPatience
+		return keptHistory + archiverTimeout
 	}
 	return keptHistory
 }

@@ -13,7 +13,7 @@ import (
 func awaitHealth(c Cluster) (Decision, bool) {
 	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
 		return waitFor(reasons.MemberFailing, fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
-			memberProblems(failing), outlook(c, failing[0])), progress.RetryDelay)
+			memberProblems(failing), nextActionFor(c, failing[0])), progress.RetryDelay)
 	}
 	if broken := c.membersThat(func(m Member) bool { return m.DataUnusable() && !m.Lost }); len(broken) > 0 {
 		return stall(reasons.MemberBroken, fmt.Sprintf("%d of %d members are lost or cannot use their data%s", len(broken), len(c.Members),
@@ -31,13 +31,13 @@ func awaitHealth(c Cluster) (Decision, bool) {
 		memberNames(unready), memberProblems(unready), c.Rollout.rollbackMessage())+spaceWaitsFor(c), every)
 }
 
-// onlyReports ends a message about a member that the operator would repair in Automatic mode.
-const onlyReports = "the operator takes no action, because spec.memberReplacement.mode is Manual"
+// manualModeNote ends a message about a member that the operator would repair in Automatic mode.
+const manualModeNote = "the operator takes no action, because spec.memberReplacement.mode is Manual"
 
-// outlook says what will happen to a failing member.
-func outlook(c Cluster, m Member) string {
+// nextActionFor says what will happen to a failing member.
+func nextActionFor(c Cluster, m Member) string {
 	if c.ManualReplacement && isVoter(m) && !m.Healthy() {
-		return onlyReports
+		return manualModeNote
 	}
 	return m.Name + " " + m.AwaitsFirst
 }

@@ -148,7 +148,7 @@ func formCluster(c Cluster) (Decision, bool) {
 	}
 	need := quorum.Size(len(c.InitialMembers))
 	message := fmt.Sprintf("waiting until %d of %d initial members have formed the cluster%s%s", need, len(c.InitialMembers),
-		memberProblems(c.Members), c.frozenSettings())
+		memberProblems(c.Members), c.immutableSettingsNote())
 	if c.isOverdue() {
 		return waitFor(reasons.BootstrapFailed, message, progress.RetryDelay)
 	}
@@ -187,14 +187,14 @@ func (c Cluster) cannotStart(m Member) bool {
 // restartsForOperator reports whether m must restart now to accept the operator's credentials. Until then, the operator cannot see the
 // cluster form. Ready members restart one at a time: if the status was lost, they have clients.
 func (c Cluster) restartsForOperator(m Member) bool {
-	isSafeNow := !m.Ready || c.count(mayBeMissedVoter) == 0
+	isSafeNow := !m.Ready || c.count(mayBeUnavailableVoter) == 0
 	isLockedOut := m.DistrustsOperator() || c.Restore.Wanted // restored data may have users that the spec did not expect
 	return isLockedOut && mayRestartForAccess(m) && isSafeNow
 }
 
-// frozenSettings returns a note for a message if the spec has changed settings that only a new member can get. No member can be replaced
-// before the cluster has formed. Without such a change, it returns an empty string.
-func (c Cluster) frozenSettings() string {
+// immutableSettingsNote returns a note for a message if the spec has changed settings that only a new member can get. No member can be
+// replaced before the cluster has formed. Without such a change, it returns an empty string.
+func (c Cluster) immutableSettingsNote() string {
 	if c.Standby.Promoted {
 		return laterSettings(c)
 	}

@@ -59,7 +59,7 @@ func awaitInitialDataChoice(c Cluster) (Decision, bool) {
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()
 	}
-	reason, sign := c.signOfEarlierData()
+	reason, sign := c.evidenceOfEarlierData()
 	decided := c.Origin.StartWith == StartDecision(c.Origin.UID, c.Restore.Wanted)
 	switch {
 	case reason == "", decided && c.Restore.Obstacle == "":
@@ -69,11 +69,11 @@ func awaitInitialDataChoice(c Cluster) (Decision, bool) {
 	case c.Origin.StartWithError != "":
 		sign = "the annotation " + startWithAnnotation + " is invalid: " + c.Origin.StartWithError
 	}
-	return stall(reason, sign+"; "+strings.Join(c.firstDataOffers(), "; "))
+	return stall(reason, sign+"; "+strings.Join(c.initialDataOptions(), "; "))
 }
 
-// firstDataOffers returns the commands that start a waiting cluster, the newest data first. None of them changes the spec.
-func (c Cluster) firstDataOffers() (offers []string) {
+// initialDataOptions returns the commands that start a waiting cluster, the newest data first. None of them changes the spec.
+func (c Cluster) initialDataOptions() (offers []string) {
 	o := c.Origin
 	offer := func(purpose, command string) { offers = append(offers, "to "+purpose+", run: "+command) }
 	if o.Bootstrap == BootstrapStandby {
@@ -100,9 +100,9 @@ func (c Cluster) firstDataOffers() (offers []string) {
 	return offers
 }
 
-// signOfEarlierData returns why a new cluster needs a decision, empty if it needs none. No member starts on a volume from a backup, because
-// a voter with old data has forgotten its later votes.
-func (c Cluster) signOfEarlierData() (reason, message string) {
+// evidenceOfEarlierData returns why a new cluster needs a decision, empty if it needs none. No member starts on a volume from a backup,
+// because a voter with old data has forgotten its later votes.
+func (c Cluster) evidenceOfEarlierData() (reason, message string) {
 	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
@@ -122,7 +122,7 @@ func (c Cluster) signOfEarlierData() (reason, message string) {
 // not prove that this is the first deployment: the bucket may have been lost too.
 func (c Cluster) ExpectsEarlierData() bool {
 	c.Origin.Bootstrap = BootstrapNothing
-	reason, _ := c.signOfEarlierData()
+	reason, _ := c.evidenceOfEarlierData()
 	return reason != "" || c.Origin.StartWith == StartDecision(c.Origin.UID, true)
 }
 

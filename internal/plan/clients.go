@@ -31,8 +31,8 @@ func (c Clients) timesInARow() int {
 	return c.Freed
 }
 
-// restartPatience is how long another voter may be unavailable, for example during a restart, before it counts as failed.
-const restartPatience = 30 * time.Second
+// restartGracePeriod is how long another voter may be unavailable, for example during a restart, before it counts as failed.
+const restartGracePeriod = 30 * time.Second
 
 func isWithheld(m Member) bool { return m.Withheld != "" && isStaying(m) }
 
@@ -49,7 +49,7 @@ func takesClients(m Member) bool { return isVoter(m) && isStaying(m) && m.Ready 
 // partitioned.
 func needsAllForClients(c Cluster) bool {
 	willTakeClients := func(m Member) bool {
-		isBrieflyAway := isVoter(m) && isStaying(m) && !isWithheld(m) && max(m.UnreadyFor, m.UnhealthyFor) < restartPatience
+		isBrieflyAway := isVoter(m) && isStaying(m) && !isWithheld(m) && max(m.UnreadyFor, m.UnhealthyFor) < restartGracePeriod
 		return takesClients(m) || isBrieflyAway
 	}
 	return c.count(takesClients) == 0 || c.count(willTakeClients) < quorum.Size(c.Voters())
@@ -57,7 +57,7 @@ func needsAllForClients(c Cluster) bool {
 
 // returnClients adds a member back to the client Service. It needs no quorum.
 func returnClients(c Cluster) (Decision, bool) {
-	moved := c.lastAttempt(clientsRemedy)
+	moved := c.lastAttempt(clientsRemediation)
 	for _, m := range c.membersThat(isWithheld) {
 		var why string
 		switch {

@@ -133,7 +133,7 @@ func (c Cluster) membersThat(is func(Member) bool) (ms []Member) {
 
 // Voters counts all voters, including those without an EtcdMember.
 func (c Cluster) Voters() int {
-	n := c.count(isVoter) + c.countOutside(isVoter)
+	n := c.count(isVoter) + c.countExternal(isVoter)
 	for _, s := range c.UnknownMembers {
 		if !s.Learner {
 			n++
@@ -143,7 +143,7 @@ func (c Cluster) Voters() int {
 }
 
 func (c Cluster) countLearners() int {
-	n := c.count(isLearner) + c.countOutside(isLearner)
+	n := c.count(isLearner) + c.countExternal(isLearner)
 	for _, s := range c.UnknownMembers {
 		if s.Learner {
 			n++
@@ -153,7 +153,9 @@ func (c Cluster) countLearners() int {
 }
 
 // HealthyVoters counts the voters that served a linearizable read and whose Pods are not being deleted.
-func (c Cluster) HealthyVoters() int { return c.count(isHealthyVoter) + c.countOutside(isHealthyVoter) }
+func (c Cluster) HealthyVoters() int {
+	return c.count(isHealthyVoter) + c.countExternal(isHealthyVoter)
+}
 
 // IsWhole reports whether the cluster consists of exactly the desired members, and all of them are healthy voters.
 func (c Cluster) IsWhole() bool {
@@ -166,7 +168,7 @@ func (c Cluster) IsWhole() bool {
 }
 
 // countPresent counts the members, except removed ones that are stuck terminating.
-func (c Cluster) countPresent() int { return len(c.Members) - c.count(isEndOverdue) }
+func (c Cluster) countPresent() int { return len(c.Members) - c.count(isStuckTerminating) }
 
 // IsAccessDenied reports whether rejected credentials are what keeps the operator from reaching a majority.
 func (c Cluster) IsAccessDenied() bool {

@@ -26,17 +26,17 @@ func Available(c Cluster) Condition {
 	case c.Recovery.HasStopped():
 		return Condition{false, reasons.Recovering, "the cluster is being recovered"}
 	case !c.isFormed():
-		return formingVerdict(c)
+		return formingCondition(c)
 	case c.Lacks(ClientService):
 		return Condition{false, reasons.ClientServiceMissing, "the client Service does not exist yet: " + counts}
 	case healthy >= quorum.Size(n) && len(c.Alarms) > 0:
-		return alarmVerdict(c)
+		return alarmCondition(c)
 	case n > 0 && healthy == n:
 		return Condition{true, reasons.QuorumHealthy, counts}
 	case healthy >= quorum.Size(n):
 		return Condition{true, reasons.QuorumAvailable, counts + memberProblems(c.Members)}
 	}
-	return noQuorumVerdict(c, counts)
+	return noQuorumCondition(c, counts)
 }
 
 // ExplainedBy returns cause instead of v if the cluster has not formed and cert-manager is missing: no member starts without certificates,
@@ -48,16 +48,16 @@ func (v Condition) ExplainedBy(cause Condition) Condition {
 	return Condition{false, cause.Reason, cause.Message}
 }
 
-// alarmVerdict reports which alarm stops writes.
-func alarmVerdict(c Cluster) Condition {
+// alarmCondition reports which alarm stops writes.
+func alarmCondition(c Cluster) Condition {
 	if isCorrupt(c) {
 		return Condition{false, reasons.CorruptAlarm, "etcd has raised CORRUPT and refuses writes"}
 	}
 	return Condition{false, reasons.NoSpaceAlarm, "etcd has raised NOSPACE and refuses writes" + fullMembers(c)}
 }
 
-// noQuorumVerdict reports why no quorum served a read.
-func noQuorumVerdict(c Cluster, counts string) Condition {
+// noQuorumCondition reports why no quorum served a read.
+func noQuorumCondition(c Cluster, counts string) Condition {
 	switch {
 	case c.IsAccessDenied():
 		reason, message := c.accessProblem()
@@ -70,7 +70,7 @@ func noQuorumVerdict(c Cluster, counts string) Condition {
 	return Condition{false, reasons.QuorumLost, counts + memberProblems(c.Members)}
 }
 
-func formingVerdict(c Cluster) Condition {
+func formingCondition(c Cluster) Condition {
 	if c.Standby.Wanted {
 		return Condition{false, reasons.Standby, "a standby serves no clients until it is promoted"}
 	}
@@ -107,7 +107,7 @@ func Degraded(c Cluster) Condition {
 
 // degradedWhileForming reports a cluster that does not form in time, or cannot form because Kubernetes refuses a member.
 func degradedWhileForming(c Cluster) Condition {
-	v := formingVerdict(c)
+	v := formingCondition(c)
 	refused := c.membersThat(func(m Member) bool { return m.LossReason == reasons.PodRefused })
 	v.Holds = c.isOverdue() || len(refused) > 0
 	if !c.isOverdue() {

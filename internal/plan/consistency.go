@@ -26,12 +26,12 @@ func MayHashAtOnce(bytesInUse int64) Refusal {
 	if IsReadQuickly(bytesInUse) {
 		return Refusal{}
 	}
-	return Refusal{"SmallDatabase", fmt.Sprintf("the database is larger than %d MiB", quicklyRead>>20)}
+	return Refusal{"SmallDatabase", fmt.Sprintf("the database is larger than %d MiB", maxQuickReadBytes>>20)}
 }
 
 // IsCorruptionUnexplained reports whether etcd has raised CORRUPT, and no member has been removed for that.
 func IsCorruptionUnexplained(c Cluster) bool {
-	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt && !c.isCured(a) })
+	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt && !c.isCauseRemoved(a) })
 }
 
 func (c Cluster) isDisputed() bool { return len(c.Consistency.Groups) > 1 && c.Join == nil }
@@ -68,7 +68,7 @@ func divergedFirst(c Cluster, m Member) string {
 	if !isReplacedByChoice(m) {
 		return ""
 	}
-	return c.blame("has diverged from the majority, and has to be replaced first", hasDiverged)
+	return c.describeFirst("has diverged from the majority, and has to be replaced first", hasDiverged)
 }
 
 // awaitComparison waits for a data comparison before a move or a rolling replacement.

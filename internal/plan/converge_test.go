@@ -62,9 +62,9 @@ func (sim *simulator) fail(w world, d Decision, why string) {
 
 // stepDamage returns what a step has broken, or an empty string.
 func stepDamage(before, after world, s Step) string {
-	_, pauses := s.(PauseMember)
+	_, backoffs := s.(PauseMember)
 	switch {
-	case before.hasQuorum() && !after.hasQuorum() && !pauses:
+	case before.hasQuorum() && !after.hasQuorum() && !backoffs:
 		return "the step has destroyed the quorum"
 	case before.unknownMember != foreignVoter && before.votersWithData() >= majority(before.voters()) &&
 		after.votersWithData() < majority(after.voters()):

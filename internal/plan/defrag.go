@@ -84,11 +84,11 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 			target.Skip = reasons.BelowThreshold
 			target.Message = fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
-		case !hasRoomForCopy(c, m):
+		case !hasSpaceForCopy(c, m):
 			target.Fail = reasons.NoRoomForCopy
 			target.Message = fmt.Sprintf("the volume has too little free space: defragmentation needs %d MiB for a copy of the data, "+
 				"in addition to the database and the WAL; raise spec.storage.size to at least %s",
-				max(dataSize(c)>>20, 1), sizeText(m.DBSize+dataSize(c)+logSize))
+				max(dataSize(c)>>20, 1), sizeText(m.DBSize+dataSize(c)+walSize))
 		case defragmentationRisk(c, m) != "":
 			target.Fail = reasons.FaultyVersion
 			target.Message = defragmentationRisk(c, m)

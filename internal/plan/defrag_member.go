@@ -24,7 +24,7 @@ func isDefragmenting(m Member) bool {
 // Its Pod stays ready for some seconds, so the PDB must require one more member. The stricter PDB must not block a rollout's eviction.
 func ExpectsSilence(c Cluster) bool {
 	return c.Voters() > 2 && c.count(func(m Member) bool {
-		isDue := m.Defragmentation.Requested && !awaitsClearing(c, m)
+		isDue := m.Defragmentation.Requested && !awaitsClientDrain(c, m)
 		isNext := isDue && c.count(isRestarting) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()
 		return isNext || isDefragmenting(m) || m.Container.endsSoon()
 	}) > 0
@@ -38,7 +38,7 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	if !hasRoomForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
+	if !hasSpaceForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
 		return takeStep(RecordDefragmentation{m.Ref(), reasons.NoRoomForCopy}, reasons.Defragmenting,
 			fmt.Sprintf("not defragmenting %s: its volume has no space for a copy of the database", m.Name))
 	}
@@ -49,15 +49,15 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 		return askEtcd(MoveLeader{m.Ref(), to.Ref()}, reasons.MovingLeader,
 			fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s is defragmented next", m.Name, to.Name))
 	}
-	if awaitsClearing(c, m) {
-		return clearOfClients(c, m)
+	if awaitsClientDrain(c, m) {
+		return drainClients(c, m)
 	}
 	d, ok := askEtcd(DefragmentOnRequest{m.Ref()}, reasons.Defragmenting, "defragmenting the database of "+m.Name)
 	d.CausesOutage = c.Voters() == 1
 	if d.CausesOutage {
 		d.Message += "; the cluster is unavailable until that is done"
 	}
-	if why := restartObstacle(c, m); why != "" && isWorthClearing(c, m) {
+	if why := restartObstacle(c, m); why != "" && isWorthDraining(c, m) {
 		d.Message += "; its clients are blocked meanwhile, because it cannot be restarted to disconnect them: " + why
 	}
 	return d, ok
@@ -66,26 +66,26 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 const (
 	// forDefragmentation is the value of Clients.Withheld for a member that is drained for a defragmentation.
 	forDefragmentation = "Defragmentation"
-	// narrowingPatience limits the wait until the client Service excludes a member. An admission policy may reject that update.
-	narrowingPatience = 30 * time.Second
+	// serviceUpdateTimeout limits the wait until the client Service excludes a member. An admission policy may reject that update.
+	serviceUpdateTimeout = 30 * time.Second
 )
 
-// isWorthClearing reports whether m would keep its clients waiting for long, and the others can serve them.
-func isWorthClearing(c Cluster, m Member) bool {
+// isWorthDraining reports whether m would keep its clients waiting for long, and the others can serve them.
+func isWorthDraining(c Cluster, m Member) bool {
 	return !IsReadQuickly(dataSize(c)) && len(c.Alarms) == 0 && mayWithhold(c, m)
 }
 
-// awaitsClearing reports whether m must still be drained of clients before its defragmentation. It is false if draining is impossible.
-func awaitsClearing(c Cluster, m Member) bool {
-	if !m.Defragmentation.Requested || !isWorthClearing(c, m) || restartObstacle(c, m) != "" {
+// awaitsClientDrain reports whether m must still be drained of clients before its defragmentation. It is false if draining is impossible.
+func awaitsClientDrain(c Cluster, m Member) bool {
+	if !m.Defragmentation.Requested || !isWorthDraining(c, m) || restartObstacle(c, m) != "" {
 		return false
 	}
-	isLeavingService := !m.OutOfService && m.WithheldFor < narrowingPatience
+	isLeavingService := !m.OutOfService && m.WithheldFor < serviceUpdateTimeout
 	return !isWithheld(m) || isLeavingService || hasLingeringClients(m)
 }
 
-// clearOfClients drains the clients from m: see Clients. m stays in the Service while its restart is not allowed.
-func clearOfClients(c Cluster, m Member) (Decision, bool) {
+// drainClients drains the clients from m: see Clients. m stays in the Service while its restart is not allowed.
+func drainClients(c Cluster, m Member) (Decision, bool) {
 	switch {
 	case !mayRestartOptionally(c, m):
 		return noDecision()

@@ -27,7 +27,7 @@ func andFast(is func(Member) bool) func(Member) bool {
 // relieveLeader transfers leadership away from a member that is far slower than a majority.
 func relieveLeader(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return m.Leader() && m.OutlierFor >= fitness.SlowAfter })
-	if !ok || c.ManualReplacement || !c.mayTry(leaderRemedy) {
+	if !ok || c.ManualReplacement || !c.mayTry(leaderRemediation) {
 		return noDecision()
 	}
 	to, ok := NextLeader(c, m)
@@ -45,7 +45,7 @@ func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {
 		case m.Withheld == forDefragmentation:
-		case c.ManualReplacement || !c.mayTry(clientsRemedy) || !areOthersWell(c, m) || !mayWithhold(c, m):
+		case c.ManualReplacement || !c.mayTry(clientsRemediation) || !areOthersHealthy(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, reasons.WithholdingClients,
 				fmt.Sprintf("removing %s from the client Service, because it has %s; it remains a voter", m.Name, m.Slow.Explain()))
@@ -56,8 +56,8 @@ func relieveFollower(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// areOthersWell reports whether all other members serve, apart from those that are out of the Service already.
-func areOthersWell(c Cluster, m Member) bool {
+// areOthersHealthy reports whether all other members serve, apart from those that are out of the Service already.
+func areOthersHealthy(c Cluster, m Member) bool {
 	return c.count(func(o Member) bool {
 		return o.Name != m.Name && isStaying(o) && !isWithheld(o) && (!o.Healthy() || !o.Ready || o.Stuck != "")
 	}) == 0
@@ -82,7 +82,7 @@ func MembersSlow(c Cluster) Condition {
 	if worst.Slow.IsCPUStarvation() {
 		message += "; " + worst.Slow.Advice()
 	} else if c.ManualReplacement {
-		message += "; " + onlyReports
+		message += "; " + manualModeNote
 	}
-	return Condition{true, string(worst.Slow), message + c.failureNote(leaderRemedy, clientsRemedy)}
+	return Condition{true, string(worst.Slow), message + c.failureNote(leaderRemediation, clientsRemediation)}
 }

@@ -12,8 +12,8 @@ import (
 // does not help.
 
 const (
-	// restartTrial is how long a restarted member has to start serving, and how long its old process has to exit after it was killed.
-	restartTrial = time.Minute
+	// stuckRestartTimeout is how long a restarted member has to start serving, and how long its old process has to exit after it was killed.
+	stuckRestartTimeout = time.Minute
 	// relapseTime is the time after a restart in which getting stuck again means that the restart has failed.
 	relapseTime = 2 * time.Minute
 )
@@ -22,20 +22,21 @@ const (
 // process that hangs or is partitioned right from its start has that reason too.
 func isStuck(m Member) bool {
 	isUnexplained := slices.Contains([]string{"", reasons.NotServing, reasons.Unreachable}, m.LossReason)
-	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && (isUnexplained || hasLostItsNode(m))
+	return isVoter(m) && isStaying(m) && m.StuckFor > 0 && (isUnexplained || isUnschedulableAfterRestart(m))
 }
 
-// hasHadItsRestart reports whether m was restarted since it got stuck, or shortly before.
-func hasHadItsRestart(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime }
+// wasRestarted reports whether m was restarted since it got stuck, or shortly before.
+func wasRestarted(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime }
 
-// hasLostItsNode reports whether m is unschedulable after its restart. Its volume may be on a node that was cordoned for the same fault.
-func hasLostItsNode(m Member) bool {
-	return hasHadItsRestart(m) && m.LossReason == reasons.Unschedulable && !m.Pending && m.UnreadyFor >= roomTimeout
+// isUnschedulableAfterRestart reports whether m is unschedulable after its restart. Its volume may be on a node that was cordoned for the
+// same fault.
+func isUnschedulableAfterRestart(m Member) bool {
+	return wasRestarted(m) && m.LossReason == reasons.Unschedulable && !m.Pending && m.UnreadyFor >= unschedulableTimeout
 }
 
 // hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
 func hasRestartAhead(c Cluster, m Member) bool {
-	return !hasHadItsRestart(m) && !neverStarts(c, m) && mayFreeClients(c, m)
+	return !wasRestarted(m) && !neverStarts(c, m) && mayFreeClients(c, m)
 }
 
 // mayFreeClients reports whether the stuck member m may get a new Pod. That must neither lose data nor apply a pending OnDelete update.
@@ -87,8 +88,8 @@ func withStuckJudged(c Cluster) []Member {
 			m.AwaitsFirst = "will be marked healthy after 30s without errors"
 		case hasRestartAhead(c, *m):
 			m.AwaitsFirst = "will be restarted, and replaced if that does not help"
-		case m.StuckFor < grace || !hasHadItsTrial(c, *m):
-			m.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", max(grace, trialTime(c)))
+		case m.StuckFor < grace || !hasFailedToRecover(c, *m):
+			m.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", max(grace, recoveryTimeout(c)))
 		default:
 			m.AwaitsFirst = ""
 			isLost = true
@@ -102,29 +103,32 @@ func withStuckJudged(c Cluster) []Member {
 
 // stuckGrace returns how long m may be stuck. The period is short if a spare is ready, or if only a replacement can disconnect the clients.
 func stuckGrace(c Cluster, m Member) time.Duration {
-	if (c.Spare.IsReady() && maySpareOust(c, m)) || m.CannotRestart {
-		return min(c.NodeLossGrace, restartTrial)
+	if (c.Spare.IsReady() && maySpareReplace(c, m)) || m.CannotRestart {
+		return min(c.NodeLossGrace, stuckRestartTimeout)
 	}
 	return c.NodeLossGrace
 }
 
-// hasHadItsTrial reports whether the process of m has kept failing for long enough, does not exit, or does not start again. One successful
-// read does not cancel a recorded replacement.
-func hasHadItsTrial(c Cluster, m Member) bool {
+// hasFailedToRecover reports whether the process of m has kept failing for long enough, does not exit, or does not start again. One
+// successful read does not cancel a recorded replacement.
+func hasFailedToRecover(c Cluster, m Member) bool {
 	stillFails := (m.StuckNow && !m.Healthy()) || m.ReplacementRecorded
-	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < restartTrial) // Kubernetes may refuse to delete its Pod
-	failsAgain := stillFails && m.UpFor >= trialTime(c) && !restartsSoon
-	neverEnds := m.EndOverdueFor >= restartTrial
-	return failsAgain || neverEnds || neverStarts(c, m) || hasLostItsNode(m)
+	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < stuckRestartTimeout) // Kubernetes may refuse to delete its Pod
+	failsAgain := stillFails && m.UpFor >= recoveryTimeout(c) && !restartsSoon
+	neverEnds := m.EndOverdueFor >= stuckRestartTimeout
+	return failsAgain || neverEnds || neverStarts(c, m) || isUnschedulableAfterRestart(m)
 }
 
 // neverStarts reports whether the new Pod of the stuck member m has failed to start etcd in time. Its volume may hang.
 func neverStarts(c Cluster, m Member) bool {
-	return m.Down && !isRestarting(m) && m.UnreadyFor >= max(stuckGrace(c, m), trialTime(c))
+	return m.Down && !isRestarting(m) && m.UnreadyFor >= max(stuckGrace(c, m), recoveryTimeout(c))
 }
 
-// trialTime returns how long a restarted member has to start serving. A large database gets longer, because loading it looks like a hang.
-func trialTime(c Cluster) time.Duration { return max(restartTrial, min(c.readTime(), c.NodeLossGrace)) }
+// recoveryTimeout returns how long a restarted member has to start serving. A large database gets longer, because loading it looks like a
+// hang.
+func recoveryTimeout(c Cluster) time.Duration {
+	return max(stuckRestartTimeout, min(c.readTime(), c.NodeLossGrace))
+}
 
 // oneStuckAnHour stops after one replacement: a wrong NetworkPolicy or a failing storage system would hit every member in turn.
 func oneStuckAnHour(c Cluster, m Member) string {

@@ -60,14 +60,14 @@ func (c Cluster) ServesOldClients() bool {
 	return isBeforeStops && c.HealthyVoters() >= quorum.Size(c.Voters()) && len(c.Alarms) == 0
 }
 
-// outside returns a cluster of only the external members.
-func (c Cluster) outside() Cluster { return Cluster{Members: c.Join.Outside} }
+// external returns a cluster of only the external members.
+func (c Cluster) external() Cluster { return Cluster{Members: c.Join.Outside} }
 
-func (c Cluster) countOutside(is func(Member) bool) int {
+func (c Cluster) countExternal(is func(Member) bool) int {
 	if c.Join == nil {
 		return 0
 	}
-	return c.outside().count(is)
+	return c.external().count(is)
 }
 
 func isLeader(m Member) bool     { return m.Leader() }
@@ -81,8 +81,8 @@ func isProvenVoter(m Member) bool {
 	return serves && stays && wouldReturn
 }
 
-// ofJoin returns an invariant that applies only during a join.
-func ofJoin(name, doc string, broken func(Cluster, Member) string) Invariant {
+// joinInvariant returns an invariant that applies only during a join.
+func joinInvariant(name, doc string, broken func(Cluster, Member) string) Invariant {
 	return Invariant{name, "During a join: " + doc, func(c Cluster, m Member) string {
 		if c.Join == nil {
 			return ""
@@ -93,15 +93,15 @@ func ofJoin(name, doc string, broken func(Cluster, Member) string) Invariant {
 
 const invariantAddresses = "AddressesAllowed"
 
-// fitInvariants must hold before a new member is added to an external cluster.
-var fitInvariants = []Invariant{
-	ofJoin("QuotaFits", "the member's quota is large enough for the database, and not below that of the external members. "+
+// compatibilityInvariants must hold before a new member is added to an external cluster.
+var compatibilityInvariants = []Invariant{
+	joinInvariant("QuotaFits", "the member's quota is large enough for the database, and not below that of the external members. "+
 		"Even a learner raises NOSPACE for the whole cluster.", quotaFits),
-	ofJoin("SameMinor", "the member has the minor version of the external members. They could not rejoin after an upgrade.", sameMinor),
-	ofJoin("SamePeerScheme", "the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
+	joinInvariant("SameMinor", "the member has the minor version of the external members. They could not rejoin after an upgrade.", sameMinor),
+	joinInvariant("SamePeerScheme", "the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
 		"it would seem healthy until it needs a snapshot.", samePeerScheme),
-	ofJoin("NoAlarm", "etcd has raised no alarm.", noAlarm),
-	ofJoin(invariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
+	joinInvariant("NoAlarm", "etcd has raised no alarm.", noAlarm),
+	joinInvariant(invariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
 		func(c Cluster, _ Member) string { return c.Join.Barred }),
 }
 
@@ -133,7 +133,9 @@ func MayStop(c Cluster, m Member) Refusal { return checkInvariants(stopInvariant
 
 func mayRetire(c Cluster, m Member) Refusal { return checkInvariants(retirementInvariants, c, m) }
 
-func checkFit(c Cluster) Refusal { return checkInvariants(fitInvariants, c, Member{}) }
+func checkCompatibility(c Cluster) Refusal {
+	return checkInvariants(compatibilityInvariants, c, Member{})
+}
 
 // quotaFits compares with the lowest quota of the external members, which blocks writes first. etcd 3.5 does not report its quota.
 func quotaFits(c Cluster, _ Member) string {
@@ -170,7 +172,7 @@ func samePeerScheme(c Cluster, _ Member) string {
 		other = "http://"
 		advice = "create the EtcdCluster without tls.peer and join.peerAutoTLS, and turn TLS on after the join"
 	}
-	if m, ok := c.outside().firstMember(func(m Member) bool { return strings.Contains(m.ListedPeerURL, other) }); ok {
+	if m, ok := c.external().firstMember(func(m Member) bool { return strings.Contains(m.ListedPeerURL, other) }); ok {
 		return fmt.Sprintf("%s has the peer URL %s: %s", m.Name, m.ListedPeerURL, advice)
 	}
 	return ""
@@ -224,7 +226,7 @@ func othersAreHealthy(c Cluster, m Member) string {
 	if len(c.UnknownMembers) > 0 {
 		return "etcd lists an unknown member"
 	}
-	return c.outside().blame("is not healthy", func(o Member) bool { return o.ID != m.ID && isVoter(o) && !o.Healthy() })
+	return c.external().describeFirst("is not healthy", func(o Member) bool { return o.ID != m.ID && isVoter(o) && !o.Healthy() })
 }
 
 func hasStopped(_ Cluster, m Member) string {
@@ -235,8 +237,8 @@ func hasStopped(_ Cluster, m Member) string {
 }
 
 func outsideCanServe(c Cluster, m Member) string {
-	n := c.countOutside(isVoter)
-	healthy := c.countOutside(isHealthyVoter)
+	n := c.countExternal(isVoter)
+	healthy := c.countExternal(isHealthyVoter)
 	if c.Join.Stage != JoinLeave || !isHealthyVoter(m) || healthy >= quorum.Size(n) {
 		return ""
 	}
@@ -258,7 +260,7 @@ func SidesAgree(c Cluster) bool {
 func HasReachedStage(c Cluster) bool {
 	switch c.Join.Stage {
 	case JoinLearn:
-		return c.Listed && checkFit(c).Allowed() && c.count(isFollowing) > 0
+		return c.Listed && checkCompatibility(c).Allowed() && c.count(isFollowing) > 0
 	case JoinVote:
 		return c.Listed && c.Join.Compared && oursAreWhole(c, Member{}) == "" && othersAreHealthy(c, Member{}) == ""
 	case JoinLeave:

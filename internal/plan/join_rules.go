@@ -19,10 +19,10 @@ type (
 func (BeginJoin) step()  {}
 func (FinishJoin) step() {}
 
-// ifSpecFits skips a rule during a join while the spec is incompatible with the external cluster.
-func ifSpecFits(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
+// ifSpecCompatible skips a rule during a join while the spec is incompatible with the external cluster.
+func ifSpecCompatible(decide func(Cluster) (Decision, bool)) func(Cluster) (Decision, bool) {
 	return func(c Cluster) (Decision, bool) {
-		if c.Join != nil && (len(c.Join.Versions) == 0 || !checkFit(c).Allowed()) {
+		if c.Join != nil && (len(c.Join.Versions) == 0 || !checkCompatibility(c).Allowed()) {
 			return noDecision()
 		}
 		return decide(c)
@@ -41,20 +41,20 @@ func enterCluster(c Cluster) (Decision, bool) {
 	case len(c.Members)+len(c.Orphans) > 0:
 		return takeStep(BeginJoin{}, reasons.Recording, "recording the external cluster again: it is missing from the status")
 	}
-	switch refusal := checkFit(c); {
+	switch refusal := checkCompatibility(c); {
 	case !refusal.Allowed():
-		return stallForFit(refusal)
+		return stallIncompatible(refusal)
 	case c.Join.Mismatch != "":
 		return stall(reasons.JoinUnsafe, "cannot join: "+c.Join.Mismatch)
-	case c.countOutside(isLearner) > 0:
-		return stall(reasons.JoinUnsafe, "cannot join: "+c.outside().blame("is a learner, and etcd accepts only one: remove it", isLearner))
-	case c.countOutside(isNotHealthy) > 0:
-		return awaitOutside(c)
+	case c.countExternal(isLearner) > 0:
+		return stall(reasons.JoinUnsafe, "cannot join: "+c.external().describeFirst("is a learner, and etcd accepts only one: remove it", isLearner))
+	case c.countExternal(isNotHealthy) > 0:
+		return awaitExternal(c)
 	}
 	return takeStep(BeginJoin{}, reasons.Joining, "recording the external cluster and its members: "+memberNames(c.Join.Outside))
 }
 
-func stallForFit(refusal Refusal) (Decision, bool) {
+func stallIncompatible(refusal Refusal) (Decision, bool) {
 	d, ok := stall(reasons.JoinUnsafe, "cannot join: "+refusal.String())
 	d.Refusal = refusal
 	if refusal.Invariant == invariantAddresses {
@@ -72,8 +72,8 @@ func reportNoContact(c Cluster) (Decision, bool) {
 	return waitFor(reasons.OutsideUnreachable, message, progress.RetryDelay)
 }
 
-func awaitOutside(c Cluster) (Decision, bool) {
-	down := c.outside().membersThat(isNotHealthy)
+func awaitExternal(c Cluster) (Decision, bool) {
+	down := c.external().membersThat(isNotHealthy)
 	return waitFor(reasons.OutsideMemberDown, fmt.Sprintf("waiting until these external members are healthy, or removed from etcd: %s%s",
 		memberNames(down), memberProblems(down)), progress.RetryDelay)
 }
@@ -117,7 +117,7 @@ func reportLostMembership(c Cluster) (Decision, bool) {
 func giveLeadershipBack(c Cluster) (Decision, bool) {
 	m, leads := c.firstMember(isLeader)
 	_, hasSuccessor := NextLeader(c, m)
-	outside := c.outside()
+	outside := c.external()
 	outside.SinceLastStep = c.SinceLastStep
 	to, ok := NextLeader(outside, Member{})
 	leadStaysInside := !c.isInStage(JoinLeave) && (isStaying(m) || hasSuccessor)
@@ -133,8 +133,8 @@ func withdrawMembers(c Cluster) (Decision, bool) {
 	if !c.isInStage(JoinLeave) {
 		return noDecision()
 	}
-	if c.countOutside(isVoter) == 0 {
-		return stallWithoutOutside()
+	if c.countExternal(isVoter) == 0 {
+		return stallWithoutExternal()
 	}
 	left := c.membersThat(func(m Member) bool { return isStaying(m) || isListedAsLeaving(m) })
 	if len(left) == 0 {
@@ -149,16 +149,16 @@ func withdrawMembers(c Cluster) (Decision, bool) {
 	return takeStep(MarkLeaving{m.Name, reasons.Left, isVoter(m)}, reasons.Leaving, "spec.join.stage is Leave: removing "+m.Name)
 }
 
-func stallWithoutOutside() (Decision, bool) {
+func stallWithoutExternal() (Decision, bool) {
 	return stall(reasons.NoOutsideMember, "no external voter is left, so only the managed members have the data: set spec.join.stage to Own")
 }
 
 // retireExternal removes stopped external members from etcd, and transfers leadership to a managed member.
 func retireExternal(c Cluster) (Decision, bool) {
-	if m, ok := c.outside().firstMember(func(m Member) bool { return mayRetire(c, m).Allowed() }); ok {
+	if m, ok := c.external().firstMember(func(m Member) bool { return mayRetire(c, m).Allowed() }); ok {
 		return askEtcd(Remove{m.Ref()}, reasons.RetiringMember, fmt.Sprintf("removing the external member %s from etcd: it has stopped", m.Name))
 	}
-	from, leads := c.outside().firstMember(isLeader)
+	from, leads := c.external().firstMember(isLeader)
 	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isProvenVoter(m) && !isSettling(m) })
 	if !leads || !ok || !checkInvariants(ownInvariants, c, from).Allowed() {
 		return noDecision()
@@ -169,7 +169,7 @@ func retireExternal(c Cluster) (Decision, bool) {
 
 // followAsLearner keeps new members compatible with the external cluster, even if either side changes during the join.
 func followAsLearner(c Cluster) (Decision, bool) {
-	refusal := checkFit(c)
+	refusal := checkCompatibility(c)
 	if d, ok := correctLearner(c, refusal.Allowed()); ok {
 		return d, ok
 	}
@@ -181,11 +181,11 @@ func followAsLearner(c Cluster) (Decision, bool) {
 	case refusal.Invariant == invariantAddresses: // DNS may still have the address of a Pod that has just restarted
 		return waitForInvariant(reasons.JoinNotAllowed, "cannot join: "+refusal.String(), refusal, progress.RetryDelay)
 	}
-	return stallForFit(refusal)
+	return stallIncompatible(refusal)
 }
 
 func adviceAfterLearning(c Cluster) string {
-	if down := c.outside().membersThat(isNotHealthy); len(down) > 0 {
+	if down := c.external().membersThat(isNotHealthy); len(down) > 0 {
 		return "before you continue, repair these external members: " + memberNames(down)
 	}
 	return "to continue, run etcd-migrate join with --finish. If you wrote spec.join yourself, set its stage to Vote"
@@ -213,13 +213,13 @@ func correctLearner(c Cluster, fits bool) (Decision, bool) {
 func awaitStage(c Cluster) (Decision, bool) {
 	switch {
 	case len(c.Join.Outside) == 0:
-		return stallWithoutOutside()
+		return stallWithoutExternal()
 	case len(c.Alarms) > 0:
 		return stall(reasons.JoinUnsafe, "do not stop any external member: "+noAlarm(c, Member{}))
 	case c.Join.Compared && c.isInStage(JoinOwn):
 		return awaitStops(c)
 	case othersAreHealthy(c, Member{}) != "":
-		return awaitOutside(c)
+		return awaitExternal(c)
 	case c.Join.Compared:
 		return waitFor(reasons.Voting,
 			fmt.Sprintf("%d managed and %d external members are voting: move the clients to the new Service, then set spec.join.stage to Own",
@@ -233,7 +233,7 @@ func awaitStage(c Cluster) (Decision, bool) {
 }
 
 func awaitStops(c Cluster) (Decision, bool) {
-	if silent := c.outside().membersThat(isNotHealthy); len(silent) > 0 {
+	if silent := c.external().membersThat(isNotHealthy); len(silent) > 0 {
 		return waitFor(reasons.RetiringMember,
 			"these external members will be removed once the leader cannot reach them either: "+memberNames(silent)+
 				memberProblems(silent), progress.RetryDelay)

@@ -56,7 +56,7 @@ func describeJoin(c Cluster) string {
 	if c.Join == nil {
 		return ""
 	}
-	stoppable := c.outside().membersThat(func(m Member) bool { return MayStop(c, m).Allowed() })
+	stoppable := c.external().membersThat(func(m Member) bool { return MayStop(c, m).Allowed() })
 	return fmt.Sprintf("reached: %t, may stop: [%s]\n", HasReachedStage(c), memberNames(stoppable))
 }
 
@@ -160,7 +160,7 @@ func isSafeInJoin(c Cluster, step Step) bool {
 }
 
 func isSafeRemoval(c Cluster, name string) bool {
-	if m, isOutside := c.outside().findMember(name); isOutside {
+	if m, isOutside := c.external().findMember(name); isOutside {
 		return m.Down && c.Join.Stage == JoinOwn && c.Join.Compared && c.count(isHealthyVoter) >= 2
 	}
 	m, _ := c.findMember(name)

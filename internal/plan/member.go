@@ -67,7 +67,7 @@ type Inheritance struct {
 type Process struct {
 	Down          bool          // its etcd process does not run
 	Starting      bool          // its Pod is not ready yet, and no problem is known
-	Pending       bool          // its Pod only waits for a volume, an image or a new node; see isMerelySlow
+	Pending       bool          // its Pod only waits for a volume, an image or a new node; see isStillProvisioning
 	CaughtUp      bool          // it is a learner that etcd would promote
 	Lag           uint64        // how many Raft entries it is behind the leader
 	UpFor         time.Duration // how long its etcd process has been running

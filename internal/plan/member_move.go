@@ -21,8 +21,9 @@ const (
 	crowdedPace = time.Hour
 	// crowdedRetry applies instead if the last move was abandoned.
 	crowdedRetry = 24 * time.Hour
-	// calmTime is how long all members have to be running before the operator spreads them: nodes may be restarting one after the other.
-	calmTime = 5 * time.Minute
+	// minUptimeForSpread is how long all members have to be running before the operator spreads them: nodes may be restarting one after the
+	// other.
+	minUptimeForSpread = 5 * time.Minute
 )
 
 // IsMove reports whether a replacement with this reason moves a healthy member to another node, instead of replacing a failed one.
@@ -68,7 +69,7 @@ func nextMove(c Cluster) (Member, string, bool) {
 		return m, reasons.NodeCordoned, true
 	}
 	m, ok := crowdedMember(c)
-	calm := c.count(func(m Member) bool { return m.UpFor < calmTime }) == 0
+	calm := c.count(func(m Member) bool { return m.UpFor < minUptimeForSpread }) == 0
 	return m, reasons.NodeCrowded, ok && calm && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
 
@@ -97,10 +98,10 @@ func cordonedMember(c Cluster) (Member, bool) {
 // that moves come to an end. Example: with three members on node a and none on b, one moves to b. With two on a and one on b, none moves,
 // because that would only swap the counts. A zone counts as crowded only if it has a majority of the members.
 func crowdedMember(c Cluster) (Member, bool) {
-	nodes := countPlaces(c, nodeOf)
-	zones := countPlaces(c, zoneOf)
-	node, onNode := fullestPlace(nodes)
-	zone, inZone := fullestPlace(zones)
+	nodes := countByDomain(c, nodeOf)
+	zones := countByDomain(c, zoneOf)
+	node, onNode := fullestDomain(nodes)
+	zone, inZone := fullestDomain(zones)
 	for _, free := range c.FreePlaces {
 		if onNode >= nodes[free.Node]+2 {
 			return leastNeededAt(c, func(p Place) bool { return p.Node == node })
@@ -123,7 +124,7 @@ func moveReason(c Cluster, m Member, reason string) string {
 	if reason == reasons.NodeCordoned {
 		return "its node " + m.Place.Node + " is cordoned"
 	}
-	onNode := countPlaces(c, nodeOf)[m.Place.Node]
+	onNode := countByDomain(c, nodeOf)[m.Place.Node]
 	return cmp.Or(concentration(c), fmt.Sprintf("%s runs %d of %d members", m.Place.Node, onNode, len(c.Members)))
 }
 
@@ -149,7 +150,7 @@ const uncordoned = "its node is not cordoned any more"
 
 // moveObstacle returns why m should not move any more, or an empty string.
 func moveObstacle(c Cluster, m Member) string {
-	successor, joining := c.firstMember(isSuccessor)
+	successor, joining := c.firstMember(isJoiningReplacement)
 	other, lost := c.firstMember(func(o Member) bool { return isVoter(o) && isStaying(o) && isLost(o) && !isMoving(o) })
 	switch {
 	case lost:
@@ -159,13 +160,13 @@ func moveObstacle(c Cluster, m Member) string {
 	case !isUseful(m) && c.SinceLastStep >= moveTimeout:
 		return "it does not respond"
 	case joining:
-		return successorProblem(c, successor)
+		return newMemberProblem(c, successor)
 	}
 	return ""
 }
 
-// successorProblem returns why a joining member cannot take the place of the one that moves, or an empty string if it still may.
-func successorProblem(c Cluster, m Member) string {
+// newMemberProblem returns why a joining member cannot take the place of the one that moves, or an empty string if it still may.
+func newMemberProblem(c Cluster, m Member) string {
 	switch {
 	case m.Pending && c.SinceLastStep < startTimeout:
 	case m.Pending, m.LossReason != "" && c.SinceLastStep >= moveTimeout, m.PodRefusedFor >= lastingFailureTimeout:

@@ -104,8 +104,8 @@ func TestMovesComeToAnEnd(t *testing.T) {
 	for start := range 4 * 4 * 4 * 4 * 4 * 4 * 4 {
 		size := 3 + 2*(start%3)
 		places := make([]string, size)
-		for i, rest := 0, start; i < size; i, rest = i+1, rest/4 {
-			places[i] = free[rest%4].Node + "/" + free[rest%4].Zone
+		for i, cooldown := 0, start; i < size; i, cooldown = i+1, cooldown/4 {
+			places[i] = free[cooldown%4].Node + "/" + free[cooldown%4].Zone
 		}
 		c := Cluster{
 			Want: size, ClusterID: 1, Listed: true, FreePlaces: free, OrdinalsRecorded: true, Members: votersAt(places...),
@@ -130,7 +130,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			}
 			c.Members[i].Place, c.Members[i].Moving, c.Members[i].ReplacementRecorded = free[to], "", false
 		}
-		counts := slices.Collect(maps.Values(countPlaces(c, nodeOf)))
+		counts := slices.Collect(maps.Values(countByDomain(c, nodeOf)))
 		if most, least := slices.Max(counts), slices.Min(counts); size >= 4 && most > least+1 || size < 4 && most > 1 {
 			t.Fatalf("%v: the members end with %v on the nodes", places, counts)
 		}

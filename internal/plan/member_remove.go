@@ -124,16 +124,18 @@ func shrinkCluster(c Cluster) (Decision, bool) {
 		fmt.Sprintf("the cluster has %d members, the spec requests %d: removing %s", len(staying), c.Want, m.Name))
 }
 
-// endTimeout is how long other steps wait for the Pod of a removed member to stop, and then for its volume. Its node may never be able to
-// stop the Pod, and another Pod may use the volume.
-const endTimeout = 2 * time.Minute
+// terminationTimeout is how long other steps wait for the Pod of a removed member to stop, and then for its volume. Its node may never be
+// able to stop the Pod, and another Pod may use the volume.
+const terminationTimeout = 2 * time.Minute
 
-func isEndOverdue(m Member) bool { return m.RemovalConfirmed() && m.EndOverdueFor >= endTimeout }
+func isStuckTerminating(m Member) bool {
+	return m.RemovalConfirmed() && m.EndOverdueFor >= terminationTimeout
+}
 
-// awaitDeparture waits until the Pods and volumes of removed members are gone, at most endTimeout for each.
+// awaitDeparture waits until the Pods and volumes of removed members are gone, at most terminationTimeout for each.
 func awaitDeparture(c Cluster) (Decision, bool) {
 	going := c.membersThat(func(m Member) bool {
-		return m.RemovalConfirmed() && !isEndOverdue(m) && !c.wasRefused(DeleteMember{m.Name})
+		return m.RemovalConfirmed() && !isStuckTerminating(m) && !c.wasRefused(DeleteMember{m.Name})
 	})
 	if len(going) == 0 {
 		return noDecision()
@@ -142,11 +144,11 @@ func awaitDeparture(c Cluster) (Decision, bool) {
 		fmt.Sprintf("waiting until the Pods and volumes of removed members are gone: %s", memberNames(going)), progress.RetryDelay)
 }
 
-// awaitStuckTermination reports removed members whose Pod or volume still exists after endTimeout. It comes late among the rules: etcd has
-// removed these members, so their Pods and volumes do no harm.
+// awaitStuckTermination reports removed members whose Pod or volume still exists after terminationTimeout. It comes late among the rules:
+// etcd has removed these members, so their Pods and volumes do no harm.
 func awaitStuckTermination(c Cluster) (Decision, bool) {
-	pods := c.membersThat(func(m Member) bool { return isEndOverdue(m) && !m.Stopped() })
-	volumes := c.membersThat(func(m Member) bool { return isEndOverdue(m) && m.Stopped() })
+	pods := c.membersThat(func(m Member) bool { return isStuckTerminating(m) && !m.Stopped() })
+	volumes := c.membersThat(func(m Member) bool { return isStuckTerminating(m) && m.Stopped() })
 	switch {
 	case len(pods) > 0:
 		return waitFor(reasons.CleaningUp, fmt.Sprintf("the Pods of removed members are stuck Terminating: %s; check their nodes, "+

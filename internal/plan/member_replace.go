@@ -22,8 +22,8 @@ const (
 	learnerRate    = 1_000_000
 	// startTimeout is how much longer it may take if its process started late, for example because its image was pulled slowly.
 	startTimeout = 10 * time.Minute
-	// roomTimeout is how long a new member may be unschedulable before a healthy one is removed to free capacity.
-	roomTimeout = 3 * time.Minute
+	// unschedulableTimeout is how long a new member may be unschedulable before a healthy one is removed to free capacity.
+	unschedulableTimeout = 3 * time.Minute
 )
 
 // replaceLost continues the replacements that the status records, and then records the next one. A member that must not be removed yet
@@ -54,26 +54,26 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 }
 
 // replacementFirst reports whether m stays for now, so that a new member joins first.
-func replacementFirst(c Cluster, m Member) bool { return keepsTolerance(c, m) || awaitsSuccessor(c, m) }
+func replacementFirst(c Cluster, m Member) bool { return keepsTolerance(c, m) || awaitsNewMember(c, m) }
 
 // keepsTolerance reports whether the voter m stays until its replacement votes: four healthy voters tolerate a failure, and two do not.
 // That needs all voters to serve. With one of them down, a fourth voter would only raise the quorum.
 func keepsTolerance(c Cluster, m Member) bool {
 	serving := c.count(func(o Member) bool { return isHealthyVoter(o) && isUseful(o) && isStaying(o) })
-	joiner, joining := c.firstMember(isSuccessor)
+	joiner, joining := c.firstMember(isJoiningReplacement)
 	allServe := serving == c.Voters()
 	blocksSuccessor := joining && mustMakeRoom(c, joiner, m)
 	return isVoter(m) && allServe && serving <= c.Want && !blocksSuccessor
 }
 
-// awaitsSuccessor reports whether the voter m stays until a new member is ready for its promotion.
+// awaitsNewMember reports whether the voter m stays until a new member is ready for its promotion.
 //
 //   - A healthy voter stays, for example if a user requested its replacement.
 //   - A broken voter stays only in a cluster of five or more, and only with an etcd that adds a member while one is down. Otherwise the
 //     broken one is removed first.
 //   - While another member is leaving, m does not stay, because no member can join until the leaving one is gone. The exception is
 //     a member that moves to another node: it stays and waits.
-func awaitsSuccessor(c Cluster, m Member) bool {
+func awaitsNewMember(c Cluster, m Member) bool {
 	_, leaving := c.firstMember(isListedAsLeaving)
 	switch {
 	case isMoving(m) && (leaving || (!isUseful(m) && !enoughVotersRemain(c))):
@@ -83,7 +83,7 @@ func awaitsSuccessor(c Cluster, m Member) bool {
 	case m.Role != Voter || (!c.addsBesideBroken() && !isUseful(m)) || leaving:
 		return false
 	}
-	joiner, ok := c.firstMember(isSuccessor)
+	joiner, ok := c.firstMember(isJoiningReplacement)
 	if !ok {
 		return c.count(isStaying)-c.count(isReplacementPending) < c.Want && MayAdd(c, Member{}).Allowed()
 	}
@@ -98,8 +98,8 @@ func (c Cluster) addsBesideBroken() bool {
 // isListedAsLeaving reports whether m has to leave, and etcd still lists it.
 func isListedAsLeaving(m Member) bool { return m.Leaving() && m.Role != Unlisted }
 
-// isSuccessor reports whether m is joining, and is not itself being replaced.
-func isSuccessor(m Member) bool { return isJoiner(m) && !isReplacementPending(m) }
+// isJoiningReplacement reports whether m is joining, and is not itself being replaced.
+func isJoiningReplacement(m Member) bool { return isJoiner(m) && !isReplacementPending(m) }
 
 // enoughVotersRemain reports whether enough voters remain without those that are being replaced.
 func enoughVotersRemain(c Cluster) bool {
@@ -124,9 +124,9 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 // or more voters, so that the others keep a majority. It does not help if m's node is cordoned, or if a quota rejects the new PVC: m's PVC
 // is retained and still counts.
 //
-// An unscheduled Pod counts only after roomTimeout, and not while a node or its volume is being provisioned.
+// An unscheduled Pod counts only after unschedulableTimeout, and not while a node or its volume is being provisioned.
 func mustMakeRoom(c Cluster, joiner, m Member) bool {
-	lasts := (joiner.UnreadyFor >= roomTimeout && !joiner.Pending) || joiner.PodRefusedFor > 0
+	lasts := (joiner.UnreadyFor >= unschedulableTimeout && !joiner.Pending) || joiner.PodRefusedFor > 0
 	freesRoom := !joiner.LacksVolumeQuota && !isMoving(m) && m.Cordoned != Yes
 	return joiner.LacksRoom && lasts && freesRoom && c.Voters() >= 3
 }
@@ -196,7 +196,7 @@ func lacksPodForLong(c Cluster, m Member) bool {
 // isLearnerStuck reports whether a learner has failed to start or to catch up for longer than the size of the database explains. The time
 // before it could start does not count.
 func isLearnerStuck(c Cluster, m Member) bool {
-	isReadyToVote := m.Healthy() && m.CaughtUp && m.EndOverdueFor < endTimeout
+	isReadyToVote := m.Healthy() && m.CaughtUp && m.EndOverdueFor < terminationTimeout
 	if m.Role != Learner || m.Leaving() || !m.Admitted || isWorthWaitingFor(m) || isReadyToVote {
 		return false
 	}
@@ -210,7 +210,7 @@ func isLearnerStuck(c Cluster, m Member) bool {
 // isWorthWaitingFor reports whether replacing the learner m is pointless, because the next one would have the same problem. A node that is
 // down is no such problem: the next learner is scheduled elsewhere.
 func isWorthWaitingFor(m Member) bool {
-	return (m.RecoversItself && !isOnSilentNode(m)) || isMerelySlow(m) || m.AccessDenied()
+	return (m.RecoversItself && !isOnUnreachableNode(m)) || isStillProvisioning(m) || m.AccessDenied()
 }
 
 // mayStartReplacement decides whether the replacement of m may be recorded now.
@@ -219,7 +219,7 @@ func mayStartReplacement(c Cluster, m Member) Refusal {
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !lastOne && !refusal.Allowed() {
 		return refusal
 	}
-	return cmp.Or(mayStartAnother(c, m), turnHasCome(c, m))
+	return cmp.Or(mayStartAnother(c, m), checkReplacementSlot(c, m))
 }
 
 // awaitReplacement reports why a lost member is not replaced yet. It comes after all steps that are possible anyway.

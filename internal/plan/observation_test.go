@@ -98,7 +98,7 @@ func (w *world) observeMember(i int) Member {
 	}
 	if w.lacksRoom(actual) {
 		m.LossReason, m.LacksRoom, m.RecoversItself, m.Problem = "Unschedulable", true, true, "no node takes it"
-		m.UnreadyFor = roomTimeout
+		m.UnreadyFor = unschedulableTimeout
 	}
 	if m.Place.Node, m.Cordoned = memberLetters[i:i+1], No; actual.cordoned {
 		m.Cordoned = Yes

@@ -27,7 +27,7 @@ func (a CrowdedPlaces) has(p Place) bool {
 // PlacesToAvoid returns where the next new member should not run. The replacement of a stuck member must avoid suspect nodes. If that makes
 // it unschedulable, endMove removes it, and the next one may run anywhere.
 func PlacesToAvoid(c Cluster) CrowdedPlaces {
-	crowded := crowdedPlaces(c)
+	crowded := crowdedDomains(c)
 	suspects := suspectNodes(c)
 	switch {
 	case len(suspects) == 0:
@@ -56,9 +56,9 @@ func predecessor(c Cluster) (Member, bool) {
 	return c.firstMember(Member.Leaving)
 }
 
-// crowdedPlaces returns the nodes and zones that a replacement should avoid. While the old member still occupies its node, all nodes can
+// crowdedDomains returns the nodes and zones that a replacement should avoid. While the old member still occupies its node, all nodes can
 // look equally full to the scheduler. It could then choose the node of a member that stays.
-func crowdedPlaces(c Cluster) CrowdedPlaces {
+func crowdedDomains(c Cluster) CrowdedPlaces {
 	old, ok := predecessor(c)
 	if !ok {
 		return CrowdedPlaces{}
@@ -66,34 +66,34 @@ func crowdedPlaces(c Cluster) CrowdedPlaces {
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
 	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
-		return noBetterPlaces(others, old.Place)
+		return noBetterDomains(others, old.Place)
 	}
-	return CrowdedPlaces{Nodes: fullerPlaces(others, old.Place, nodeOf), Zones: fullerPlaces(others, old.Place, zoneOf)}
+	return CrowdedPlaces{Nodes: fullerDomains(others, old.Place, nodeOf), Zones: fullerDomains(others, old.Place, zoneOf)}
 }
 
-// noBetterPlaces returns where a move from this node would improve nothing. Example: if one of two members on a node moves, a node with one
-// member is no better, because it would then have two.
-func noBetterPlaces(others Cluster, from Place) CrowdedPlaces {
-	nodes := countPlaces(others, nodeOf)
-	zones := countPlaces(others, zoneOf)
-	avoid := CrowdedPlaces{Nodes: placesWithAtLeast(nodes, nodes[from.Node]), Strict: true}
+// noBetterDomains returns where a move from this node would improve nothing. Example: if one of two members on a node moves, a node with
+// one member is no better, because it would then have two.
+func noBetterDomains(others Cluster, from Place) CrowdedPlaces {
+	nodes := countByDomain(others, nodeOf)
+	zones := countByDomain(others, zoneOf)
+	avoid := CrowdedPlaces{Nodes: domainsWithAtLeast(nodes, nodes[from.Node]), Strict: true}
 	if nodes[from.Node] == 0 { // a member that only has to leave a shared node may stay in its zone
-		avoid.Zones = placesWithAtLeast(zones, zones[from.Zone])
+		avoid.Zones = domainsWithAtLeast(zones, zones[from.Zone])
 	}
 	return avoid
 }
 
-// fullerPlaces returns the nodes or zones that have more members than the emptiest known one.
-func fullerPlaces(others Cluster, vacated Place, of func(Place) string) []string {
-	counts := countPlaces(others, of)
+// fullerDomains returns the nodes or zones that have more members than the emptiest known one.
+func fullerDomains(others Cluster, vacated Place, of func(Place) string) []string {
+	counts := countByDomain(others, of)
 	fewest := counts[of(vacated)]
 	for _, free := range others.FreePlaces {
 		fewest = min(fewest, counts[of(free)])
 	}
-	return placesWithAtLeast(counts, fewest+1)
+	return domainsWithAtLeast(counts, fewest+1)
 }
 
-func placesWithAtLeast(counts map[string]int, members int) (places []string) {
+func domainsWithAtLeast(counts map[string]int, members int) (places []string) {
 	for place, n := range counts {
 		if n >= members {
 			places = append(places, place)
@@ -106,8 +106,8 @@ func placesWithAtLeast(counts map[string]int, members int) (places []string) {
 func nodeOf(p Place) string { return p.Node }
 func zoneOf(p Place) string { return p.Zone }
 
-// countPlaces counts the members that stay by their node or zone. Members without a known one are left out.
-func countPlaces(c Cluster, of func(Place) string) map[string]int {
+// countByDomain counts the members that stay by their node or zone. Members without a known one are left out.
+func countByDomain(c Cluster, of func(Place) string) map[string]int {
 	counts := map[string]int{}
 	for _, m := range c.Members {
 		if place := of(m.Place); place != "" && isStaying(m) {
@@ -117,8 +117,8 @@ func countPlaces(c Cluster, of func(Place) string) map[string]int {
 	return counts
 }
 
-// fullestPlace returns the node or zone with the most members, and their number.
-func fullestPlace(counts map[string]int) (place string, most int) {
+// fullestDomain returns the node or zone with the most members, and their number.
+func fullestDomain(counts map[string]int) (place string, most int) {
 	for p, n := range counts {
 		if n > most || (n == most && p < place) {
 			place = p
@@ -135,11 +135,11 @@ func concentration(c Cluster) string {
 	if tolerance == 0 {
 		return ""
 	}
-	if node, n := fullestPlace(countPlaces(c, nodeOf)); n > tolerance {
+	if node, n := fullestDomain(countByDomain(c, nodeOf)); n > tolerance {
 		return fmt.Sprintf("%s runs %d of %d members", node, n, len(c.Members))
 	}
-	zones := countPlaces(c, zoneOf)
-	if zone, n := fullestPlace(zones); n > tolerance && len(zones) > 1 {
+	zones := countByDomain(c, zoneOf)
+	if zone, n := fullestDomain(zones); n > tolerance && len(zones) > 1 {
 		return fmt.Sprintf("the zone %s has %d of %d members", zone, n, len(c.Members))
 	}
 	return ""
@@ -148,8 +148,8 @@ func concentration(c Cluster) string {
 // leastNeeded returns the member to remove first, by the criteria of compareNeed; on a tie, the youngest. Topology ranks above leadership,
 // so a rolling replacement removes the member that the new one was placed to replace, even if the leader has changed since.
 func leastNeeded(ms []Member) Member {
-	nodes := countPlaces(Cluster{Members: ms}, nodeOf)
-	zones := countPlaces(Cluster{Members: ms}, zoneOf)
+	nodes := countByDomain(Cluster{Members: ms}, nodeOf)
+	zones := countByDomain(Cluster{Members: ms}, zoneOf)
 	best := ms[0]
 	for _, m := range ms[1:] { // ordered by ordinal: on a tie, the later one is younger and wins
 		if compareNeed(m, best, nodes, zones) <= 0 {

@@ -7,7 +7,7 @@ import (
 )
 
 func spreadOf(c Cluster, of func(Place) string) []int {
-	return slices.Sorted(maps.Values(countPlaces(c, of)))
+	return slices.Sorted(maps.Values(countByDomain(c, of)))
 }
 
 // preferredPlaces returns the places among which the affinity of the next member lets the scheduler choose.
@@ -37,7 +37,7 @@ func renewAll(t *testing.T, c Cluster) {
 		next.Members = next.membersThat(func(m Member) bool { return m.Name != leaving.Name })
 		for _, of := range []func(Place) string{nodeOf, zoneOf} {
 			if !ok || !slices.Equal(spreadOf(next, of), spreadOf(c, of)) {
-				t.Fatalf("%v becomes %v: %s", countPlaces(c, of), countPlaces(next, of), d.Message)
+				t.Fatalf("%v becomes %v: %s", countByDomain(c, of), countByDomain(next, of), d.Message)
 			}
 		}
 		renewAll(t, next)

@@ -63,7 +63,7 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
-	if m, ok := c.firstMember(mayBeMissedVoter); ok && next.Ready {
+	if m, ok := c.firstMember(mayBeUnavailableVoter); ok && next.Ready {
 		return waitFor(reasons.RestartingMember,
 			fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
 				"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
@@ -77,9 +77,9 @@ func mayRestartForAccess(m Member) bool {
 	return m.AccessDenied() && m.Urgent && needsRestart(m) && canRestart
 }
 
-// mayBeMissedVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not been
-// promoted, and cannot progress while the voters reject the operator.
-func mayBeMissedVoter(m Member) bool {
+// mayBeUnavailableVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not
+// been promoted, and cannot progress while the voters reject the operator.
+func mayBeUnavailableVoter(m Member) bool {
 	mayVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
 	stopsSoon := isRestarting(m) && !holdsDeletedVolume(m)
 	return mayVote && (!m.Ready || stopsSoon)
@@ -100,27 +100,27 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 	case c.Voters() == 0:
 		return stall(reasons.NoMembers, "all voters and their volumes are gone: "+adviseRecovery(c))
 	}
-	return reportSilentVoters(c)
+	return reportUnreachableVoters(c)
 }
 
-// reportSilentVoters reports why none of the voters has returned the member list.
-func reportSilentVoters(c Cluster) (Decision, bool) {
+// reportUnreachableVoters reports why none of the voters has returned the member list.
+func reportUnreachableVoters(c Cluster) (Decision, bool) {
 	need := quorum.Size(c.Voters())
 	starting := c.count(func(m Member) bool { return m.Role == Voter && (m.Answered() || m.Starting) })
 	switch {
 	case c.IsQuorumGone():
-		return stall(reasons.QuorumLost, memberStandings(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
+		return stall(reasons.QuorumLost, voterSummary(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
 	case starting >= need && !c.isOverdue():
-		return waitFor(reasons.Starting, "the cluster is starting and not available yet: "+memberStandings(c), etcdDelay)
+		return waitFor(reasons.Starting, "the cluster is starting and not available yet: "+voterSummary(c), etcdDelay)
 	case c.IsQuorumUnknown():
 		return waitFor(reasons.ClusterUnreachable, unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
 	case c.HealthyVoters() >= need:
 		return waitFor(reasons.ClusterUnreachable, "the cluster is serving, but the member list request timed out", progress.RetryDelay)
 	case c.count(isAnswering) == 0:
-		return waitFor(reasons.ClusterUnreachable, memberStandings(c)+refusedRecovery(c), progress.RetryDelay)
+		return waitFor(reasons.ClusterUnreachable, voterSummary(c)+refusedRecovery(c), progress.RetryDelay)
 	}
 	return waitFor(reasons.QuorumLost,
-		memberStandings(c)+"; the operator takes no action, and the cluster recovers by itself when enough voters start"+
+		voterSummary(c)+"; the operator takes no action, and the cluster recovers by itself when enough voters start"+
 			refusedRecovery(c), progress.RetryDelay)
 }
 

@@ -66,8 +66,8 @@ func unknownQuorumMessage(c Cluster) string {
 // write, so the logs must overlap with every possible quorum. Examples: one of two voters, two of three, or two of four.
 func IsDataComplete(voters, logs int) bool { return voters > 0 && logs >= voters-quorum.Size(voters)+1 }
 
-// memberStandings lists the voters that respond, those that could start, and those that have lost their data.
-func memberStandings(c Cluster) string {
+// voterSummary lists the voters that respond, those that could start, and those that have lost their data.
+func voterSummary(c Cluster) string {
 	names := map[Remains][]string{}
 	for _, m := range c.membersThat(isVoter) {
 		name := m.Name

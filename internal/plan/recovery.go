@@ -101,9 +101,9 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 	return c.Recovery.Phase
 }
 
-// hasWayBack reports whether the previous members can still be resumed. Earlier operators also entered the phase Stopping from Forming,
-// when those members were already retired.
-func (c Cluster) hasWayBack() bool {
+// canAbortRecovery reports whether the previous members can still be resumed. Earlier operators also entered the phase Stopping from
+// Forming, when those members were already retired.
+func (c Cluster) canAbortRecovery() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
 	return c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
 }
@@ -111,7 +111,7 @@ func (c Cluster) hasWayBack() bool {
 // recoverCluster drives a recovery until the cluster can form again. While the recovery is only waiting and no member has stopped, the
 // later rules keep maintaining the cluster.
 func recoverCluster(c Cluster) (Decision, bool) {
-	if d, ok := tidyUp(c); ok {
+	if d, ok := cleanUpAfterRecovery(c); ok {
 		return d, ok
 	}
 	d, ok := decideRecovery(c)
@@ -144,7 +144,7 @@ func decideRecovery(c Cluster) (Decision, bool) {
 	if why := c.refusalOf(d.Step); why != "" {
 		d, ok = c.awaitInRecovery(why)
 	}
-	if why := c.endOfConsent(d); why != "" && c.hasWayBack() {
+	if why := c.whyConfirmationEnded(d); why != "" && c.canAbortRecovery() {
 		d, ok = c.failRecovery(why)
 	}
 	if why := c.refusalOf(d.Step); why != "" {
@@ -153,8 +153,8 @@ func decideRecovery(c Cluster) (Decision, bool) {
 	return d, ok
 }
 
-// endOfConsent returns why the confirmation is no longer valid, or an empty string. next is what the recovery would do otherwise.
-func (c Cluster) endOfConsent(next Decision) string {
+// whyConfirmationEnded returns why the confirmation is no longer valid, or an empty string. next is what the recovery would do otherwise.
+func (c Cluster) whyConfirmationEnded(next Decision) string {
 	switch r := c.Recovery; {
 	case r.Withdrawn || r.Requested:
 		return "the request was withdrawn"
@@ -190,7 +190,7 @@ func (c Cluster) isRecoveryStuck() bool {
 	if c.Recovery.Phase == RecoveryForming {
 		return !c.isFormed() && c.ObservedID == 0 && c.count(func(m Member) bool { return m.LossReason != "" || m.AccessDenied() }) > 0
 	}
-	return !c.hasWayBack() && c.Recovery.Successor.State != SuccessorProven
+	return !c.canAbortRecovery() && c.Recovery.Successor.State != SuccessorProven
 }
 
 // prepareRecovery verifies as much as possible while the members are still running.
@@ -204,7 +204,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 		return c.awaitInRecovery("not stopping any member yet: " + stopObstacle(c))
 	}
 	source, d, ok := prepareSuccessor(c)
-	if ok && !c.needsRoomOfMembers(d) {
+	if ok && !c.needsCapacityOfMembers(d) {
 		return d, ok
 	}
 	if d, ok := saveUnpausable(c); ok {
@@ -231,9 +231,9 @@ func recoveryObstacle(c Cluster) string {
 	return ""
 }
 
-// needsRoomOfMembers reports whether the members must pause before the successor is verified, because d waits for the node capacity or
+// needsCapacityOfMembers reports whether the members must pause before the successor is verified, because d waits for the node capacity or
 // quota that their Pods use. If they are serving, that needs force.
-func (c Cluster) needsRoomOfMembers(d Decision) bool {
+func (c Cluster) needsCapacityOfMembers(d Decision) bool {
 	_, isVolume := d.Step.(CreateSuccessorVolume)
 	lacksNode := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom
 	lacksQuota := !isVolume && slices.ContainsFunc(c.RefusedSteps, func(r RefusedStep) bool { return r.Step == d.Step && r.ByQuota })
@@ -272,7 +272,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	switch why := stopObstacle(c); {
 	case r.Served && why != "": // the request fails here, so the user needs a new one
 		return c.failRecovery(describeStopObstacle(c, "retry with"))
-	case r.Served && r.Successor.State == SuccessorLost && c.hasWayBack():
+	case r.Served && r.Successor.State == SuccessorLost && c.canAbortRecovery():
 		return c.failRecovery(r.Successor.Problem)
 	case why != "" && (!stopping || !d.Advances()):
 		return c.awaitInRecovery(why)
@@ -297,7 +297,7 @@ func stopObstacle(c Cluster) string { return describeStopObstacle(c, "use kubect
 func describeStopObstacle(c Cluster, howToAsk string) string {
 	for _, m := range c.Members {
 		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Place.Node)
-		if !m.Stopped() && !m.RemovalConfirmed() && isOnSilentNode(m) && m.Place.Node != "" && !isOff {
+		if !m.Stopped() && !m.RemovalConfirmed() && isOnUnreachableNode(m) && m.Place.Node != "" && !isOff {
 			return fmt.Sprintf("%[1]s may still run on the unreachable node %[2]s: delete the node, "+
 				"taint it with node.kubernetes.io/out-of-service, or, if you know that it is powered off, %[3]s --node-off %[2]s",
 				m.Name, m.Place.Node, howToAsk)
@@ -309,7 +309,7 @@ func describeStopObstacle(c Cluster, howToAsk string) string {
 	return ""
 }
 
-func isOnSilentNode(m Member) bool { return IsOutOfReach(m.LossReason) }
+func isOnUnreachableNode(m Member) bool { return IsOutOfReach(m.LossReason) }
 
 // replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
 // identity, so that the successor forms it again.
@@ -327,7 +327,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	r := c.Recovery
-	left := c.membersThat(func(m Member) bool { return !m.Stopped() || !isEndOverdue(m) })
+	left := c.membersThat(func(m Member) bool { return !m.Stopped() || !isStuckTerminating(m) })
 	if len(left)+len(r.StrayPods) > 0 {
 		names := strings.TrimSpace(memberNames(left) + " " + progress.JoinNames(r.StrayPods))
 		return c.awaitInRecovery("waiting until the previous members are gone: " + names)
@@ -361,7 +361,7 @@ func startOver(c Cluster) (Decision, bool) {
 			fmt.Sprintf("copying the data again, because %s cannot start (%s)", m.Name, m.Problem))
 	case c.count(isFirst) == 0 && c.Recovery.Successor.State != SuccessorProven:
 		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasons.Recovering, "copying the data again, because no new member has it")
-	case c.ObservedID == 0 && c.count(isOnSilentNode) > 0 && stopObstacle(c) != "":
+	case c.ObservedID == 0 && c.count(isOnUnreachableNode) > 0 && stopObstacle(c) != "":
 		return c.awaitInRecovery(stopObstacle(c))
 	}
 	return noDecision()
@@ -375,7 +375,7 @@ func (c Cluster) cannotForm(m Member) bool {
 
 // failRecovery aborts a recovery: the rule "resume" then starts the paused members. After the point of no return, it stalls instead.
 func (c Cluster) failRecovery(why string) (Decision, bool) {
-	if !c.hasWayBack() {
+	if !c.canAbortRecovery() {
 		return noUsableData.mark(stall(reasons.NoUsableData, "the recovery cannot continue, and the previous members are already retired: "+why+
 			"; fix that, or choose other data with kubectl etcd restore --in-place"))
 	}

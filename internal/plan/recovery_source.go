@@ -234,7 +234,7 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 		case s.State == NotRead:
 			return readSource(s) // Kubernetes has refused this step; the caller reports why
 		case isLate:
-			advice, obstacle := c.wayAround(s, suffices)
+			advice, obstacle := c.skipAdvice(s, suffices)
 			return obstacle.mark(c.awaitInRecovery("reading " + s.Name + s.Why + advice))
 		}
 		return c.awaitInRecovery("reading " + s.Name + s.Why)
@@ -242,12 +242,12 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 	return noDecision()
 }
 
-// wayAround returns advice for a message about a volume that stays unread, or an empty string.
-func (c Cluster) wayAround(s DataSource, suffices bool) (string, RecoveryObstacle) {
+// skipAdvice returns advice for a message about a volume that stays unread, or an empty string.
+func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
 	case suffices && (!c.IsAnswering(s.Member) || c.isSpare(s.Member)):
 		return "; to skip it, use kubectl etcd recover --yes --force", ""
-	case !c.hasWayBack():
+	case !c.canAbortRecovery():
 		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
 	}
 	return "", ""

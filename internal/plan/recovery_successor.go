@@ -57,8 +57,8 @@ const (
 const (
 	// volumeTimeout is how long a successor waits after Kubernetes has denied it a volume: one may be about to be released.
 	volumeTimeout = 15 * time.Second
-	// placeTimeout is how long a new member waits for a node and a volume before it falls back to a previous member's volume.
-	placeTimeout = 2 * time.Minute
+	// placementTimeout is how long a new member waits for a node and a volume before it falls back to a previous member's volume.
+	placementTimeout = 2 * time.Minute
 )
 
 // Setback is the failure of a container that prepares a successor. Reason is that of the launcher or of an agent.
@@ -67,8 +67,8 @@ type Setback struct {
 	Restarts        int
 }
 
-// passingSetbacks may not recur, so the kubelet may restart the container maxRestarts times.
-var passingSetbacks = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
+// transientFailures may not recur, so the kubelet may restart the container maxRestarts times.
+var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, reasons.StoreFailed, reasons.StreamBroken,
 	reasons.NoHealthyMember}
 
 const maxRestarts = 3
@@ -79,7 +79,7 @@ func (n Successor) After(s Setback) Successor {
 	case n.Beside != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
 		n.Lacks = LacksSpace
 		n.Problem = n.Beside + ": " + s.Message
-	case slices.Contains(passingSetbacks, s.Reason) && s.Restarts <= maxRestarts:
+	case slices.Contains(transientFailures, s.Reason) && s.Restarts <= maxRestarts:
 		n.Problem = s.Message
 	default:
 		n.State = SuccessorFailed
@@ -92,7 +92,7 @@ func (n Successor) After(s Setback) Successor {
 // verified, or lacks only the data of a volume that is still in use.
 func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	source, d, ok := chooseSource(c)
-	for _, next := range []func(Cluster, DataSource) (Decision, bool){orOtherSettings(renewSuccessor), createSuccessor, feedSuccessor} {
+	for _, next := range []func(Cluster, DataSource) (Decision, bool){orOtherSettings(renewSuccessor), createSuccessor, awaitSuccessorData} {
 		if !ok {
 			d, ok = next(c, source)
 		}
@@ -114,7 +114,7 @@ func renewSuccessor(c Cluster, source DataSource) (Decision, bool) {
 			"retrying with another new member: the data or the settings for "+n.Name+" have changed")
 	case n.State != SuccessorFailed:
 		return moveSuccessor(c)
-	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
+	case !c.canAbortRecovery() && c.SinceLastStep >= placementTimeout:
 		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
 	}
 	return c.failRecovery(n.Problem)
@@ -127,16 +127,16 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 		n.Lacks = LacksVolume
 		n.Problem = why
 	}
-	patience, isShort := map[Shortage]time.Duration{LacksNode: placeTimeout, LacksVolume: volumeTimeout, LacksSpace: 0}[n.Lacks]
+	timeout, isShort := map[Shortage]time.Duration{LacksNode: placementTimeout, LacksVolume: volumeTimeout, LacksSpace: 0}[n.Lacks]
 	switch {
-	case !isShort || n.Age < patience:
+	case !isShort || n.Age < timeout:
 		return noDecision()
 	case len(n.Hosts) > 0:
 		return takeStep(NameSuccessor{n.Hosts[0]}, reasons.Recovering,
 			"restoring into a separate directory on the existing PVC "+n.Hosts[0]+": "+n.Problem)
 	case n.Beside == "":
 		return noDecision()
-	case !c.hasWayBack() && c.SinceLastStep >= placeTimeout:
+	case !c.canAbortRecovery() && c.SinceLastStep >= placementTimeout:
 		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
 	}
 	return c.failRecovery("no new volume is available, and no existing one has space for a second copy of the data (" + n.Problem +
@@ -160,8 +160,8 @@ func createSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	return noDecision()
 }
 
-// feedSuccessor connects the successor to its source, and waits for it.
-func feedSuccessor(c Cluster, source DataSource) (Decision, bool) {
+// awaitSuccessorData connects the successor to its source, and waits for it.
+func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 	n := c.Recovery.Successor
 	switch needsData := n.State < SuccessorRestoring; {
 	case needsData && source.Sender == SenderStarting:

@@ -68,8 +68,8 @@ type RecoveryPod struct {
 }
 
 const (
-	podRetry     = 10 * time.Second // minimum time before a failed Pod is recreated
-	sweepTimeout = 10 * time.Minute
+	podRetry       = 10 * time.Second // minimum time before a failed Pod is recreated
+	cleanupTimeout = 10 * time.Minute
 )
 
 // IsLeftover reports whether the Pod must be deleted. A Pod that is stuck terminating on a dead node must be force-deleted, to release its
@@ -78,7 +78,7 @@ func (p RecoveryPod) IsLeftover() bool {
 	if p.Deleting {
 		return p.EndOverdueFor > podRetry
 	}
-	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.Sweeping && p.Age >= sweepTimeout)
+	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.Sweeping && p.Age >= cleanupTimeout)
 }
 
 // UnusedData is an unused data directory on a volume that another member uses.
@@ -100,9 +100,9 @@ const (
 	Swept
 )
 
-// tidyUp deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the retention
-// policy.
-func tidyUp(c Cluster) (Decision, bool) {
+// cleanUpAfterRecovery deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the
+// retention policy.
+func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 	if d, ok := ensureVolumeRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
 		return d, ok
 	}
@@ -112,16 +112,16 @@ func tidyUp(c Cluster) (Decision, bool) {
 		}
 	}
 	for _, u := range c.Recovery.Unused {
-		if d, ok := sweepData(c, u); ok && !c.wasRefused(d.Step) {
+		if d, ok := deleteUnusedData(c, u); ok && !c.wasRefused(d.Step) {
 			return d, ok
 		}
 	}
 	return noDecision()
 }
 
-// sweepData deletes unused data, which takes up space on a member's volume. One complete copy of the previous data is kept for
+// deleteUnusedData deletes unused data, which takes up space on a member's volume. One complete copy of the previous data is kept for
 // KeepSetAsideFor.
-func sweepData(c Cluster, u UnusedData) (Decision, bool) {
+func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 	isCalm := c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested
 	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
 	isDue := u.Abandoned || (isCalm && isDispensable)
@@ -139,7 +139,7 @@ func sweepData(c Cluster, u UnusedData) (Decision, bool) {
 func reuseVolumes(c Cluster) (Decision, bool) {
 	r := c.Recovery.Reuse
 	m, ok := c.firstMember(func(m Member) bool {
-		isStranded := slices.Contains(r.Heirs, m.Name) && m.LacksRoom && m.UnreadyFor >= placeTimeout
+		isStranded := slices.Contains(r.Heirs, m.Name) && m.LacksRoom && m.UnreadyFor >= placementTimeout
 		getsNoVolume := m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name)
 		return isJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})

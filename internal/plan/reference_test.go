@@ -62,7 +62,7 @@ run whose rows say so.
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| | Rule | Meaning | Steps | Holds back | Notes |\n|---|---|---|---|---|---|\n", s.name, s.doc)
 		for _, r := range s.rules {
 			number++
-			fmt.Fprintf(&b, "| %d | `%s` | %s | %s | %s | %s |\n", number, r.name, r.doc, workText(r.does), workText(r.holds), notesOf(r))
+			fmt.Fprintf(&b, "| %d | `%s` | %s | %s | %s | %s |\n", number, r.name, r.doc, workText(r.does), workText(r.blocks), notesOf(r))
 		}
 	}
 	fmt.Fprintf(&b, "| %d | `steady` | %s | | | |\n", len(rules)+1, steadyDoc)
@@ -96,7 +96,7 @@ func workText(w work) string {
 
 func notesOf(r rule) string {
 	notes := map[string]bool{
-		"interrupts": r.interrupts != 0, "needs a turn": r.turn != 0, "may fail": r.mayFail,
+		"interrupts": r.interrupts != 0, "needs a turn": r.slot != 0, "may fail": r.mayFail,
 		"also in a join": r.join == alsoInJoin, "only in a join": r.join == onlyInJoin,
 	}
 	maps.DeleteFunc(notes, func(_ string, applies bool) bool { return !applies })

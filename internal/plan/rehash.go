@@ -25,11 +25,11 @@ func (LeadForHash) step()  {}
 
 // IsWorthTracking reports whether a database is so large or so full that decisions need compaction.Findings.
 func IsWorthTracking(inUse, quota int64) bool {
-	return inUse > quicklyRead || (quota > 0 && inUse >= quota/100*markShare)
+	return inUse > maxQuickReadBytes || (quota > 0 && inUse >= quota/100*markShare)
 }
 
-func mindsFullHashes(c Cluster) bool {
-	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > quicklyRead && c.mayTry(hashingRemedy)
+func shouldAvoidFullHashes(c Cluster) bool {
+	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > maxQuickReadBytes && c.mayTry(hashingRemediation)
 }
 
 // mayCompactTwice reports whether compacting two more revisions is harmless.
@@ -44,7 +44,7 @@ func mayCompactTwice(c Cluster) bool {
 // compactForHash compacts as soon as the restarted member responds, which is usually before the leader's next check.
 func compactForHash(c Cluster) (Decision, bool) {
 	h := c.History
-	if h.LacksHash == "" || !mindsFullHashes(c) || !mayCompactTwice(c) {
+	if h.LacksHash == "" || !shouldAvoidFullHashes(c) || !mayCompactTwice(c) {
 		return noDecision()
 	}
 	revision := h.CompactRevision + compaction.RemediationRevisions
@@ -55,7 +55,7 @@ func compactForHash(c Cluster) (Decision, bool) {
 // moveLeaderForHash transfers leadership to the member without the hash: as the leader, it does not request that hash. A transfer may fail
 // in-flight writes, so the rule waits until the member has actually hashed its whole database.
 func moveLeaderForHash(c Cluster) (Decision, bool) {
-	if c.History.Rehashes == "" || !mindsFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
+	if c.History.Rehashes == "" || !shouldAvoidFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
 		return noDecision()
 	}
 	from, hasLeader := c.firstMember(func(m Member) bool { return m.Leader() })

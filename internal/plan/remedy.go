@@ -56,7 +56,7 @@ func (c Cluster) lastAttempt(step RemedyStep) Attempt {
 // mayTry reports whether a rule may use a remediation now.
 func (c Cluster) mayTry(step RemedyStep) bool {
 	a := c.lastAttempt(step)
-	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.pause())
+	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.backoff())
 }
 
 // WithAttempt returns the records that the status has to have before a step is taken. It returns false if the step needs none.
@@ -100,23 +100,23 @@ func (c Cluster) WithRemediesJudged() Cluster {
 // Otherwise the step would fail on the next member.
 func isWorthAnotherTry(c Cluster, a Attempt) bool {
 	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
-	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsRoomForCopy(c, a)
+	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsSpaceForCopy(c, a)
 	change := max(dataSize(c)-a.Data, a.Data-dataSize(c))
-	hasHalved := a.Step == defragRemedy && dataSize(c) <= a.Data/2 // all data may be less than changedShare
+	hasHalved := a.Step == defragRemediation && dataSize(c) <= a.Data/2 // all data may be less than changedShare
 	hasNewData := dataSize(c) > 0 && (hasHalved || change > c.databaseUse().share(changedShare))
-	return hasNewLimits || (a.Ago >= a.Step.rest() && (hasNewData || hasTroubleEnded(c, a)))
+	return hasNewLimits || (a.Ago >= a.Step.cooldown() && (hasNewData || isResolved(c, a)))
 }
 
-// awaitsRoomForCopy reports whether a defragmentation may have failed because of a volume that has yet to grow.
-func awaitsRoomForCopy(c Cluster, a Attempt) bool {
+// awaitsSpaceForCopy reports whether a defragmentation may have failed because of a volume that has yet to grow.
+func awaitsSpaceForCopy(c Cluster, a Attempt) bool {
 	willGrow := func(m Member) bool { return m.Disk.TooSmall && !m.Disk.Refused && m.Disk.Obstacle == "" }
-	return a.Step == defragRemedy && a.Outcome == NoEffect && c.count(willGrow) > 0
+	return a.Step == defragRemediation && a.Outcome == NoEffect && c.count(willGrow) > 0
 }
 
 // FailedRemedies says which steps have not helped, and what a user can do.
 func FailedRemedies(c Cluster) (reports []string) {
 	for _, a := range c.Remedies {
-		if a.HasFailed() && !hasTroubleEnded(c, a) {
+		if a.HasFailed() && !isResolved(c, a) {
 			reports = append(reports, a.Report())
 		}
 	}

@@ -9,28 +9,28 @@ import (
 type RemedyStep string
 
 const (
-	leaderRemedy     RemedyStep = "MoveLeader"
-	clientsRemedy    RemedyStep = "MoveClients"
-	defragRemedy     RemedyStep = "Defragment"
-	compactionRemedy RemedyStep = "Compact"
-	hashingRemedy    RemedyStep = "EndHashing"
+	leaderRemediation     RemedyStep = "MoveLeader"
+	clientsRemediation    RemedyStep = "MoveClients"
+	defragRemediation     RemedyStep = "Defragment"
+	compactionRemediation RemedyStep = "Compact"
+	hashingRemediation    RemedyStep = "EndHashing"
 )
 
-// slownessTrial is how long no other member may become slow for a remediation to count as successful. A routine measurement may take a
+// slownessWindow is how long no other member may become slow for a remediation to count as successful. A routine measurement may take a
 // third of that.
-const slownessTrial = 15 * time.Minute
+const slownessWindow = 15 * time.Minute
 
-// remedyKinds says what differs between the remediations.
-var remedyKinds = map[RemedyStep]struct {
-	figure string          // the metric that the remediation should lower
-	pauses []time.Duration // back-off after each attempt without an outcome, since the request may be lost; also limits the attempts
-	rest   time.Duration   // cooldown after a failure, unless limits change: the load may be temporary
+// remediationKinds says what differs between the remediations.
+var remediationKinds = map[RemedyStep]struct {
+	metric   string          // the metric that the remediation should lower
+	backoffs []time.Duration // back-off after each attempt without an outcome, since the request may be lost; also limits the attempts
+	cooldown time.Duration   // cooldown after a failure, unless limits change: the load may be temporary
 }{
-	leaderRemedy:     {figure: "SlowLeaders", pauses: seconds(30, 30, 30), rest: time.Hour},
-	clientsRemedy:    {figure: "SlowMembersInService", rest: time.Hour},
-	defragRemedy:     {figure: "DatabaseBytes", pauses: seconds(10, 30, 120, 600, 10)}, // writes fail until it works
-	compactionRemedy: {figure: "BytesInUse"},
-	hashingRemedy:    {figure: "HashingMembers", pauses: seconds(5, 5, 5)},
+	leaderRemediation:     {metric: "SlowLeaders", backoffs: seconds(30, 30, 30), cooldown: time.Hour},
+	clientsRemediation:    {metric: "SlowMembersInService", cooldown: time.Hour},
+	defragRemediation:     {metric: "DatabaseBytes", backoffs: seconds(10, 30, 120, 600, 10)}, // writes fail until it works
+	compactionRemediation: {metric: "BytesInUse"},
+	hashingRemediation:    {metric: "HashingMembers", backoffs: seconds(5, 5, 5)},
 }
 
 func seconds(counts ...int) (all []time.Duration) {
@@ -41,15 +41,15 @@ func seconds(counts ...int) (all []time.Duration) {
 }
 
 // Figure names the metric that the step should lower.
-func (s RemedyStep) Figure() string      { return remedyKinds[s].figure }
-func (s RemedyStep) maxAttempts() int    { return len(remedyKinds[s].pauses) }
-func (s RemedyStep) rest() time.Duration { return remedyKinds[s].rest }
+func (s RemedyStep) Figure() string          { return remediationKinds[s].metric }
+func (s RemedyStep) maxAttempts() int        { return len(remediationKinds[s].backoffs) }
+func (s RemedyStep) cooldown() time.Duration { return remediationKinds[s].cooldown }
 
-func (a Attempt) pause() time.Duration {
+func (a Attempt) backoff() time.Duration {
 	if a.Times < 1 || a.Times > a.Step.maxAttempts() {
 		return 0
 	}
-	return remedyKinds[a.Step].pauses[a.Times-1]
+	return remediationKinds[a.Step].backoffs[a.Times-1]
 }
 
 // attemptOf returns the remediation that a step is part of, with its metric. It is zero for other steps.
@@ -58,11 +58,11 @@ func attemptOf(c Cluster, step Step) Attempt {
 		if reason == forDefragmentation {
 			return Attempt{}
 		}
-		return Attempt{Step: clientsRemedy, Member: name, Before: 1 + countSlowInService(c, name)}
+		return Attempt{Step: clientsRemediation, Member: name, Before: 1 + countSlowInService(c, name)}
 	}
 	switch s := step.(type) {
 	case RelieveLeader:
-		return Attempt{Step: leaderRemedy, Member: s.From.Name, Before: 1}
+		return Attempt{Step: leaderRemediation, Member: s.From.Name, Before: 1}
 	case WithholdClients:
 		return moveClients(s.Name, s.Reason)
 	case BeginRestart: // it may have waited for long, and most clients move only now
@@ -70,19 +70,19 @@ func attemptOf(c Cluster, step Step) Attempt {
 		return moveClients(s.Name, m.Withheld)
 	case Defragment:
 		m, _ := c.findMember(s.Member.Name)
-		return Attempt{Step: defragRemedy, Member: m.Name, Before: m.DBSize}
+		return Attempt{Step: defragRemediation, Member: m.Name, Before: m.DBSize}
 	case CompactTwice:
 		if c.History.Rehashes == "" {
 			return Attempt{} // it only prevents a full hash, so no metric can improve
 		}
-		return Attempt{Step: hashingRemedy, Member: c.History.LacksHash, Before: 1}
+		return Attempt{Step: hashingRemediation, Member: c.History.LacksHash, Before: 1}
 	case LeadForHash:
-		return Attempt{Step: hashingRemedy, Member: s.To.Name, Before: 1}
+		return Attempt{Step: hashingRemediation, Member: s.To.Name, Before: 1}
 	case Compact, CompactEarly:
-		if last := c.lastAttempt(compactionRemedy); last.Step != "" && last.Ago < c.History.Since {
+		if last := c.lastAttempt(compactionRemediation); last.Step != "" && last.Ago < c.History.Since {
 			return Attempt{} // the call is repeated after a timeout, and etcd may have freed the space already
 		}
-		return Attempt{Step: compactionRemedy, Before: dataSize(c)}
+		return Attempt{Step: compactionRemediation, Before: dataSize(c)}
 	default:
 		return Attempt{}
 	}
@@ -98,26 +98,26 @@ func countSlowInService(c Cluster, except string) int64 {
 
 // judgeAttempt returns the current value of the metric, and the outcome.
 func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
-	isLastAttempt := a.Times >= a.Step.maxAttempts() && a.Ago >= a.pause()
+	isLastAttempt := a.Times >= a.Step.maxAttempts() && a.Ago >= a.backoff()
 	switch a.Step {
-	case leaderRemedy:
+	case leaderRemediation:
 		leader, _ := c.firstMember(isLeader)
 		if !hasSlowDiskOrNetwork(leader) {
-			return 0, outcomeIf(leader.Leader() && a.Ago >= slownessTrial, Helped)
+			return 0, outcomeIf(leader.Leader() && a.Ago >= slownessWindow, Helped)
 		}
 		return 1, outcomeIf(leader.Name != a.Member || isLastAttempt, NoEffect)
-	case clientsRemedy:
+	case clientsRemediation:
 		slow := countSlowInService(c, a.Member)
 		if slow < a.Before {
-			return slow, outcomeIf(a.Ago >= slownessTrial, Helped)
+			return slow, outcomeIf(a.Ago >= slownessWindow, Helped)
 		}
 		return slow, NoEffect
-	case hashingRemedy:
+	case hashingRemediation:
 		if c.History.Rehashes == "" {
-			return 0, outcomeIf(a.Ago >= slownessTrial, Helped)
+			return 0, outcomeIf(a.Ago >= slownessWindow, Helped)
 		}
 		return 1, outcomeIf(isLastAttempt, NoEffect)
-	case defragRemedy:
+	case defragRemediation:
 		return judgeDefragmentation(c, a, isLastAttempt)
 	default:
 		if used := dataSize(c); used < a.Before {
@@ -148,9 +148,9 @@ func outcomeIf(isKnown bool, o Outcome) Outcome {
 	return OutcomePending
 }
 
-// hasTroubleEnded reports whether the metric of a failed attempt has improved by other means.
-func hasTroubleEnded(c Cluster, a Attempt) bool {
-	if a.Step == defragRemedy && len(c.Alarms) == 0 {
+// isResolved reports whether the metric of a failed attempt has improved by other means.
+func isResolved(c Cluster, a Attempt) bool {
+	if a.Step == defragRemediation && len(c.Alarms) == 0 {
 		return true
 	}
 	_, now := judgeAttempt(c, a)
@@ -161,19 +161,19 @@ func hasTroubleEnded(c Cluster, a Attempt) bool {
 func (a Attempt) Report() string {
 	const findLoad = "look for a busy client with kubectl etcd top, or give the members more CPU or faster disks"
 	switch {
-	case a.Step == leaderRemedy:
+	case a.Step == leaderRemediation:
 		return fmt.Sprintf("transferring leadership away from %s did not help, so the operator will not transfer it again: %s", a.Member,
 			findLoad)
-	case a.Step == clientsRemedy:
+	case a.Step == clientsRemediation:
 		return fmt.Sprintf("another member became slow after clients were moved off %s, so the operator will not move them again: %s", a.Member,
 			findLoad)
-	case a.Step == hashingRemedy:
+	case a.Step == hashingRemediation:
 		return fmt.Sprintf("%s still hashes its whole database at every etcd corruption check, after %d attempts to fix that: "+
 			"run kubectl etcd compact", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
 		return fmt.Sprintf("%s was OOM-killed during defragmentation, so the operator will not retry: raise spec.resources.limits.memory, "+
 			"or delete keys", a.Member)
-	case a.Step == defragRemedy:
+	case a.Step == defragRemediation:
 		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator will not retry: check the etcd container log; raise "+
 			"spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
 	}

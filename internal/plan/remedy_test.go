@@ -10,10 +10,10 @@ import (
 func parseAttempt(values []string) Attempt {
 	a := Attempt{Step: RemedyStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
 	a.Ago, _ = time.ParseDuration(values[2])
-	if a.Step == defragRemedy {
+	if a.Step == defragRemediation {
 		a.Before, a.Data = 2000<<20, 100<<20
 	}
-	if a.Step == compactionRemedy {
+	if a.Step == compactionRemediation {
 		a.Before, a.Data = testQuota/100*70, testQuota/100*70
 	}
 	for _, word := range values[3:] {
@@ -37,14 +37,14 @@ func describeRemedies(c Cluster) (text string) {
 	for _, a := range c.Remedies {
 		text += fmt.Sprintf("%s: %s\n", a.Step, a.Outcome)
 	}
-	if c.lastAttempt(defragRemedy).HasFailed() {
+	if c.lastAttempt(defragRemediation).HasFailed() {
 		text += Available(c).Message + "\n"
 	}
 	return text
 }
 
 func TestRepeatedCallOfACompactionKeepsItsOutcome(t *testing.T) {
-	c := Cluster{Remedies: []Attempt{{Step: compactionRemedy, Ago: time.Minute, Outcome: Helped}}}
+	c := Cluster{Remedies: []Attempt{{Step: compactionRemediation, Ago: time.Minute, Outcome: Helped}}}
 	for planned, want := range map[time.Duration]bool{2 * time.Minute: false, 30 * time.Second: true} {
 		c.History.Since = planned
 		if _, got := WithAttempt(c, Compact{}, time.Time{}); got != want {

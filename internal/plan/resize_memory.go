@@ -55,7 +55,7 @@ func (c Cluster) mayLackMemory(m Member) bool {
 func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	return c.count(func(o Member) bool {
 		lacksNode := isRestarting(o) || (o.Down && o.Place.Node == "")
-		return o.Name != m.Name && o.Memory.Marked && isStaying(o) && lacksNode && !isOnSilentNode(o)
+		return o.Name != m.Name && o.Memory.Marked && isStaying(o) && lacksNode && !isOnUnreachableNode(o)
 	}) > 0
 }
 
@@ -88,7 +88,7 @@ func addMemory(c Cluster) (Decision, bool) {
 // unmarkMemory ends the rollback protection of raised memory once it is obsolete, or if no Pod can be created or scheduled with that much.
 func unmarkMemory(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.Memory.Marked }) {
-		lacksNode := m.LacksRoom && m.UnreadyFor >= roomTimeout && !isMerelySlow(m)
+		lacksNode := m.LacksRoom && m.UnreadyFor >= unschedulableTimeout && !isStillProvisioning(m)
 		if m.Memory.Outdated || lacksNode || m.PodRefusedFor >= lastingFailureTimeout {
 			return takeStep(UnmarkMemory{m.Name}, reasons.RecordingMember,
 				fmt.Sprintf("%s gets the same memory as the other members from now on%s", m.Name, memberProblems([]Member{m})))

@@ -155,7 +155,7 @@ const RestartWaitPrefix = "; the restart of "
 
 // restartNote says why an optional restart does not begin, to be appended to a message.
 func restartNote(c Cluster) string {
-	m, ok := c.firstMember(func(m Member) bool { return hasLingeringClients(m) || awaitsClearing(c, m) })
+	m, ok := c.firstMember(func(m Member) bool { return hasLingeringClients(m) || awaitsClientDrain(c, m) })
 	switch {
 	case !ok:
 	case restartObstacle(c, m) != "":

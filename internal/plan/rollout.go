@@ -75,10 +75,12 @@ func isUnreadyTooLong(c Cluster, m Member) bool {
 }
 
 // hasFailedToStart reports whether m is unready for too long, and not because Kubernetes is slow.
-func hasFailedToStart(c Cluster, m Member) bool { return !isMerelySlow(m) && isUnreadyTooLong(c, m) }
+func hasFailedToStart(c Cluster, m Member) bool {
+	return !isStillProvisioning(m) && isUnreadyTooLong(c, m)
+}
 
-// isMerelySlow reports whether m is still within the time that Kubernetes may need to provide its node, volume or image.
-func isMerelySlow(m Member) bool { return m.Pending && m.UnreadyFor < pendingTimeout }
+// isStillProvisioning reports whether m is still within the time that Kubernetes may need to provide its node, volume or image.
+func isStillProvisioning(m Member) bool { return m.Pending && m.UnreadyFor < pendingTimeout }
 
 // isTooLong reports whether a member that is unready for this time will not become ready by itself.
 func (c Cluster) isTooLong(unready time.Duration) bool {
@@ -90,21 +92,21 @@ func (c Cluster) readTime() time.Duration { return timeToRead(c.DBSize) }
 
 func timeToRead(bytes int64) time.Duration { return time.Duration(bytes/startRate) * time.Second }
 
-// excusedByOthers reports whether m cannot serve only because too many other members are down: etcd responds only once it has a leader.
+// lacksQuorumToStart reports whether m cannot serve only because too many other members are down: etcd responds only once it has a leader.
 // Then m's template is not at fault. Members that fail with the same new template do not count as down. Members that have only just started
 // do, if m runs without a failure: it may have been waiting for them.
-func excusedByOthers(c Cluster, m Member) bool {
+func lacksQuorumToStart(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
 		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o responds only once m is back
 		isUp := (isAnswering(o) && !isLate) || awaitsIt
-		failsAlike := isOnTrial(o) && hasFailedToStart(c, o)
+		failsAlike := hasUnprovenTemplate(o) && hasFailedToStart(c, o)
 		return o.Name != m.Name && o.Role != Learner && (isUp || failsAlike)
 	})
 	return m.Role == Voter && others+1 < quorum.Size(c.Voters())
 }
 
-func isOnTrial(m Member) bool { return m.HasNewTemplate || m.HasPartOfNew }
+func hasUnprovenTemplate(m Member) bool { return m.HasNewTemplate || m.HasPartOfNew }
 
 // failedWithNewTemplate finds a member that fails to start with a new template, or whose next Pod Kubernetes refuses.
 func failedWithNewTemplate(c Cluster) (Member, bool) {
@@ -113,14 +115,15 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 			return false
 		}
 		isRefused := m.PodRefusedFor >= lastingFailureTimeout
-		failsAlone := hasFailedToStart(c, m) && !excusedByOthers(c, m)
-		isStuck := (isLearnerStuck(c, m) || isMissedWithoutNode(c, m)) && !isNotTemplateFault(c, m)
-		return isOnTrial(m) && (isRefused || failsAlone || isStuck)
+		failsAlone := hasFailedToStart(c, m) && !lacksQuorumToStart(c, m)
+		isStuck := (isLearnerStuck(c, m) || isUnschedulableWithoutQuorum(c, m)) && !isNotTemplateFault(c, m)
+		return hasUnprovenTemplate(m) && (isRefused || failsAlone || isStuck)
 	})
 }
 
-// isMissedWithoutNode reports whether m is unschedulable while another voter's failure has cost the quorum. A shorter timeout applies then.
-func isMissedWithoutNode(c Cluster, m Member) bool {
+// isUnschedulableWithoutQuorum reports whether m is unschedulable while another voter's failure has cost the quorum. A shorter timeout
+// applies then.
+func isUnschedulableWithoutQuorum(c Cluster, m Member) bool {
 	lacksNode := isVoter(m) && m.LacksRoom && !m.PodOutdated && m.UnreadyFor >= lastingFailureTimeout
 	return lacksNode && c.Voters() >= 3 && c.count(func(o Member) bool { return isVoter(o) && !o.Down }) < quorum.Size(c.Voters())
 }

@@ -49,7 +49,7 @@ func (c Cluster) lastReplacementReason() string {
 // changeLearner replaces a learner that does not start, if a voter is missing or must be replaced, and the next learner would get different
 // settings.
 func changeLearner(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isSuccessor(m) && failsToStart(c, m) })
+	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isJoiningReplacement(m) && failsToStart(c, m) })
 	remains := func(o Member) bool { return isVoter(o) && isStaying(o) && !o.Lost && !o.ReplacementRequested }
 	if !ok || c.count(remains) >= c.Want {
 		return noDecision()
@@ -136,7 +136,7 @@ func (n Successor) problemNote() string {
 func isSuccessorStuck(c Cluster, source DataSource) bool {
 	n := c.Recovery.Successor
 	if n.Lacks != LacksNothing || c.wasRefused(CreateSuccessorVolume{}) || c.wasRefused(CreateSuccessorPod{source.Name}) {
-		return n.Age >= placeTimeout
+		return n.Age >= placementTimeout
 	}
 	return n.State == SuccessorStarting && n.Age >= startTimeout
 }

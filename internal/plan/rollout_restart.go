@@ -132,7 +132,7 @@ func mayStillStart(m Member) bool {
 // not get the new settings yet: these are untested, and go to a healthy member first. Urgent ones wait only while another member is trying
 // them.
 func mayComeBack(c Cluster, m Member) bool {
-	canWait := !m.Urgent || c.count(func(o Member) bool { return isOnTrial(o) && (!o.Healthy() || o.PodOutdated) }) > 0
+	canWait := !m.Urgent || c.count(func(o Member) bool { return hasUnprovenTemplate(o) && (!o.Healthy() || o.PodOutdated) }) > 0
 	return c.Rollout.IsNew && m.HasRecordedTemplate && !c.Versions.needsNewerEtcd() && canWait && !isUnreadyTooLong(c, m)
 }
 

@@ -14,13 +14,13 @@ type rule struct {
 	decide    func(Cluster) (Decision, bool)
 
 	does       work         // the kind of its steps; none if it only waits
-	holds      work         // the kinds of later steps that are blocked while it waits
+	blocks     work         // the kinds of later steps that are blocked while it waits
 	interrupts Interruption // how its steps keep a member from serving; none forbids such steps
-	turn       Slot         // the concurrency slot that it needs
+	slot       Slot         // the concurrency slot that it needs
 	mayFail    bool         // if its step is refused, the next rule runs: a Service quota must not delay a replacement
 	join       joinMode
 
-	ahead work // the kinds of the steps of all later rules
+	laterWork work // the kinds of the steps of all later rules
 }
 
 // work is a set of kinds of steps.
@@ -56,7 +56,7 @@ var (
 func rulesExcept(all []rule, mode joinMode) []rule {
 	active := slices.DeleteFunc(slices.Clone(all), func(r rule) bool { return r.join == mode })
 	for i := len(active) - 1; i > 0; i-- {
-		active[i-1].ahead = active[i].ahead | active[i].does
+		active[i-1].laterWork = active[i].laterWork | active[i].does
 	}
 	return active
 }
@@ -79,7 +79,7 @@ func ruleNamed(name string) rule {
 // mattersDespite reports whether r can still change the decision after an earlier rule's wait: by taking a step, or by blocking a later
 // one.
 func (r *rule) mattersDespite(blocked work) bool {
-	affected := r.does | (r.holds & r.ahead)
+	affected := r.does | (r.blocks & r.laterWork)
 	return affected&^blocked != 0
 }
 
@@ -87,9 +87,9 @@ func (r *rule) mattersDespite(blocked work) bool {
 // It returns the zero Decision if a later rule reports the wait.
 func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 	d.Rule = r.name
-	if r.turn.isNeeded(c, d) {
-		d.Slot = r.turn
-		if why := c.NoSlot[r.turn]; why != "" {
+	if r.slot.isNeeded(c, d) {
+		d.Slot = r.slot
+		if why := c.NoSlot[r.slot]; why != "" {
 			return awaitSlot(d, why)
 		}
 	}
@@ -98,5 +98,5 @@ func (r *rule) enforce(c Cluster, d Decision) (Decision, work) {
 			progress.RetryDelay)
 		d.Rule = r.name
 	}
-	return d, r.holds
+	return d, r.blocks
 }

@@ -32,7 +32,7 @@ func undeclared(d Decision) string {
 	switch {
 	case d.isStep() && r.does == 0:
 		return "the row of " + d.Rule + " names no kind of step"
-	case !d.isStep() && r.holds == 0 && r.ahead != 0:
+	case !d.isStep() && r.blocks == 0 && r.laterWork != 0:
 		return "the row of " + d.Rule + " does not say what its wait holds back"
 	case d.Refusal.Invariant == "DeclaredByRule":
 		return "the row of " + d.Rule + " names no interruption"
@@ -55,13 +55,13 @@ func TestNextEnforcesWhatARowDeclares(t *testing.T) {
 		return func(Cluster) (Decision, bool) { return takeStep(s, "Test", "test") }
 	}
 	waits := func(holds work) rule {
-		return rule{name: "wait", holds: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", progress.IdleDelay) }}
+		return rule{name: "wait", blocks: holds, decide: func(Cluster) (Decision, bool) { return waitFor("Test", "test", progress.IdleDelay) }}
 	}
 	restart := func(member string, by Interruption) rule {
-		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, holds: spares, interrupts: by}
+		return rule{name: "restart", decide: takes(UpdateMember{Name: member}), does: rollouts, blocks: spares, interrupts: by}
 	}
 	spare := rule{name: "spare", decide: takes(CreateSpare{}), does: spares}
-	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, turn: MoveSlot}
+	move := rule{name: "move", decide: takes(RecordReplacement{}), does: upkeep, slot: MoveSlot}
 	for name, tc := range map[string]struct {
 		rules []rule
 		want  string

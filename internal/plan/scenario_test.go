@@ -356,11 +356,11 @@ var words = map[string]func(*Member){
 	"pod-refused": func(m *Member) {
 		m.LossReason, m.RecoversItself, m.PodRefusedFor = "PodRefused", true, lastingFailureTimeout
 	},
-	"removed-pod-stays": func(m *Member) { m.Removal, m.EndOverdueFor = RemovalConfirmed, endTimeout },
+	"removed-pod-stays": func(m *Member) { m.Removal, m.EndOverdueFor = RemovalConfirmed, terminationTimeout },
 	"removed-volume-stays": func(m *Member) {
-		m.Removal, m.Presence, m.EndOverdueFor = RemovalConfirmed, PodStopped, endTimeout
+		m.Removal, m.Presence, m.EndOverdueFor = RemovalConfirmed, PodStopped, terminationTimeout
 	},
-	"stop-overdue":         func(m *Member) { m.Presence, m.EndOverdueFor = PodStopping, endTimeout },
+	"stop-overdue":         func(m *Member) { m.Presence, m.EndOverdueFor = PodStopping, terminationTimeout },
 	"unready-1h":           func(m *Member) { m.UnreadyFor = time.Hour },
 	"confined":             func(m *Member) { m.Confined = true },
 	"volume-deleted":       func(m *Member) { m.Lost, m.LossReason = true, "VolumeTerminating" },
@@ -401,7 +401,7 @@ var words = map[string]func(*Member){
 	},
 	"node-down": func(m *Member) { m.LossReason = "NodeDown" },
 	"unschedulable": func(m *Member) {
-		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksRoom = roomTimeout, "Unschedulable", true, true
+		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksRoom = unschedulableTimeout, "Unschedulable", true, true
 	},
 	"corrupt":             func(m *Member) { m.LossReason = "CorruptLog" },
 	"of-earlier-pod":      func(m *Member) { m.ProblemOfEarlierPod = true },

@@ -41,7 +41,7 @@ func (t Slot) isNeeded(c Cluster, d Decision) bool {
 
 func isRollout(d Decision) bool {
 	r := ruleNamed(d.Rule)
-	return r.turn == RolloutSlot && r.does == rollouts
+	return r.slot == RolloutSlot && r.does == rollouts
 }
 
 // leadsToOptionalRestart reports whether step prepares an optional restart. Removing a slow member from the Service does not count: it
@@ -72,7 +72,7 @@ func needsSlot(c Cluster, m Member) bool {
 	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
 }
 
-func turnHasCome(c Cluster, m Member) Refusal {
+func checkReplacementSlot(c Cluster, m Member) Refusal {
 	if c.NoSlot[ReplacementSlot] == "" || !needsSlot(c, m) {
 		return Refusal{}
 	}
@@ -94,7 +94,7 @@ func hasLimitedRollout(c Cluster) bool {
 
 func isChangingMinor(c Cluster) bool {
 	r := ChooseRoute(c)
-	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !needsPeople(Preflight(c))
+	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !needsManualAction(Preflight(c))
 }
 
 func hasRolloutBegun(c Cluster) bool {

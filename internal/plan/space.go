@@ -29,13 +29,13 @@ func QuotaNearVolumeSize(s Space) Condition {
 
 // SmallVolume reports whether a volume is too small for a full database plus a typical WAL, although the quota is within maxVolumeShare.
 func SmallVolume(s Space) Condition {
-	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+logSize || QuotaNearVolumeSize(s).Holds {
+	if s.Quota == 0 || s.Volume == 0 || s.Volume >= s.Quota+walSize || QuotaNearVolumeSize(s).Holds {
 		return Condition{}
 	}
-	needed := max(s.Quota, logSize) + logSize // the default quota grows with the volume, to half of it
+	needed := max(s.Quota, walSize) + walSize // the default quota grows with the volume, to half of it
 	return Condition{true, reasons.NoRoomForLog, fmt.Sprintf("a volume of %d MiB is too small for a database of up to %d MiB and a WAL of "+
 		"%d MiB; defragmentation may run out of space, and heavy writes may stop all members: raise spec.storage.size to at least %s",
-		s.Volume>>20, s.Quota>>20, logSize>>20, sizeText(needed))}
+		s.Volume>>20, s.Quota>>20, walSize>>20, sizeText(needed))}
 }
 
 // sizeText returns a size as users write it in a spec, rounded up.
@@ -62,8 +62,9 @@ func QuotaBelowDatabase(quota, database int64) Condition {
 // isFull reports whether m would soon raise NOSPACE again.
 func isFull(m Member) bool { return !FitsQuota(m.DBSize, m.Quota) }
 
-// hasRoom reports whether all listed members have responded and are below their quota. Any one can raise NOSPACE, which blocks all writes.
-func hasRoom(c Cluster) bool {
+// isBelowQuota reports whether all listed members have responded and are below their quota. Any one can raise NOSPACE, which blocks all
+// writes.
+func isBelowQuota(c Cluster) bool {
 	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered() || isFull(m)) }) == 0
 }
 
@@ -85,20 +86,20 @@ func fullMembers(c Cluster) string {
 		return "; the operator disarms the alarm when every member responds and is below its quota" + spaceWaitsFor(c)
 	}
 	return fmt.Sprintf(": the database of %s uses %d MiB of its quota of %d MiB", m.Name, m.DBSize>>20, m.Quota>>20) +
-		spaceRemedy(c, afterRestart(m)) + spaceWaitsFor(c)
+		spaceAdvice(c, afterRestart(m)) + spaceWaitsFor(c)
 }
 
-// spaceRemedy says how to free space in the full database of m.
-func spaceRemedy(c Cluster, m Member) string {
+// spaceAdvice says how to free space in the full database of m.
+func spaceAdvice(c Cluster, m Member) string {
 	most := m.Quota / 100 * maxUsedShare
 	if c.Space.Volume > 0 {
-		most = min(most, roomForCopy(c, m))
+		most = min(most, spaceForCopy(c, m))
 	}
 	deleteKeys := fmt.Sprintf("delete keys until at most %d MiB are in use: the operator then frees their space", most>>20)
 	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)
 	switch {
-	case c.lastAttempt(defragRemedy).HasFailed():
-		return free + c.failureNote(defragRemedy)
+	case c.lastAttempt(defragRemediation).HasFailed():
+		return free + c.failureNote(defragRemediation)
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
 	case most < 1<<20:

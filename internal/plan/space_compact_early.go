@@ -31,10 +31,10 @@ const (
 const (
 	// clientCycle is how long kube-apiserver needs to compact a revision: two five-minute intervals, and some time to detect that.
 	clientCycle = 11 * time.Minute
-	// safeLead is how long before the database would be full the operator stops waiting for a client to compact.
-	safeLead = 2 * progress.IdleDelay
-	// lastLead is the same margin for keeping the revisions of the last seconds. NOSPACE would hurt clients more than losing those.
-	lastLead = keptHistory / 2
+	// clientMargin is how long before the database would be full the operator stops waiting for a client to compact.
+	clientMargin = 2 * progress.IdleDelay
+	// finalMargin is the same margin for keeping the revisions of the last seconds. NOSPACE would hurt clients more than losing those.
+	finalMargin = keptHistory / 2
 )
 
 // CompactEarly compacts up to a revision while etcd still accepts writes.
@@ -140,19 +140,19 @@ func (h History) canWait(u databaseUse) bool {
 	usedAfter := func(d time.Duration) int64 { return u.used + growth*int64(d.Seconds()) }
 	switch {
 	case h.Since < keptHistory:
-		return usedAfter(lastLead) < u.quota
+		return usedAfter(finalMargin) < u.quota
 	case h.ClientCompacts:
-		return u.used < u.share(lastShare) && usedAfter(safeLead) < u.quota
+		return u.used < u.share(lastShare) && usedAfter(clientMargin) < u.quota
 	}
 	// Give clients time to compact first. After the operator's compaction, theirs would fail and never be detected.
-	return h.Since < clientCycle && usedAfter(safeLead) < u.share(maxShareForSpare)
+	return h.Since < clientCycle && usedAfter(clientMargin) < u.share(maxShareForSpare)
 }
 
 // compactEarly compacts up to the mark.
 func compactEarly(c Cluster) (Decision, bool) {
 	h := c.History
 	u := c.databaseUse()
-	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() || !c.mayTry(compactionRemedy) {
+	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() || !c.mayTry(compactionRemediation) {
 		return noDecision()
 	}
 	awaitsArchiver := (c.Archiving.Unsynced || c.Archiving.Down) && u.used < u.share(archiverShare)

@@ -13,17 +13,17 @@ const (
 	// maxUsedShare is how much of its quota the data may use for a defragmentation to be worthwhile, in percent. It is lower than
 	// maxQuotaShare, above which a database counts as full, so that a database is not defragmented again and again.
 	maxUsedShare = 80
-	// logSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
-	logSize = 6 * 64 << 20
-	// shortLogSize applies to Member.ShortLog: two WAL files, one preallocated file, and as much again for the file system.
-	shortLogSize = 4 * 64 << 20
+	// walSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
+	walSize = 6 * 64 << 20
+	// shortWALSize applies to Member.ShortLog: two WAL files, one preallocated file, and as much again for the file system.
+	shortWALSize = 4 * 64 << 20
 )
 
 // hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
 // used space of 0 means that it is unknown. After a failure, compactions continue, and so show whether keys were deleted.
 func hasFreeSpace(c Cluster, m Member) bool {
 	used := usedSpace(c, m)
-	return used > 0 && used <= m.Quota/100*maxUsedShare && !c.lastAttempt(defragRemedy).HasFailed()
+	return used > 0 && used <= m.Quota/100*maxUsedShare && !c.lastAttempt(defragRemediation).HasFailed()
 }
 
 // usedSpace returns how much data the database of m holds. A member updates this number only when it writes to its database, and
@@ -38,20 +38,20 @@ func usedSpace(c Cluster, m Member) int64 {
 
 // canDefragment reports whether a defragmentation would free enough space in m, and the volume can hold the temporary copy.
 func canDefragment(c Cluster, m Member) bool {
-	return hasFreeSpace(c, m) && hasRoomForCopy(c, m)
+	return hasFreeSpace(c, m) && hasSpaceForCopy(c, m)
 }
 
-// hasRoomForCopy reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.
-func hasRoomForCopy(c Cluster, m Member) bool {
-	return c.Space.Volume == 0 || dataSize(c) <= roomForCopy(c, m)
+// hasSpaceForCopy reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.
+func hasSpaceForCopy(c Cluster, m Member) bool {
+	return c.Space.Volume == 0 || dataSize(c) <= spaceForCopy(c, m)
 }
 
-// roomForCopy estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
-func roomForCopy(c Cluster, m Member) int64 {
+// spaceForCopy estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
+func spaceForCopy(c Cluster, m Member) int64 {
 	if m.ShortLog && len(c.Alarms) > 0 {
-		return c.Space.Volume - m.DBSize - shortLogSize
+		return c.Space.Volume - m.DBSize - shortWALSize
 	}
-	return c.Space.Volume - m.DBSize - logSize
+	return c.Space.Volume - m.DBSize - walSize
 }
 
 // afterRestart returns m with the WAL that a restart would leave.
@@ -60,8 +60,8 @@ func afterRestart(m Member) Member {
 	return m
 }
 
-// needsShorterLog reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old WAL files.
-func needsShorterLog(c Cluster, m Member) bool {
+// needsShorterWAL reports whether the full database of m can be defragmented only after a restart, in which etcd deletes old WAL files.
+func needsShorterWAL(c Cluster, m Member) bool {
 	return !isCorrupt(c) && isFull(m) && !canDefragment(c, m) && canDefragment(c, afterRestart(m))
 }
 
@@ -98,7 +98,7 @@ func nextFullMember(c Cluster) (Member, bool) {
 // defragment frees the space of deleted data, so that a database that was full accepts writes again.
 func defragment(c Cluster) (Decision, bool) {
 	next, ok := nextFullMember(c)
-	if !ok || !c.mayTry(defragRemedy) || !MayInterrupt(c, next, FullDefrag).Allowed() {
+	if !ok || !c.mayTry(defragRemediation) || !MayInterrupt(c, next, FullDefrag).Allowed() {
 		return noDecision()
 	}
 	return askEtcd(Defragment{next.Ref()}, reasons.Defragmenting, fmt.Sprintf("defragmenting the database of %s, which frees %d of %d MiB",

@@ -116,11 +116,11 @@ func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
 		Members: []Member{{Name: "a", Storage: Storage{DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenLog: true}}}}
 	m := &c.Members[0]
 	words["well"](m)
-	if d := Next(c); d.Rule == "defragment" || !needsShorterLog(c, *m) {
+	if d := Next(c); d.Rule == "defragment" || !needsShorterWAL(c, *m) {
 		t.Errorf("beside a long log, the copy has no room: %+v", d)
 	}
 	m.ShortLog = true
-	if d := Next(c); d.Rule != "defragment" || needsShorterLog(c, *m) {
+	if d := Next(c); d.Rule != "defragment" || needsShorterWAL(c, *m) {
 		t.Errorf("with a short log: %+v", d)
 	}
 	m.NeedsRestart, c.Space.Quota = "options", 600<<20

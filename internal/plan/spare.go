@@ -35,8 +35,8 @@ const (
 	minVotersForSpare = 3
 	// spareRequeue is how often a cluster with a running spare is observed. No watch reports a node that has just lost power.
 	spareRequeue = 3 * time.Second
-	// spareSilence is how long the operator waits for a spare that has just stopped responding, while a voter is missing.
-	spareSilence = 10 * time.Second
+	// spareResponseTimeout is how long the operator waits for a spare that has just stopped responding, while a voter is missing.
+	spareResponseTimeout = 10 * time.Second
 	// spareTimeout is how long a spare may be unready, in addition to the time that its database needs at learnerRate.
 	spareTimeout = 5 * time.Minute
 	// maxShareForSpare is how full the databases may be for a new spare, in percent of the quota. It is below maxQuotaShare, where a
@@ -98,7 +98,7 @@ func dropSpare(c Cluster) (Decision, bool) {
 	for _, m := range c.Spare.Members {
 		switch {
 		case !MayRemove(c, m).Allowed():
-			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mayNeedRoomOfSpare(o) }) > 0 // that voter may bring the quorum back
+			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mayNeedCapacityOfSpare(o) }) > 0 // that voter may bring the quorum back
 			if (c.Want == 0 || needsRoom) && isNotPaused(m) && !c.Recovery.isUnpausable(m) {
 				return takeStep(PauseMember{m.Name}, reasons.Pausing, "pausing the spare "+m.Name)
 			}
@@ -132,7 +132,7 @@ func spareInTheWay(c Cluster, m Member) string {
 	case c.Versions.Downgrade.Target != "":
 		return "a downgrade is starting"
 	}
-	return c.blame("may need the spare's node capacity or quota", claimsRoomOfSpare)
+	return c.describeFirst("may need the spare's node capacity or quota", shouldPreemptSpare)
 }
 
 // spareFailure returns why the spare m counts as failed, or an empty string. Even a lost spare is kept for replacementPace, because the
@@ -143,7 +143,7 @@ func spareFailure(c Cluster, m Member) string {
 		return "etcd no longer lists it"
 	case m.ReplacementRequested, m.Lost && (m.Healthy() || unready >= replacementPace):
 		return replacementReason(c, m)
-	case unready >= spareTimeout+time.Duration(c.DBSize/learnerRate)*time.Second && !isMerelySlow(m):
+	case unready >= spareTimeout+time.Duration(c.DBSize/learnerRate)*time.Second && !isStillProvisioning(m):
 		return "it has not been ready for " + unready.Round(time.Minute).String()
 	}
 	return ""
@@ -155,7 +155,7 @@ func spareFailure(c Cluster, m Member) string {
 // A spare lacks new settings only once a voter runs with them. It then leaves before the next voter restarts, so it is never the last
 // member with a lower quota, which would raise NOSPACE, or with an older version, which would hold back that of the cluster.
 func spareMismatch(c Cluster, m Member) string {
-	nodes := countPlaces(c, nodeOf)
+	nodes := countByDomain(c, nodeOf)
 	mayUse := func(node string) bool { return !slices.Contains(PlacesToAvoidForSpare(c).Nodes, node) }
 	switch {
 	case !c.IsWhole():
@@ -191,9 +191,9 @@ func enlistSpare(c Cluster) (Decision, bool) {
 	case m.Healthy() && !m.Stopping():
 		return takeStep(EnlistSpare{m.Name}, reasons.EnlistingSpare,
 			fmt.Sprintf("the cluster needs a voter: preparing the spare %s for promotion", m.Name))
-	case c.Spare.UnreadyFor < spareSilence:
+	case c.Spare.UnreadyFor < spareResponseTimeout:
 		return waitFor(reasons.EnlistingSpare, fmt.Sprintf("the cluster needs a voter: waiting up to %s for the spare %s to respond",
-			spareSilence, m.Name), progress.RetryDelay)
+			spareResponseTimeout, m.Name), progress.RetryDelay)
 	}
 	return noDecision()
 }
@@ -224,12 +224,12 @@ func spareObstacle(c Cluster) string {
 		return "etcd has raised an alarm"
 	case c.Versions.Downgrade.Target != "":
 		return "a downgrade is in progress"
-	case slices.ContainsFunc(c.Spare.Members, func(m Member) bool { return !isEndOverdue(m) }):
+	case slices.ContainsFunc(c.Spare.Members, func(m Member) bool { return !isStuckTerminating(m) }):
 		return "the previous spare is still leaving"
 	}
 	return cmp.Or(
-		c.blame("has to be updated first", c.getsSettingsSoon),
-		c.blame(fmt.Sprintf("uses more than %d %% of the quota", maxShareForSpare), func(m Member) bool {
+		c.describeFirst("has to be updated first", c.getsSettingsSoon),
+		c.describeFirst(fmt.Sprintf("uses more than %d %% of the quota", maxShareForSpare), func(m Member) bool {
 			return m.DBSize > c.Spare.Quota/100*maxShareForSpare
 		}),
 		MayAdd(c, Member{}).Why)
@@ -257,7 +257,7 @@ func SpareReady(c Cluster) Condition {
 	case c.Spare.IsReady():
 		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
 	case m.LacksRoom && HasNeverRun(m):
-		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.wantedPlace() + " without a voter: " + m.Problem}
+		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.requiredDomain() + " without a voter: " + m.Problem}
 	case m.Answered():
 		return Condition{false, reasons.SpareNotReady, m.Name + " has not caught up with the leader"}
 	default:

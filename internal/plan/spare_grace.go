@@ -32,10 +32,10 @@ func withVanishedLost(c Cluster) []Member {
 	members := slices.Clone(c.Members)
 	for i := range members {
 		m := &members[i]
-		isUnexplained := m.LossReason == reasons.Unreachable || isOnSilentNode(*m)
+		isUnexplained := m.LossReason == reasons.Unreachable || isOnUnreachableNode(*m)
 		switch {
 		case !isUnexplained || isDefragmenting(*m):
-		case !maySpareOust(c, *m):
+		case !maySpareReplace(c, *m):
 			m.explainWait("; the spare is not promoted early, because too many voters would share its zone")
 		case c.Spare.hasVanished(*m):
 			m.Lost = true

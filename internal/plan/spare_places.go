@@ -19,7 +19,7 @@ const scheduleTimeout = 10 * time.Second
 // PlacesToAvoidForSpare returns where a new spare must not run. A pending spare could take the node of a restarting voter. The node that a
 // stuck voter has left is excluded too: it is the emptiest, so the scheduler would prefer it.
 func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
-	nodes := countPlaces(c, nodeOf)
+	nodes := countByDomain(c, nodeOf)
 	for _, r := range c.RecentReplacements {
 		if r.Reason == reasons.NotServing && r.Node != "" {
 			nodes[r.Node]++
@@ -27,7 +27,7 @@ func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 	}
 	avoid := CrowdedPlaces{Nodes: slices.Sorted(maps.Keys(nodes)), Strict: true}
 	if c.Spare.NeedsOwnZone {
-		avoid.Zones = slices.Sorted(maps.Keys(countPlaces(c, zoneOf)))
+		avoid.Zones = slices.Sorted(maps.Keys(countByDomain(c, zoneOf)))
 	}
 	return avoid
 }
@@ -37,7 +37,7 @@ func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 	spare, _ := c.Spare.Current()
 	c.Members = stay
-	zones := countPlaces(c, zoneOf)
+	zones := countByDomain(c, zoneOf)
 	crowds := func(p Place) bool { return zones[p.Zone] >= quorum.Tolerance(c.Want) }
 	if !crowds(spare.Place) || !slices.ContainsFunc(others, func(p Place) bool { return p.Zone != "" && !crowds(p) }) {
 		return true
@@ -48,9 +48,9 @@ func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 	return mayDetour && wouldMove && !forbidsMoves(c) && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
 
-// maySpareOust reports whether the spare may replace the voter m, which could still recover. If m has a local volume, no member may be able
-// to return to its zone: the volume is retained, and may occupy the zone's only disk.
-func maySpareOust(c Cluster, m Member) bool {
+// maySpareReplace reports whether the spare may replace the voter m, which could still recover. If m has a local volume, no member may be
+// able to return to its zone: the volume is retained, and may occupy the zone's only disk.
+func maySpareReplace(c Cluster, m Member) bool {
 	stay := c.membersThat(func(o Member) bool { return isStaying(o) && o.Name != m.Name })
 	return keepsZones(c, stay, []Place{m.Place}, m.Portable)
 }
@@ -64,22 +64,22 @@ func isWellPlaced(c Cluster, spare Member) bool {
 	return keepsZones(c, stay, c.FreePlaces, c.HealthyVoters() < c.Want)
 }
 
-// mayNeedRoomOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
-func mayNeedRoomOfSpare(m Member) bool {
+// mayNeedCapacityOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
+func mayNeedCapacityOfSpare(m Member) bool {
 	return m.LacksRoom && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
-// claimsRoomOfSpare is like mayNeedRoomOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and are then
-// rolled back.
-func claimsRoomOfSpare(m Member) bool {
-	patience := roomTimeout
+// shouldPreemptSpare is like mayNeedCapacityOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and are
+// then rolled back.
+func shouldPreemptSpare(m Member) bool {
+	timeout := unschedulableTimeout
 	if m.HinderedBySpare == Yes && !m.HasNewTemplate {
-		patience = scheduleTimeout
+		timeout = scheduleTimeout
 	}
-	return mayNeedRoomOfSpare(m) && (m.UnreadyFor >= patience || m.PodRefusedFor > 0)
+	return mayNeedCapacityOfSpare(m) && (m.UnreadyFor >= timeout || m.PodRefusedFor > 0)
 }
 
-func (s Spare) wantedPlace() string {
+func (s Spare) requiredDomain() string {
 	if s.NeedsOwnZone {
 		return "in a zone"
 	}

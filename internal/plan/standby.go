@@ -37,12 +37,12 @@ type Standby struct {
 }
 
 const (
-	// standbyPatience lets a standby stay ready while its Pod restarts.
-	standbyPatience = time.Minute
+	// standbyGracePeriod lets a standby stay ready while its Pod restarts.
+	standbyGracePeriod = time.Minute
 )
 
 // IsBehind reports whether a standby has lagged behind the archive for a while.
-func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyPatience }
+func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyGracePeriod }
 
 // Unfit returns why the standby could not serve the primary's clients after a promotion, or an empty string.
 func (s Standby) Unfit() string {
@@ -149,7 +149,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.Unfit(), progress.RetryDelay)
 	case s.Loading:
 		return waitFor(reasons.Restoring, "the promotion is waiting for the initial data: "+s.Problem, progress.RetryDelay)
-	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyPatience:
+	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyGracePeriod:
 		return waitFor(reasons.Restoring, "the promotion is waiting for the standby Pod"+memberProblems(c.Members), progress.RetryDelay)
 	}
 	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasons.Restoring, "promoting the standby")

@@ -104,14 +104,14 @@ func runStartupCheck(c Cluster) (Decision, bool) {
 	case StartupUnknown:
 		return noDecision()
 	case StartupPassed:
-		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasons.RehearsalPassed, servedMessage(subject, why))
+		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasons.RehearsalPassed, passedMessage(subject, why))
 	default:
 		return takeStep(RecordStartupCheck{Result: result, Message: why}, reasons.Rehearsing, "startup check of "+subject+": "+why)
 	}
 }
 
-// servedMessage returns the message for a passed check of subject. A skipped check counts as passed, and then whySkipped is not empty.
-func servedMessage(subject, whySkipped string) string {
+// passedMessage returns the message for a passed check of subject. A skipped check counts as passed, and then whySkipped is not empty.
+func passedMessage(subject, whySkipped string) string {
 	if whySkipped != "" {
 		return subject + ": " + whySkipped
 	}

@@ -112,13 +112,13 @@ func ChooseRoute(c Cluster) Route {
 	if !known || !c.isFormed() {
 		return Route{}
 	}
-	r := v.chooseRoute(c, low, high)
+	r := v.chooseTarget(c, low, high)
 	base, recorded := etcdversion.Parse(v.LastCommon)
 	r.NoWayBack = !recorded || v.needsNewerEtcd() || (!v.Failed && base.LessMinor(low))
 	return r
 }
 
-func (v Versions) chooseRoute(c Cluster, low, high etcdversion.Version) Route {
+func (v Versions) chooseTarget(c Cluster, low, high etcdversion.Version) Route {
 	wanted, ok := etcdversion.Parse(v.Wanted)
 	base := v.lastCommonVersion(low)
 	oldest := v.OldestUsable()
@@ -126,17 +126,17 @@ func (v Versions) chooseRoute(c Cluster, low, high etcdversion.Version) Route {
 	case !ok:
 		return Route{Target: TargetSpecWithoutVersion, Refusal: fmt.Sprintf("%q is not a version of etcd", v.Wanted)}
 	case high.LessMinor(oldest):
-		return routeForNewerData(wanted, oldest)
+		return targetForNewerData(wanted, oldest)
 	case v.Failed && (!v.needsNewerEtcd() || !base.LessMinor(wanted)):
 		return Route{Target: TargetLastCommon}
 	case v.KnownCrash() != "":
 		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.CheckChange(low, wanted, false).Kind, Refusal: v.KnownCrash()}
 	case low.WithoutPatch() != high.WithoutPatch():
-		return v.routeWhileMixed(wanted, base, low, high, c.InMemory)
+		return v.targetWhileMixed(wanted, base, low, high, c.InMemory)
 	case wanted.LessMinor(high) && base.LessMinor(high): // the last upgrade has to be recorded before a downgrade begins
 		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Downgrade, Pending: true}
 	}
-	return v.routeToStart(c, wanted, low)
+	return v.targetBeforeChange(c, wanted, low)
 }
 
 // KnownCrash explains why members could crash with the desired version, or returns an empty string. It does not block a change in progress,
@@ -167,9 +167,9 @@ func (v Versions) OldestSoFar() string {
 	return v.OldestCluster
 }
 
-// routeForNewerData returns the rollout target if the data is newer than the version of every member, so that none can start. Only the
+// targetForNewerData returns the rollout target if the data is newer than the version of every member, so that none can start. Only the
 // minor version of the data works, so members get it without any checks.
-func routeForNewerData(wanted, oldest etcdversion.Version) Route {
+func targetForNewerData(wanted, oldest etcdversion.Version) Route {
 	if wanted.WithoutPatch() == oldest {
 		return Route{Kind: etcdversion.Upgrade}
 	}
@@ -182,8 +182,8 @@ func routeForNewerData(wanted, oldest etcdversion.Version) Route {
 	return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Upgrade, Refusal: refusal}
 }
 
-// routeToStart returns the rollout target while no member has another minor version yet.
-func (v Versions) routeToStart(c Cluster, wanted, low etcdversion.Version) Route {
+// targetBeforeChange returns the rollout target while no member has another minor version yet.
+func (v Versions) targetBeforeChange(c Cluster, wanted, low etcdversion.Version) Route {
 	way := etcdversion.CheckChange(low, wanted, c.InMemory)
 	switch first := v.patchBefore(wanted); {
 	case way.Refusal != "":
@@ -194,7 +194,7 @@ func (v Versions) routeToStart(c Cluster, wanted, low etcdversion.Version) Route
 		way.Kind == etcdversion.Upgrade && v.Downgrade.Target == "" && allOK(Preflight(c)),
 		way.Kind == etcdversion.Downgrade && v.Downgrade == (Downgrade{wanted.MinorString(), Lowering}):
 		return Route{Kind: way.Kind}
-	case v.Downgrade.Target == "" && (needsPeople(Preflight(c)) || takesLong(c)):
+	case v.Downgrade.Target == "" && (needsManualAction(Preflight(c)) || takesLong(c)):
 		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true}
 	}
 	return Route{Target: TargetCurrent, Kind: way.Kind, Pending: true}
@@ -242,8 +242,8 @@ func (v Versions) needsNewerEtcd() bool {
 	return recorded && base.LessMinor(v.OldestUsable())
 }
 
-// routeWhileMixed returns the rollout target while members have two minor versions.
-func (v Versions) routeWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) Route {
+// targetWhileMixed returns the rollout target while members have two minor versions.
+func (v Versions) targetWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) Route {
 	kind := etcdversion.Upgrade
 	if base.WithoutPatch() == high.WithoutPatch() {
 		kind = etcdversion.Downgrade
@@ -312,9 +312,9 @@ func (v Versions) runningOn(member string) (etcdversion.Version, bool) {
 	return etcdversion.Parse(v.Members[i].Runs)
 }
 
-// addsOnlyToWhole reports whether any member runs an etcd that adds a member only while all voters are up (etcd: mayAddMember before 3.5.30
-// and 3.6.11). Later versions need only a majority.
-func (v Versions) addsOnlyToWhole() bool {
+// needsAllVotersToAdd reports whether any member runs an etcd that adds a member only while all voters are up (etcd: mayAddMember before
+// 3.5.30 and 3.6.11). Later versions need only a majority.
+func (v Versions) needsAllVotersToAdd() bool {
 	return slices.ContainsFunc(v.Members, func(m MemberVersion) bool {
 		runs, known := etcdversion.Parse(m.Runs)
 		isEarly35 := runs.Less(etcdversion.New(3, 5, 30))

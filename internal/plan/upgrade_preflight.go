@@ -144,7 +144,7 @@ func checkStartup(r StartupCheck, wanted string) Check {
 	case !r.Required:
 		return Check{Name: name, OK: true, Message: "no startup check is needed: no setting changes that etcd could reject"}
 	case r.Result == StartupPassed:
-		return Check{Name: name, OK: true, Message: servedMessage(what, r.Message)}
+		return Check{Name: name, OK: true, Message: passedMessage(what, r.Message)}
 	}
 	return Check{Name: name, Message: what + " gets a startup check first", Later: true}
 }
@@ -174,9 +174,9 @@ func (s UpgradeSnapshot) progress() string {
 
 func allOK(checks []Check) bool { return FailingChecks(checks) == "" }
 
-// needsPeople reports whether a check fails that a user has to fix. Members then get the other settings in the spec without the new
+// needsManualAction reports whether a check fails that a user has to fix. Members then get the other settings in the spec without the new
 // version. A failed startup check does not count: etcd refused the version together with the options, so members must get neither.
-func needsPeople(checks []Check) bool {
+func needsManualAction(checks []Check) bool {
 	return slices.ContainsFunc(checks, func(c Check) bool { return !c.OK && !c.Later && c.Name != startupCheckName })
 }
 

@@ -53,12 +53,12 @@ func neededVolumeSize(c Cluster) int64 {
 		log = max(log, v.LongestLog)
 	}
 	database += database / 4
-	return database + max(log, database+logSize)
+	return database + max(log, database+walSize)
 }
 
-// wantedVolumeSize returns the size for all volumes. It doubles, because some clouds allow only a few expansions a day. It is 0 while
+// desiredVolumeSize returns the size for all volumes. It doubles, because some clouds allow only a few expansions a day. It is 0 while
 // volumes are still expanding to spec.storage.size, which the user may revert.
-func wantedVolumeSize(c Cluster) (size int64) {
+func desiredVolumeSize(c Cluster) (size int64) {
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return m.Disk.TooSmall || m.Disk.NotRequested }) {
 		return 0
 	}
@@ -88,7 +88,7 @@ func growVolumes(c Cluster) (Decision, bool) {
 	if c.Want == 0 {
 		return noDecision()
 	}
-	wanted := wantedVolumeSize(c)
+	wanted := desiredVolumeSize(c)
 	for _, v := range c.VolumeGrowth.Volumes {
 		if v.Usable < v.Requested && v.Requested <= v.Capacity {
 			return takeStep(GrowVolumeOf{v.Member, v.Requested, v.Requested}, reasons.GrowingVolume,

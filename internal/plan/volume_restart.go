@@ -10,7 +10,7 @@ import (
 // only in Next, because other controllers also wait for restarts.
 func (c Cluster) WithRestartsForRoom() Cluster {
 	for i, m := range c.Members {
-		if why := restartForRoom(c, m); why != "" {
+		if why := restartForSpace(c, m); why != "" {
 			c.Members = slices.Clone(c.Members)
 			c.Members[i].NeedsRestart = why
 		}
@@ -18,13 +18,13 @@ func (c Cluster) WithRestartsForRoom() Cluster {
 	return c
 }
 
-// restartForRoom returns what a restart would change for m, or an empty string if it needs none for that.
-func restartForRoom(c Cluster, m Member) string {
+// restartForSpace returns what a restart would change for m, or an empty string if it needs none for that.
+func restartForSpace(c Cluster, m Member) string {
 	hasGrown := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.Member == m.Name && v.NeedsRestart })
 	isIdle := c.Standby.Wanted || (m.LossReason == reasons.DiskFull && m.Down) // a new Pod interrupts nothing
 	switch {
 	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
-	case needsShorterLog(c, m):
+	case needsShorterWAL(c, m):
 		return "WAL (too large for a defragmentation)"
 	case needsLongerProbe(c, m):
 		return "liveness probe (too short for a defragmentation)"
