@@ -39,7 +39,7 @@ func (s *State) Rollout(choice plan.RolloutChoice) *RolloutObserver {
 // isTemplateAllowed reports whether members may get the template of the spec, apart from the startup check. A template that has failed is
 // allowed only if members cannot be rolled back.
 func (ro *RolloutObserver) isTemplateAllowed() bool {
-	return (!hasTemplateFailed(ro.cluster) || ro.choice.Version.NoWayBack) && !ro.templateObstacle().Holds
+	return (!hasTemplateFailed(ro.cluster) || ro.choice.Version.CannotRollBack) && !ro.templateObstacle().Holds
 }
 
 // hasTemplateFailed reports whether a member failed to start with the template of the spec.

@@ -37,7 +37,7 @@ func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
 		TrialBlocked:     ro.isTrialBlocked(),
 		SpecBlocked:      isBlocked,
 
-		BegunWithPreviousVersion:    ro.choice.Version.Target == plan.TargetCurrent && isGivenToMember(ro.members, ro.withPreviousVersion()),
+		BegunWithPreviousVersion:    ro.choice.Version.Settings == plan.TargetCurrent && isGivenToMember(ro.members, ro.withPreviousVersion()),
 		BegunWithoutCheckedSettings: isBlocked && isGivenToMember(ro.members, ro.withoutCheckedSettings()),
 	}
 }
@@ -111,7 +111,7 @@ func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.
 // Requested returns the cluster as its spec asks for it. If members cannot have the requested version yet, they keep
 // their own, so that the other changes do not wait.
 func (ro *RolloutObserver) Requested() *v1alpha2.EtcdCluster {
-	if ro.choice.Version.Target == plan.TargetSpecWithoutVersion {
+	if ro.choice.Version.Settings == plan.TargetSpecWithoutVersion {
 		return ro.withPreviousVersion()
 	}
 	return ro.cluster
@@ -128,7 +128,7 @@ func (ro *RolloutObserver) withPreviousVersion() *v1alpha2.EtcdCluster {
 // withPreviousTemplate returns the cluster with the template that its members had before. If they cannot be rolled back,
 // that is the template of the member with the newest version.
 func (ro *RolloutObserver) withPreviousTemplate() *v1alpha2.EtcdCluster {
-	if !ro.choice.Version.NoWayBack {
+	if !ro.choice.Version.CannotRollBack {
 		return resource.Target(ro.cluster, false)
 	}
 	c := ro.cluster.DeepCopy()

@@ -21,29 +21,29 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 	options := &v1alpha2.EtcdOptions{MaxTxnOps: new(int32(3))}
 	for _, tc := range []struct {
 		name      string
-		route     plan.Route
+		route     plan.RolloutTarget
 		change    func(*v1alpha2.EtcdMember)
 		unchecked bool   // the startup check has not passed
 		version   string // of the target
 		options   bool   // whether the target has the other changes of the spec
 	}{
 		// The member runs 3.6.14, and the spec asks for 3.6.16.
-		{"the version does not have to wait", plan.Route{}, nil, false, "3.6.16", true},
-		{"only the version has to wait", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
-		{"members need another patch first", plan.Route{Target: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15", true},
-		{"the version waits, and the options are not checked", plan.Route{Target: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
+		{"the version does not have to wait", plan.RolloutTarget{}, nil, false, "3.6.16", true},
+		{"only the version has to wait", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
+		{"members need another patch first", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15", true},
+		{"the version waits, and the options are not checked", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
 		// If the wait is short, the options wait too, so that members restart only once. A change that a member already has goes on.
-		{"the version changes soon", plan.Route{Target: plan.TargetCurrent}, nil, false, "3.6.14", false},
-		{"the version changes soon, and a member has the new options", plan.Route{Target: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
+		{"the version changes soon", plan.RolloutTarget{Settings: plan.TargetCurrent}, nil, false, "3.6.14", false},
+		{"the version changes soon, and a member has the new options", plan.RolloutTarget{Settings: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Options = options
 		}, false, "3.6.14", true},
-		{"the settings are rolled back", plan.Route{Target: plan.TargetLastCommon}, nil, false, "3.6.14", false},
+		{"the settings are rolled back", plan.RolloutTarget{Settings: plan.TargetLastCommon}, nil, false, "3.6.14", false},
 		// Without a way back, members keep the settings of the newest member while those of the spec have to wait.
-		{"no rollback is possible, and the options are not checked", plan.Route{NoWayBack: true}, func(m *v1alpha2.EtcdMember) {
+		{"no rollback is possible, and the options are not checked", plan.RolloutTarget{CannotRollBack: true}, func(m *v1alpha2.EtcdMember) {
 			m.Spec.Version = "3.6.16"
 		}, true, "3.6.16", false},
-		{"no rollback is possible, and a member is newer than the spec", plan.Route{
-			NoWayBack: true, Target: plan.TargetSpecWithoutVersion,
+		{"no rollback is possible, and a member is newer than the spec", plan.RolloutTarget{
+			CannotRollBack: true, Settings: plan.TargetSpecWithoutVersion,
 		}, func(m *v1alpha2.EtcdMember) { m.Spec.Version = "3.7.3" }, false, "3.7.3", true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 		change func(*State)
 		grows  bool
 	}{
-		{"the version changes soon", func(*State) { choice.Version.Target = plan.TargetCurrent }, true},
+		{"the version changes soon", func(*State) { choice.Version.Settings = plan.TargetCurrent }, true},
 		{"etcd refuses the options", func(s *State) { s.recordStartupCheck(v1alpha2.RehearsalFailed) }, true},
 		{"a member failed to start with the new settings", func(s *State) {
 			s.Cluster.Status.Rollout = &v1alpha2.RolloutStatus{Failed: &v1alpha2.FailedRollout{

@@ -27,7 +27,7 @@ func Assess(f Facts) Cluster {
 }
 
 // RolloutTarget chooses the version that members get now. Package observe needs it early, to compare each member with it.
-func (f Facts) RolloutTarget() Route { return ChooseRoute(f.withMembersJudged()) }
+func (f Facts) RolloutTarget() RolloutTarget { return ChooseRolloutTarget(f.withMembersJudged()) }
 
 // IsTargetProven reports whether a spare may get the configuration that is being rolled out.
 func (f Facts) IsTargetProven() bool { return IsTargetProven(f.withMembersJudged()) }

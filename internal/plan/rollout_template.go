@@ -2,7 +2,7 @@ package plan
 
 // RolloutChoice says which parts of the spec may be rolled out now.
 type RolloutChoice struct {
-	Version Route
+	Version RolloutTarget
 	// SkipsStartupCheck is true if the startup check has failed or takes long. Settings that it does not cover then roll out without it.
 	SkipsStartupCheck bool
 }
@@ -36,11 +36,11 @@ func (r RolloutChoice) ChooseTemplate(f TemplateFacts) TemplateSource {
 	switch {
 	case f.FormingAgain:
 		return SpecWithoutFailedSettings
-	case r.Version.Target == TargetLastCommon, f.LacksMutualTrust, f.TrialBlocked:
+	case r.Version.Settings == TargetLastCommon, f.LacksMutualTrust, f.TrialBlocked:
 		return PreviousTemplate // several members may restart now, so none gets untested settings
-	case r.Version.Target == TargetCurrent && f.BegunWithPreviousVersion:
+	case r.Version.Settings == TargetCurrent && f.BegunWithPreviousVersion:
 		return SpecWithPreviousVersion
-	case r.Version.Target != TargetCurrent && !f.SpecBlocked:
+	case r.Version.Settings != TargetCurrent && !f.SpecBlocked:
 		return RequestedTemplate
 	case f.SpecBlocked && (r.SkipsStartupCheck || f.BegunWithoutCheckedSettings):
 		return SpecWithoutCheckedSettings

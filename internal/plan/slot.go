@@ -93,7 +93,7 @@ func hasLimitedRollout(c Cluster) bool {
 }
 
 func isChangingMinor(c Cluster) bool {
-	r := ChooseRoute(c)
+	r := ChooseRolloutTarget(c)
 	return r.Kind != etcdversion.SameMinor && r.Refusal == "" && !needsManualAction(Preflight(c))
 }
 

@@ -94,47 +94,47 @@ const (
 	TargetLastCommon
 )
 
-// Route says which settings members get now, and why they differ from the spec.
-type Route struct {
-	Target    VersionTarget
-	NoWayBack bool // a rollback to the last common settings is impossible; the settings of the newest member replace them
-	Kind      etcdversion.Change
-	Refusal   string // why the version is impossible, with the next possible one; empty if it is possible
-	Pending   bool   // the version is possible, but the change has not begun
-	First     string // patch that members get before the next minor version; empty if they keep theirs until then
+// RolloutTarget says which settings members get now, and why they differ from the spec.
+type RolloutTarget struct {
+	Settings       VersionTarget
+	CannotRollBack bool // a rollback to the last common settings is impossible; the settings of the newest member replace them
+	Kind           etcdversion.Change
+	Refusal        string // why the version is impossible, with the next possible one; empty if it is possible
+	Pending        bool   // the version is possible, but the change has not begun
+	First          string // patch that members get before the next minor version; empty if they keep theirs until then
 }
 
-// ChooseRoute decides which settings members get now. They never get a version that the cluster cannot change to, and they get another
-// minor version only when all checks pass. Until then, existing and new members have the previous version.
-func ChooseRoute(c Cluster) Route {
+// ChooseRolloutTarget decides which settings members get now. They never get a version that the cluster cannot change to, and they get
+// another minor version only when all checks pass. Until then, existing and new members have the previous version.
+func ChooseRolloutTarget(c Cluster) RolloutTarget {
 	v := c.Versions
 	low, high, known := v.givenRange()
 	if !known || !c.isFormed() {
-		return Route{}
+		return RolloutTarget{}
 	}
 	r := v.chooseTarget(c, low, high)
 	base, recorded := etcdversion.Parse(v.LastCommon)
-	r.NoWayBack = !recorded || v.needsNewerEtcd() || (!v.Failed && base.LessMinor(low))
+	r.CannotRollBack = !recorded || v.needsNewerEtcd() || (!v.Failed && base.LessMinor(low))
 	return r
 }
 
-func (v Versions) chooseTarget(c Cluster, low, high etcdversion.Version) Route {
+func (v Versions) chooseTarget(c Cluster, low, high etcdversion.Version) RolloutTarget {
 	wanted, ok := etcdversion.Parse(v.Wanted)
 	base := v.lastCommonVersion(low)
 	oldest := v.OldestUsable()
 	switch {
 	case !ok:
-		return Route{Target: TargetSpecWithoutVersion, Refusal: fmt.Sprintf("%q is not a version of etcd", v.Wanted)}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Refusal: fmt.Sprintf("%q is not a version of etcd", v.Wanted)}
 	case high.LessMinor(oldest):
 		return targetForNewerData(wanted, oldest)
 	case v.Failed && (!v.needsNewerEtcd() || !base.LessMinor(wanted)):
-		return Route{Target: TargetLastCommon}
+		return RolloutTarget{Settings: TargetLastCommon}
 	case v.KnownCrash() != "":
-		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.CheckChange(low, wanted, false).Kind, Refusal: v.KnownCrash()}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: etcdversion.CheckChange(low, wanted, false).Kind, Refusal: v.KnownCrash()}
 	case low.WithoutPatch() != high.WithoutPatch():
 		return v.targetWhileMixed(wanted, base, low, high, c.InMemory)
 	case wanted.LessMinor(high) && base.LessMinor(high): // the last upgrade has to be recorded before a downgrade begins
-		return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Downgrade, Pending: true}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: etcdversion.Downgrade, Pending: true}
 	}
 	return v.targetBeforeChange(c, wanted, low)
 }
@@ -169,9 +169,9 @@ func (v Versions) OldestSoFar() string {
 
 // targetForNewerData returns the rollout target if the data is newer than the version of every member, so that none can start. Only the
 // minor version of the data works, so members get it without any checks.
-func targetForNewerData(wanted, oldest etcdversion.Version) Route {
+func targetForNewerData(wanted, oldest etcdversion.Version) RolloutTarget {
 	if wanted.WithoutPatch() == oldest {
-		return Route{Kind: etcdversion.Upgrade}
+		return RolloutTarget{Kind: etcdversion.Upgrade}
 	}
 	next := oldest.MinorString()
 	if i, known := etcdversion.FindMinor(oldest); known {
@@ -179,25 +179,25 @@ func targetForNewerData(wanted, oldest etcdversion.Version) Route {
 	}
 	refusal := fmt.Sprintf("the members' data has the storage format of etcd %s, which older versions cannot read: set version to %s first",
 		oldest.MinorString(), next)
-	return Route{Target: TargetSpecWithoutVersion, Kind: etcdversion.Upgrade, Refusal: refusal}
+	return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: etcdversion.Upgrade, Refusal: refusal}
 }
 
 // targetBeforeChange returns the rollout target while no member has another minor version yet.
-func (v Versions) targetBeforeChange(c Cluster, wanted, low etcdversion.Version) Route {
+func (v Versions) targetBeforeChange(c Cluster, wanted, low etcdversion.Version) RolloutTarget {
 	way := etcdversion.CheckChange(low, wanted, c.InMemory)
 	switch first := v.patchBefore(wanted); {
 	case way.Refusal != "":
-		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Refusal: way.Refusal}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: way.Kind, Refusal: way.Refusal}
 	case first != "":
-		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true, First: first}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true, First: first}
 	case way.Kind == etcdversion.SameMinor,
 		way.Kind == etcdversion.Upgrade && v.Downgrade.Target == "" && allOK(Preflight(c)),
 		way.Kind == etcdversion.Downgrade && v.Downgrade == (Downgrade{wanted.MinorString(), Lowering}):
-		return Route{Kind: way.Kind}
+		return RolloutTarget{Kind: way.Kind}
 	case v.Downgrade.Target == "" && (needsManualAction(Preflight(c)) || takesLong(c)):
-		return Route{Target: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true}
+		return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: way.Kind, Pending: true}
 	}
-	return Route{Target: TargetCurrent, Kind: way.Kind, Pending: true}
+	return RolloutTarget{Settings: TargetCurrent, Kind: way.Kind, Pending: true}
 }
 
 // patchBefore returns the patch that members need before they can be upgraded to the desired minor version, or an empty string. It keeps
@@ -243,7 +243,7 @@ func (v Versions) needsNewerEtcd() bool {
 }
 
 // targetWhileMixed returns the rollout target while members have two minor versions.
-func (v Versions) targetWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) Route {
+func (v Versions) targetWhileMixed(wanted, base, low, high etcdversion.Version, memory bool) RolloutTarget {
 	kind := etcdversion.Upgrade
 	if base.WithoutPatch() == high.WithoutPatch() {
 		kind = etcdversion.Downgrade
@@ -254,11 +254,11 @@ func (v Versions) targetWhileMixed(wanted, base, low, high etcdversion.Version, 
 	revertsUpgrade := kind == etcdversion.Upgrade && v.Downgrade.Target == ""
 	switch {
 	case toLow && (lowering || revertsUpgrade), toHigh && v.Downgrade.Target == "":
-		return Route{Kind: kind}
+		return RolloutTarget{Kind: kind}
 	case toLow || v.Downgrade.Target != "":
-		return Route{Target: TargetCurrent, Kind: kind, Pending: true}
+		return RolloutTarget{Settings: TargetCurrent, Kind: kind, Pending: true}
 	}
-	return Route{Target: TargetSpecWithoutVersion, Kind: kind, Refusal: etcdversion.CheckChange(base, wanted, memory).Refusal}
+	return RolloutTarget{Settings: TargetSpecWithoutVersion, Kind: kind, Refusal: etcdversion.CheckChange(base, wanted, memory).Refusal}
 }
 
 // givenRange returns the lowest and the highest version that members have, or that their outdated Pods still run. It returns false if there
@@ -340,7 +340,7 @@ func (v Versions) memberNotOnStorage(minor etcdversion.Version) string {
 // reportRefusedVersion reports a version that the cluster cannot change to. It comes late among the rules, because such a version stops no
 // other step.
 func reportRefusedVersion(c Cluster) (Decision, bool) {
-	if r := ChooseRoute(c); r.Refusal != "" {
+	if r := ChooseRolloutTarget(c); r.Refusal != "" {
 		return stall(reasons.VersionRefused, r.Refusal)
 	}
 	return noDecision()

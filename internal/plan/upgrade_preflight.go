@@ -191,7 +191,7 @@ func takesLong(c Cluster) bool {
 // runPreflight prepares a change of the minor version: it reports failing checks, takes the snapshot, and begins a downgrade. It
 // comes late among the rules, after everything that has to be finished first.
 func runPreflight(c Cluster) (Decision, bool) {
-	r := ChooseRoute(c)
+	r := ChooseRolloutTarget(c)
 	v := c.Versions
 	if !r.Pending || r.Kind == etcdversion.SameMinor || r.First != "" || v.Downgrade.Target != "" {
 		return noDecision()
@@ -245,7 +245,7 @@ func FailingChecks(checks []Check) string {
 // UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
 // spec asks for no other minor version, the condition has no reason.
 func UpgradeReady(c Cluster) (Condition, []Check) {
-	route := ChooseRoute(c)
+	route := ChooseRolloutTarget(c)
 	v := c.Versions
 	var checks []Check
 	if route.Pending {

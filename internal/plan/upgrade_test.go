@@ -180,8 +180,8 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"the cluster has not formed", with(healthyCluster("3.7.3", "", "3.5.35"), func(c *Cluster) { c.ClusterID = 0 }), TargetSpec, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			got := ChooseRoute(tc.c)
-			if got.Target != tc.want || (got.Refusal == "") != (tc.says == "") || !strings.Contains(got.Refusal, tc.says) {
+			got := ChooseRolloutTarget(tc.c)
+			if got.Settings != tc.want || (got.Refusal == "") != (tc.says == "") || !strings.Contains(got.Refusal, tc.says) {
 				t.Errorf("%+v, want %v and %q", got, tc.want, tc.says)
 			}
 		})
@@ -217,8 +217,8 @@ func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 			c := healthyCluster(tc.wanted, "3.6.16", tc.given)
 			c.Members[0].Health, c.Versions.Members[0].Runs, c.Versions.Cluster = Answers, "", "3.6"
 			tc.change(&c.Versions)
-			got := ChooseRoute(c)
-			if got.Target != tc.want || got.NoWayBack != tc.noWayBack || (got.Refusal == "") != (tc.says == "") ||
+			got := ChooseRolloutTarget(c)
+			if got.Settings != tc.want || got.CannotRollBack != tc.noWayBack || (got.Refusal == "") != (tc.says == "") ||
 				!strings.Contains(got.Refusal, tc.says) {
 				t.Errorf("%+v, want %v and %q", got, tc.want, tc.says)
 			}
@@ -244,8 +244,8 @@ func TestMembersGetANewEnoughPatchFirst(t *testing.T) {
 		{"the upgrade has begun", healthyCluster("3.6.16", "3.5.10", "3.6.16", "3.5.10"), ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			got := ChooseRoute(tc.c)
-			if got.First != tc.first || tc.first != "" && (got.Target != TargetSpecWithoutVersion || !got.Pending || got.Refusal != "") {
+			got := ChooseRolloutTarget(tc.c)
+			if got.First != tc.first || tc.first != "" && (got.Settings != TargetSpecWithoutVersion || !got.Pending || got.Refusal != "") {
 				t.Errorf("%+v, want %q first", got, tc.first)
 			}
 			if tc.first == "" {
