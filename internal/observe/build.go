@@ -64,7 +64,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	s.setVolumes(&c, now)
 	s.setAlarms(&c)
 	c.Consistency = s.buildConsistency(now)
-	c.FreePlaces = s.eligibleNodes
+	c.FreeNodes = s.eligibleNodes
 	c.Versions = s.buildVersions(now)
 	c.Space = s.buildSpace()
 	c.History = s.buildHistory(now)

@@ -33,7 +33,7 @@ type recoveryState struct {
 	successorPVCs []*corev1.PersistentVolumeClaim
 	successor     successorState
 	// volumeTopology has the node or zone that each PVC is bound to, by name. It is read only if a new member reuses a volume.
-	volumeTopology map[string]plan.Place
+	volumeTopology map[string]plan.Topology
 }
 
 // RecoveryObserver finds the data sources of a recovery, and follows its successor: the member that bootstraps the new cluster.

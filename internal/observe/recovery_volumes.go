@@ -212,7 +212,7 @@ func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
 	if !needsMember || o.Global == nil || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
-	s.recovery.volumeTopology = map[string]plan.Place{}
+	s.recovery.volumeTopology = map[string]plan.Topology{}
 	for _, pvc := range s.pvcs() {
 		usable, _ := nodesAtVolume(ctx, o.APIReader, pvc, nodes.Items)
 		s.recovery.volumeTopology[pvc.Name] = commonTopology(usable)
@@ -220,7 +220,7 @@ func (o *Observer) readVolumeTopology(ctx context.Context, s *State) {
 }
 
 // commonTopology returns the node and the zone that all nodes have in common.
-func commonTopology(nodes []*corev1.Node) (place plan.Place) {
+func commonTopology(nodes []*corev1.Node) (place plan.Topology) {
 	if len(nodes) == 1 {
 		place.Node = nodes[0].Name
 	}
@@ -238,7 +238,7 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 	}
 	r.Recorded = last.ReusesVolumes
 	r.Volumes = plan.RankBequests(ro.reusableVolumes())
-	r.Places = ro.volumeTopology
+	r.Topologies = ro.volumeTopology
 	for _, m := range ro.members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":

@@ -63,8 +63,8 @@ func TestSpareHidesNeitherACrowdedZoneNorItsNode(t *testing.T) {
 		return func(n *corev1.Node) { n.Labels[corev1.LabelTopologyZone] = zone }
 	}
 	seen := observeOn(t, s, node("n1", in("a")), node("n2", in("a")), node("n3", in("b")), node("n4", in("c")))
-	if want := []plan.Place{{Node: "n4", Zone: "c"}}; !slices.Equal(seen.FreePlaces, want) {
-		t.Errorf("got %v, want %v", seen.FreePlaces, want)
+	if want := []plan.Topology{{Node: "n4", Zone: "c"}}; !slices.Equal(seen.FreeNodes, want) {
+		t.Errorf("got %v, want %v", seen.FreeNodes, want)
 	}
 }
 

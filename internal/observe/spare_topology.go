@@ -110,5 +110,5 @@ func needsOwnZone(m *Member) bool {
 
 // PlacesAvoidedBySpare returns where a new spare must not run.
 func PlacesAvoidedBySpare(c plan.Cluster) *v1alpha2.AvoidedPlaces {
-	return new(v1alpha2.AvoidedPlaces(plan.PlacesToAvoidForSpare(c)))
+	return new(v1alpha2.AvoidedPlaces(plan.DomainsToAvoidForSpare(c)))
 }

@@ -66,7 +66,7 @@ type State struct {
 	rootVersion string // resource version of the Secret with these passwords, if etcd is known to accept one
 
 	// eligibleNodes are the nodes that accept a new member. They are read only if a member may have to move.
-	eligibleNodes []plan.Place
+	eligibleNodes []plan.Topology
 
 	// Restore is the snapshot that the first member starts from. It is nil if there is none, or if it cannot be used yet.
 	Restore       *v1alpha2.MemberRestore

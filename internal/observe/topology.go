@@ -61,7 +61,7 @@ func (s *State) mayNeedMove() bool {
 func zoneOf(node *corev1.Node) string { return node.Labels[corev1.LabelTopologyZone] }
 
 // findEligibleNodes returns the nodes that accept a new member. It ignores their free capacity, which only the scheduler knows.
-func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Place) {
+func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Topology) {
 	members := s.withoutSpares() // a spare gives way to a new member
 	pod := resource.Pod(members[0].Object, resource.PodIntent{})
 	wanted := nodeaffinity.GetRequiredNodeAffinity(pod)
@@ -72,7 +72,7 @@ func (s *State) findEligibleNodes(nodes []corev1.Node) (places []plan.Place) {
 			return m.Node != nil && m.Node.Name == node.Name
 		})
 		if err == nil && matches && !isTaken && isSchedulable(node, pod) {
-			places = append(places, plan.Place{Node: node.Name, Zone: zoneOf(node)})
+			places = append(places, plan.Topology{Node: node.Name, Zone: zoneOf(node)})
 		}
 	}
 	return places
@@ -102,13 +102,13 @@ func requiresOwnNode(pod *corev1.Pod) bool {
 // setPlacement sets where m runs, whether its node is cordoned, and whether the status records that m is being replaced or moved.
 func (s *State) setPlacement(m *Member, p *plan.Member) {
 	if m.Pod != nil {
-		p.Place.Node = m.Pod.Spec.NodeName
+		p.Topology.Node = m.Pod.Spec.NodeName
 	}
 	p.Portable = m.portable
 	p.HinderedBySpare = m.hinderedBySpare
 	p.Confined = m.Object.Spec.Avoid != nil && m.Object.Spec.Avoid.Strict
 	if m.Node != nil {
-		p.Place.Zone = zoneOf(m.Node)
+		p.Topology.Zone = zoneOf(m.Node)
 		p.Cordoned = plan.No
 		if kube.IsCordoned(m.Node) {
 			p.Cordoned = plan.Yes

@@ -41,17 +41,17 @@ func TestFreePlacesAreNodesThatAcceptTheMember(t *testing.T) {
 		node("n5", taint(corev1.TaintEffectPreferNoSchedule)), node("n6", func(n *corev1.Node) { n.Labels["slow"] = "" }),
 		node("n7", func(n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionUnknown }),
 	)
-	if want := []plan.Place{{Node: "n2", Zone: "a"}, {Node: "n5", Zone: "a"}}; !slices.Equal(seen.FreePlaces, want) {
-		t.Errorf("got %v, want %v", seen.FreePlaces, want)
+	if want := []plan.Topology{{Node: "n2", Zone: "a"}, {Node: "n5", Zone: "a"}}; !slices.Equal(seen.FreeNodes, want) {
+		t.Errorf("got %v, want %v", seen.FreeNodes, want)
 	}
-	if m := seen.Members[0]; m.Cordoned != plan.Yes || m.Place != (plan.Place{Node: "n1", Zone: "a"}) {
-		t.Errorf("the member is at %v, cordoned: %v", m.Place, m.Cordoned)
+	if m := seen.Members[0]; m.Cordoned != plan.Yes || m.Topology != (plan.Topology{Node: "n1", Zone: "a"}) {
+		t.Errorf("the member is at %v, cordoned: %v", m.Topology, m.Cordoned)
 	}
 }
 
 func TestCordonedIsUnknownIfTheNodeObjectIsMissing(t *testing.T) {
-	if m := observeOn(t, healthyState()).Members[0]; m.Cordoned != plan.Unknown || m.Place.Node != "n1" {
-		t.Errorf("the member is at %v, cordoned: %v", m.Place, m.Cordoned)
+	if m := observeOn(t, healthyState()).Members[0]; m.Cordoned != plan.Unknown || m.Topology.Node != "n1" {
+		t.Errorf("the member is at %v, cordoned: %v", m.Topology, m.Cordoned)
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 
 // Assessment has the conclusions that steps need to build Kubernetes objects.
 type Assessment struct {
-	Avoid              CrowdedPlaces // where a new member should not run
-	ReservesDisruption bool          // a ready voter is about to stop responding, so the PDB allows one eviction less
+	Avoid              AvoidedDomains // where a new member should not run
+	ReservesDisruption bool           // a ready voter is about to stop responding, so the PDB allows one eviction less
 }
 
 // Facts is a Cluster as package observe has read it: its members have Findings, but none is lost yet. It is a type of its own, so that
@@ -21,7 +21,7 @@ type Facts Cluster
 // remediations have helped, which members need a restart to get more space, and the Assessment.
 func Assess(f Facts) Cluster {
 	c := f.withMembersJudged().WithRemediesJudged().WithRestartsForRoom()
-	c.Avoid = PlacesToAvoid(c)
+	c.Avoid = DomainsToAvoid(c)
 	c.ReservesDisruption = ExpectsSilence(c)
 	return c
 }

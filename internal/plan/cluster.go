@@ -52,7 +52,7 @@ type Cluster struct {
 	NodeLossGrace          time.Duration       // spec.memberReplacement.nodeLossGracePeriodSeconds
 	RecentReplacements     []RecentReplacement // replacements that were recorded within the last hour, and moves that were abandoned
 	NoSlot                 map[Slot]string     // the kinds of work for which the cluster is queued, and why
-	FreePlaces             []Place             // nodes that could take a new member; only known if a member may have to move
+	FreeNodes              []Topology          // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 
 	Measuring bool      // a member may be slow or stuck, so another measurement is due soon

@@ -69,7 +69,7 @@ func describeFitness(c Cluster, d Decision) (text string) {
 		text = slow.Reason + ": " + slow.Message + "\n"
 	}
 	if len(suspectNodes(c)) > 0 && d.Step == Step(CreateMember{}) {
-		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoid(c))
+		text += fmt.Sprintf("avoids %+v\n", DomainsToAvoid(c))
 	}
 	return text + describeRemedies(c)
 }

@@ -87,7 +87,7 @@ type Fitness struct {
 
 // Placement says where a member runs, and whether it stays there.
 type Placement struct {
-	Place    Place    // where its Pod is
+	Topology Topology // where its Pod is
 	Cordoned Tristate // its node is cordoned; unknown if the node does not exist
 	Confined bool     // it was created for a move, and may not run where other members are
 	Moving   string   // why it moves to another node, as recorded in the status of the cluster; empty if it does not

@@ -62,7 +62,7 @@ func forbidsMoves(c Cluster) bool { return c.ManualReplacement || c.Rollout.OnDe
 
 // nextMove finds a member that should move now.
 func nextMove(c Cluster) (Member, string, bool) {
-	if len(c.FreePlaces) == 0 {
+	if len(c.FreeNodes) == 0 {
 		return Member{}, "", false
 	}
 	if m, ok := cordonedMember(c); ok && !triedWithin(c, 0, cordonRetry, reasons.NodeCordoned) {
@@ -102,30 +102,30 @@ func crowdedMember(c Cluster) (Member, bool) {
 	zones := countByDomain(c, zoneOf)
 	node, onNode := fullestDomain(nodes)
 	zone, inZone := fullestDomain(zones)
-	for _, free := range c.FreePlaces {
+	for _, free := range c.FreeNodes {
 		if onNode >= nodes[free.Node]+2 {
-			return leastNeededAt(c, func(p Place) bool { return p.Node == node })
+			return leastNeededAt(c, func(p Topology) bool { return p.Node == node })
 		}
 	}
-	for _, free := range c.FreePlaces {
+	for _, free := range c.FreeNodes {
 		if nodes[free.Node] == 0 && free.Zone != "" && inZone >= zones[free.Zone]+2 && inZone > len(c.Members)/2 {
-			return leastNeededAt(c, func(p Place) bool { return p.Zone == zone })
+			return leastNeededAt(c, func(p Topology) bool { return p.Zone == zone })
 		}
 	}
 	return Member{}, false
 }
 
-func leastNeededAt(c Cluster, is func(Place) bool) (Member, bool) {
-	return leastNeeded(c.membersThat(func(m Member) bool { return is(m.Place) })), true
+func leastNeededAt(c Cluster, is func(Topology) bool) (Member, bool) {
+	return leastNeeded(c.membersThat(func(m Member) bool { return is(m.Topology) })), true
 }
 
 // moveReason returns why m moves, for messages.
 func moveReason(c Cluster, m Member, reason string) string {
 	if reason == reasons.NodeCordoned {
-		return "its node " + m.Place.Node + " is cordoned"
+		return "its node " + m.Topology.Node + " is cordoned"
 	}
-	onNode := countByDomain(c, nodeOf)[m.Place.Node]
-	return cmp.Or(concentration(c), fmt.Sprintf("%s runs %d of %d members", m.Place.Node, onNode, len(c.Members)))
+	onNode := countByDomain(c, nodeOf)[m.Topology.Node]
+	return cmp.Or(concentration(c), fmt.Sprintf("%s runs %d of %d members", m.Topology.Node, onNode, len(c.Members)))
 }
 
 // endMove abandons a move that is no longer needed, or that cannot succeed now. The new member is then surplus, and is removed. So a move
@@ -133,7 +133,7 @@ func moveReason(c Cluster, m Member, reason string) string {
 func endMove(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return isMoving(m) && isReplacementPending(m) }) {
 		if why := moveObstacle(c, m); why != "" {
-			return takeStep(GiveUpMove{m.Name, why}, reasons.MoveGivenUp, fmt.Sprintf("%s stays on %s: %s", m.Name, m.Place.Node, why))
+			return takeStep(GiveUpMove{m.Name, why}, reasons.MoveGivenUp, fmt.Sprintf("%s stays on %s: %s", m.Name, m.Topology.Node, why))
 		}
 	}
 	// If the cluster was scaled up meanwhile, the new member is not surplus. Remove it anyway: the next one has no node restrictions.
@@ -192,8 +192,8 @@ func cordonNote(c Cluster) string {
 	switch {
 	case forbidsMoves(c):
 		why = "annotate its EtcdMember with etcd-operator.cozystack.io/replace=true to move it"
-	case len(c.FreePlaces) == 0:
+	case len(c.FreeNodes) == 0:
 		why = "no other node is available for it"
 	}
-	return fmt.Sprintf("; the node %s is cordoned, and cannot be drained while %s is there: %s", m.Place.Node, m.Name, why)
+	return fmt.Sprintf("; the node %s is cordoned, and cannot be drained while %s is there: %s", m.Topology.Node, m.Name, why)
 }

@@ -16,12 +16,12 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "free":
 		for _, v := range a.Vals {
-			c.FreePlaces = append(c.FreePlaces, parsePlace(v))
+			c.FreeNodes = append(c.FreeNodes, parsePlace(v))
 		}
 	case "volumes-at": // the places of the reusable volumes, in their order
-		c.Recovery.Reuse.Places = map[string]Place{}
+		c.Recovery.Reuse.Topologies = map[string]Topology{}
 		for i, v := range a.Vals {
-			c.Recovery.Reuse.Places[c.Recovery.Reuse.Volumes[i]] = parsePlace(v)
+			c.Recovery.Reuse.Topologies[c.Recovery.Reuse.Volumes[i]] = parsePlace(v)
 		}
 	case "busy-elsewhere":
 		c.NoSlot = map[Slot]string{MoveSlot: "others come first"}
@@ -41,9 +41,9 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 	return true
 }
 
-func parsePlace(text string) Place {
+func parsePlace(text string) Topology {
 	node, zone, _ := strings.Cut(text, "/")
-	return Place{node, zone}
+	return Topology{node, zone}
 }
 
 // votersAt returns one healthy voter for each place.
@@ -52,7 +52,7 @@ func votersAt(places ...string) (ms []Member) {
 		ms = append(ms, Member{
 			Name: memberLetters[i : i+1], Role: Voter, Health: Serves, Ready: true,
 			Records: Records{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}, Process: Process{UpFor: time.Hour},
-			Placement: Placement{Place: parsePlace(place), Cordoned: No},
+			Placement: Placement{Topology: parsePlace(place), Cordoned: No},
 		})
 	}
 	return ms
@@ -89,7 +89,7 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 		if tc.change != nil {
 			tc.change(&tc.members[len(tc.members)-1])
 		}
-		got := PlacesToAvoid(Cluster{Want: len(tc.members), ClusterID: 1, Members: tc.members})
+		got := DomainsToAvoid(Cluster{Want: len(tc.members), ClusterID: 1, Members: tc.members})
 		if !slices.Equal(got.Nodes, tc.nodes) || !slices.Equal(got.Zones, tc.zones) || got.Strict != tc.strict {
 			t.Errorf("%s: %+v", pvc, got)
 		}
@@ -99,7 +99,7 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 // TestMovesComeToAnEnd plays moves between nodes until none is left. Each new member gets the first place that it does not avoid.
 // The clusters have 3, 5 or 7 members, and have to end evenly spread over four nodes.
 func TestMovesComeToAnEnd(t *testing.T) {
-	free := []Place{{"n1", "a"}, {"n2", "b"}, {"n3", "b"}, {"n4", "b"}}
+	free := []Topology{{"n1", "a"}, {"n2", "b"}, {"n3", "b"}, {"n4", "b"}}
 	// The digits of start in base 4 give each member its first node.
 	for start := range 4 * 4 * 4 * 4 * 4 * 4 * 4 {
 		size := 3 + 2*(start%3)
@@ -108,7 +108,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			places[i] = free[cooldown%4].Node + "/" + free[cooldown%4].Zone
 		}
 		c := Cluster{
-			Want: size, ClusterID: 1, Listed: true, FreePlaces: free, OrdinalsRecorded: true, Members: votersAt(places...),
+			Want: size, ClusterID: 1, Listed: true, FreeNodes: free, OrdinalsRecorded: true, Members: votersAt(places...),
 			MaxReplacementsPerHour: 5,
 		}
 		for moves := 0; ; moves++ {
@@ -121,14 +121,14 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			}
 			i := slices.IndexFunc(c.Members, func(o Member) bool { return o.Name == m.Name })
 			c.Members[i].Moving, c.Members[i].ReplacementRecorded = reason, true
-			avoid := PlacesToAvoid(c)
-			to := slices.IndexFunc(free, func(p Place) bool {
+			avoid := DomainsToAvoid(c)
+			to := slices.IndexFunc(free, func(p Topology) bool {
 				return !slices.Contains(avoid.Nodes, p.Node) && !slices.Contains(avoid.Zones, p.Zone)
 			})
 			if to < 0 {
 				t.Fatalf("%v: %s has to move, and avoids all places: %+v", places, m.Name, avoid)
 			}
-			c.Members[i].Place, c.Members[i].Moving, c.Members[i].ReplacementRecorded = free[to], "", false
+			c.Members[i].Topology, c.Members[i].Moving, c.Members[i].ReplacementRecorded = free[to], "", false
 		}
 		counts := slices.Collect(maps.Values(countByDomain(c, nodeOf)))
 		if most, least := slices.Max(counts), slices.Min(counts); size >= 4 && most > least+1 || size < 4 && most > 1 {

@@ -35,7 +35,7 @@ func (w *world) observe(c *Cluster) {
 		c.MaxReplacementsPerHour = 0
 	}
 	if w.hasFreeNode {
-		c.FreePlaces = freePlaces
+		c.FreeNodes = freePlaces
 	}
 	if w.moveGivenUp {
 		c.RecentReplacements = []RecentReplacement{{Reason: "NodeCordoned", GivenUp: "no node takes it"}}
@@ -57,7 +57,7 @@ func (w *world) observe(c *Cluster) {
 	}
 }
 
-var freePlaces = []Place{{Node: "free"}}
+var freePlaces = []Topology{{Node: "free"}}
 
 // observeOrphan adds the traces of member i, whose EtcdMember is gone: its volume, and its entry in etcd's member list.
 func (w *world) observeOrphan(c *Cluster, i int) {
@@ -100,7 +100,7 @@ func (w *world) observeMember(i int) Member {
 		m.LossReason, m.LacksRoom, m.RecoversItself, m.Problem = "Unschedulable", true, true, "no node takes it"
 		m.UnreadyFor = unschedulableTimeout
 	}
-	if m.Place.Node, m.Cordoned = memberLetters[i:i+1], No; actual.cordoned {
+	if m.Topology.Node, m.Cordoned = memberLetters[i:i+1], No; actual.cordoned {
 		m.Cordoned = Yes
 	}
 	if actual.moving {

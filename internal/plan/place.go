@@ -9,36 +9,36 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Place is a node with its zone. Either is empty if it is unknown.
-type Place struct{ Node, Zone string }
+// Topology is a node with its zone. Either is empty if it is unknown.
+type Topology struct{ Node, Zone string }
 
-// CrowdedPlaces are the nodes and zones that a new member avoids, because members that stay are there.
-type CrowdedPlaces struct {
+// AvoidedDomains are the nodes and zones that a new member avoids, because members that stay are there.
+type AvoidedDomains struct {
 	Nodes, Zones []string
 	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
 
 	CrowdedZones []string // zones that are avoided only by preference, even with Strict
 }
 
-func (a CrowdedPlaces) has(p Place) bool {
+func (a AvoidedDomains) has(p Topology) bool {
 	return slices.Contains(a.Nodes, p.Node) || slices.Contains(a.Zones, p.Zone)
 }
 
-// PlacesToAvoid returns where the next new member should not run. The replacement of a stuck member must avoid suspect nodes. If that makes
-// it unschedulable, endMove removes it, and the next one may run anywhere.
-func PlacesToAvoid(c Cluster) CrowdedPlaces {
+// DomainsToAvoid returns where the next new member should not run. The replacement of a stuck member must avoid suspect nodes. If that
+// makes it unschedulable, endMove removes it, and the next one may run anywhere.
+func DomainsToAvoid(c Cluster) AvoidedDomains {
 	crowded := crowdedDomains(c)
 	suspects := suspectNodes(c)
 	switch {
 	case len(suspects) == 0:
 		return crowded
 	case !crowded.Strict: // a preference must not become a ban
-		return CrowdedPlaces{Nodes: suspects, Strict: true, CrowdedZones: crowded.Zones}
+		return AvoidedDomains{Nodes: suspects, Strict: true, CrowdedZones: crowded.Zones}
 	}
 	nodes := slices.Concat(crowded.Nodes, suspects)
 	slices.Sort(nodes)
-	both := CrowdedPlaces{Nodes: slices.Compact(nodes), Zones: crowded.Zones, Strict: true}
-	if slices.ContainsFunc(c.FreePlaces, func(p Place) bool { return !both.has(p) }) {
+	both := AvoidedDomains{Nodes: slices.Compact(nodes), Zones: crowded.Zones, Strict: true}
+	if slices.ContainsFunc(c.FreeNodes, func(p Topology) bool { return !both.has(p) }) {
 		return both
 	}
 	return crowded // a move may try a suspect node, because the old member stays until the new one votes
@@ -58,25 +58,25 @@ func predecessor(c Cluster) (Member, bool) {
 
 // crowdedDomains returns the nodes and zones that a replacement should avoid. While the old member still occupies its node, all nodes can
 // look equally full to the scheduler. It could then choose the node of a member that stays.
-func crowdedDomains(c Cluster) CrowdedPlaces {
+func crowdedDomains(c Cluster) AvoidedDomains {
 	old, ok := predecessor(c)
 	if !ok {
-		return CrowdedPlaces{}
+		return AvoidedDomains{}
 	}
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
 	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
-		return noBetterDomains(others, old.Place)
+		return noBetterDomains(others, old.Topology)
 	}
-	return CrowdedPlaces{Nodes: fullerDomains(others, old.Place, nodeOf), Zones: fullerDomains(others, old.Place, zoneOf)}
+	return AvoidedDomains{Nodes: fullerDomains(others, old.Topology, nodeOf), Zones: fullerDomains(others, old.Topology, zoneOf)}
 }
 
 // noBetterDomains returns where a move from this node would improve nothing. Example: if one of two members on a node moves, a node with
 // one member is no better, because it would then have two.
-func noBetterDomains(others Cluster, from Place) CrowdedPlaces {
+func noBetterDomains(others Cluster, from Topology) AvoidedDomains {
 	nodes := countByDomain(others, nodeOf)
 	zones := countByDomain(others, zoneOf)
-	avoid := CrowdedPlaces{Nodes: domainsWithAtLeast(nodes, nodes[from.Node]), Strict: true}
+	avoid := AvoidedDomains{Nodes: domainsWithAtLeast(nodes, nodes[from.Node]), Strict: true}
 	if nodes[from.Node] == 0 { // a member that only has to leave a shared node may stay in its zone
 		avoid.Zones = domainsWithAtLeast(zones, zones[from.Zone])
 	}
@@ -84,10 +84,10 @@ func noBetterDomains(others Cluster, from Place) CrowdedPlaces {
 }
 
 // fullerDomains returns the nodes or zones that have more members than the emptiest known one.
-func fullerDomains(others Cluster, vacated Place, of func(Place) string) []string {
+func fullerDomains(others Cluster, vacated Topology, of func(Topology) string) []string {
 	counts := countByDomain(others, of)
 	fewest := counts[of(vacated)]
-	for _, free := range others.FreePlaces {
+	for _, free := range others.FreeNodes {
 		fewest = min(fewest, counts[of(free)])
 	}
 	return domainsWithAtLeast(counts, fewest+1)
@@ -103,14 +103,14 @@ func domainsWithAtLeast(counts map[string]int, members int) (places []string) {
 	return places
 }
 
-func nodeOf(p Place) string { return p.Node }
-func zoneOf(p Place) string { return p.Zone }
+func nodeOf(p Topology) string { return p.Node }
+func zoneOf(p Topology) string { return p.Zone }
 
 // countByDomain counts the members that stay by their node or zone. Members without a known one are left out.
-func countByDomain(c Cluster, of func(Place) string) map[string]int {
+func countByDomain(c Cluster, of func(Topology) string) map[string]int {
 	counts := map[string]int{}
 	for _, m := range c.Members {
-		if place := of(m.Place); place != "" && isStaying(m) {
+		if place := of(m.Topology); place != "" && isStaying(m) {
 			counts[place]++
 		}
 	}
@@ -166,8 +166,8 @@ func compareNeed(a, b Member, nodes, zones map[string]int) int {
 		compareBools(a.Healthy(), b.Healthy()),
 		compareBools(a.Stuck == "", b.Stuck == ""),
 		compareBools(!needsReplacement(a), !needsReplacement(b)),
-		cmp.Compare(nodes[b.Place.Node], nodes[a.Place.Node]),
-		cmp.Compare(zones[b.Place.Zone], zones[a.Place.Zone]),
+		cmp.Compare(nodes[b.Topology.Node], nodes[a.Topology.Node]),
+		cmp.Compare(zones[b.Topology.Zone], zones[a.Topology.Zone]),
 		compareBools(isFast(a), isFast(b)),
 		compareBools(a.Leader(), b.Leader()),
 	)

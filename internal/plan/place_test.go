@@ -6,17 +6,17 @@ import (
 	"testing"
 )
 
-func spreadOf(c Cluster, of func(Place) string) []int {
+func spreadOf(c Cluster, of func(Topology) string) []int {
 	return slices.Sorted(maps.Values(countByDomain(c, of)))
 }
 
 // preferredPlaces returns the places among which the affinity of the next member lets the scheduler choose.
-func preferredPlaces(c Cluster) []Place {
-	avoid := PlacesToAvoid(c)
-	if left := slices.DeleteFunc(slices.Clone(c.FreePlaces), avoid.has); len(left) > 0 {
+func preferredPlaces(c Cluster) []Topology {
+	avoid := DomainsToAvoid(c)
+	if left := slices.DeleteFunc(slices.Clone(c.FreeNodes), avoid.has); len(left) > 0 {
 		return left
 	}
-	return c.FreePlaces
+	return c.FreeNodes
 }
 
 // renewAll tries each choice of the scheduler. While a member joins, leadership moves to the youngest one that is not renewed yet.
@@ -35,7 +35,7 @@ func renewAll(t *testing.T, c Cluster) {
 		next.Members[old-1].Health = Serves
 		leaving, ok := d.Step.(MarkLeaving)
 		next.Members = next.membersThat(func(m Member) bool { return m.Name != leaving.Name })
-		for _, of := range []func(Place) string{nodeOf, zoneOf} {
+		for _, of := range []func(Topology) string{nodeOf, zoneOf} {
 			if !ok || !slices.Equal(spreadOf(next, of), spreadOf(c, of)) {
 				t.Fatalf("%v becomes %v: %s", countByDomain(c, of), countByDomain(next, of), d.Message)
 			}
@@ -55,7 +55,7 @@ func TestMembersStaySpreadThroughoutARenewal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster{Want: len(tc.used), ClusterID: 1, Listed: true, Members: votersAt(tc.used...)}
 			for _, place := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(tc.used, tc.empty)))) {
-				c.FreePlaces = append(c.FreePlaces, parsePlace(place))
+				c.FreeNodes = append(c.FreeNodes, parsePlace(place))
 			}
 			for i := range c.Members {
 				c.Members[i].NeedsReplacement = "storage.medium"
@@ -70,7 +70,7 @@ func requestReplacement(m *Member) { m.ReplacementRequested, m.ReplacementRecord
 func TestAReplacementAmongFiveAvoidsOnlyTheFullZone(t *testing.T) {
 	c := Cluster{Want: 5, Members: votersAt("n1/a", "n2/b", "n3/c", "n4/a", "n5/b")}
 	requestReplacement(&c.Members[0])
-	if got := PlacesToAvoid(c); !slices.Equal(got.Zones, []string{"b"}) {
+	if got := DomainsToAvoid(c); !slices.Equal(got.Zones, []string{"b"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -79,11 +79,11 @@ func TestARemovedMemberWhosePodRemainsDoesNotHideWhoLeavesNext(t *testing.T) {
 	c := Cluster{Want: 3, Members: votersAt("n4", "n1", "n2", "n2")}
 	c.Members[0].Removal = RemovalConfirmed
 	c.Members[1].NeedsReplacement = "storage.medium"
-	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n2"}) {
+	if got := DomainsToAvoid(c); !slices.Equal(got.Nodes, []string{"n2"}) {
 		t.Errorf("in a renewal: %+v", got)
 	}
 	c.Members[3].Moving, c.Members[3].ReplacementRecorded = "NodeCrowded", true
-	if got := PlacesToAvoid(c); !got.Strict {
+	if got := DomainsToAvoid(c); !got.Strict {
 		t.Errorf("in a move: %+v", got)
 	}
 }
@@ -92,15 +92,15 @@ func TestAnHeirPrefersAVolumeAwayFromTheMembersThatStay(t *testing.T) {
 	c := Cluster{Want: 3, Members: votersAt("n1", "n2", "n3")}
 	requestReplacement(&c.Members[2])
 	reuse := &c.Recovery.Reuse
-	reuse.Recorded, reuse.Volumes, reuse.Places = true, []string{"v1", "v3"}, map[string]Place{"v1": {Node: "n1"}, "v3": {Node: "n3"}}
+	reuse.Recorded, reuse.Volumes, reuse.Topologies = true, []string{"v1", "v3"}, map[string]Topology{"v1": {Node: "n1"}, "v3": {Node: "n3"}}
 	if got := c.newMember(); got != Step(CreateHeir{"v3"}) {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestAClusterThatShrinksKeepsItsZones(t *testing.T) {
-	if got := leastNeeded(votersAt("n1/a", "n2/a", "n3/b", "n4/c")); got.Place.Zone != "a" {
-		t.Errorf("the member on %v leaves", got.Place)
+	if got := leastNeeded(votersAt("n1/a", "n2/a", "n3/b", "n4/c")); got.Topology.Zone != "a" {
+		t.Errorf("the member on %v leaves", got.Topology)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestTheSuccessorOfAStuckMemberPrefersItsZone(t *testing.T) {
 	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b", "n3/c")}
 	c.Members[2].Removal = RemovalConfirmed
 	c.RecentReplacements = []RecentReplacement{{Member: "c", Reason: "NotServing", Node: "n3"}}
-	if got := PlacesToAvoid(c); !slices.Equal(got.Nodes, []string{"n3"}) || !slices.Equal(got.CrowdedZones, []string{"a", "b"}) {
+	if got := DomainsToAvoid(c); !slices.Equal(got.Nodes, []string{"n3"}) || !slices.Equal(got.CrowdedZones, []string{"a", "b"}) {
 		t.Errorf("got %+v", got)
 	}
 }

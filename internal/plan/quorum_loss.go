@@ -23,7 +23,7 @@ const (
 // RemainsOf returns the state of the voter m after a loss of quorum. Data on a node that does not respond counts as gone only if the node
 // was deleted or is shut down, or if a user has declared that it is off.
 func (c Cluster) RemainsOf(m Member) Remains {
-	isOff := m.NodeOff || (m.LossReason == reasons.NodeLost && slices.Contains(c.Recovery.NodesOff, m.Place.Node))
+	isOff := m.NodeOff || (m.LossReason == reasons.NodeLost && slices.Contains(c.Recovery.NodesOff, m.Topology.Node))
 	switch {
 	case isAnswering(m):
 		return Running

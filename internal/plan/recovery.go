@@ -296,11 +296,11 @@ func stopObstacle(c Cluster) string { return describeStopObstacle(c, "use kubect
 
 func describeStopObstacle(c Cluster, howToAsk string) string {
 	for _, m := range c.Members {
-		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Place.Node)
-		if !m.Stopped() && !m.RemovalConfirmed() && isOnUnreachableNode(m) && m.Place.Node != "" && !isOff {
+		isOff := m.NodeOff || slices.Contains(c.Recovery.NodesOff, m.Topology.Node)
+		if !m.Stopped() && !m.RemovalConfirmed() && isOnUnreachableNode(m) && m.Topology.Node != "" && !isOff {
 			return fmt.Sprintf("%[1]s may still run on the unreachable node %[2]s: delete the node, "+
 				"taint it with node.kubernetes.io/out-of-service, or, if you know that it is powered off, %[3]s --node-off %[2]s",
-				m.Name, m.Place.Node, howToAsk)
+				m.Name, m.Topology.Node, howToAsk)
 		}
 	}
 	if pods := c.Recovery.StrayPods; len(pods) > 0 {

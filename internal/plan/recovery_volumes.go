@@ -17,7 +17,7 @@ type Reuse struct {
 	Volumeless []string // members for which no free disk exists
 	Heirs      []string // members that run on a reused volume
 
-	Places map[string]Place // node and zone of each volume; known only while a member is missing or moving
+	Topologies map[string]Topology // node and zone of each volume; known only while a member is missing or moving
 }
 
 // Bequest is a volume that a recovery has set aside, and that a new member can reuse.
@@ -166,8 +166,8 @@ func (c Cluster) newMember() Step {
 // required.
 func (c Cluster) reusableVolumes() []string {
 	r := c.Recovery.Reuse
-	avoid := PlacesToAvoid(c)
-	isAvoided := func(volume string) bool { return avoid.has(r.Places[volume]) }
+	avoid := DomainsToAvoid(c)
+	isAvoided := func(volume string) bool { return avoid.has(r.Topologies[volume]) }
 	if avoid.Strict {
 		return slices.DeleteFunc(slices.Clone(r.Volumes), isAvoided)
 	}

@@ -54,7 +54,7 @@ func (c Cluster) mayLackMemory(m Member) bool {
 // If no node has that much memory, a majority must still have its Pods when the partition heals.
 func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	return c.count(func(o Member) bool {
-		lacksNode := isRestarting(o) || (o.Down && o.Place.Node == "")
+		lacksNode := isRestarting(o) || (o.Down && o.Topology.Node == "")
 		return o.Name != m.Name && o.Memory.Marked && isStaying(o) && lacksNode && !isOnUnreachableNode(o)
 	}) > 0
 }

@@ -31,7 +31,7 @@ func awaitNode(c Cluster) (Decision, bool) {
 // node. A move adds a member, which is impossible during a downgrade. Otherwise it returns an empty string.
 func (c Cluster) moveAfterDowngrade() string {
 	m, ok := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) })
-	if !ok || forbidsMoves(c) || len(c.FreePlaces) == 0 {
+	if !ok || forbidsMoves(c) || len(c.FreeNodes) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s has to move from its cordoned node, and no member can join during a downgrade", m.Name)

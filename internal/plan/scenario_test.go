@@ -332,7 +332,7 @@ var words = map[string]func(*Member){
 	"gone":                  func(m *Member) { m.Presence = PodAndVolumeGone },
 	"lost":                  func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataLost" },
 	"diverged":              func(m *Member) { m.Lost, m.Damage, m.LossReason = true, DataLost, "DataDiverged" },
-	"node-lost":             func(m *Member) { m.LossReason, m.Place.Node = "NodeLost", "node-of-"+m.Name },
+	"node-lost":             func(m *Member) { m.LossReason, m.Topology.Node = "NodeLost", "node-of-"+m.Name },
 	"node-off":              func(m *Member) { m.LossReason, m.NodeOff = "NodeLost", true },
 	"up-to-date": func(m *Member) {
 		m.Role, m.Health, m.CaughtUp, m.Admitted, m.Recorded, m.VolumeMarked = Learner, Serves, true, true, true, true
@@ -470,7 +470,7 @@ func parseMember(t *testing.T, d *datadriven.TestData, i int, line string) Membe
 			continue // a version, for parseVersion
 		}
 		if place, ok := strings.CutPrefix(w, "@"); ok {
-			m.Place, m.Cordoned = parsePlace(place), No
+			m.Topology, m.Cordoned = parsePlace(place), No
 			continue
 		}
 		set, ok := words[w]

@@ -156,14 +156,14 @@ func spareFailure(c Cluster, m Member) string {
 // member with a lower quota, which would raise NOSPACE, or with an older version, which would hold back that of the cluster.
 func spareMismatch(c Cluster, m Member) string {
 	nodes := countByDomain(c, nodeOf)
-	mayUse := func(node string) bool { return !slices.Contains(PlacesToAvoidForSpare(c).Nodes, node) }
+	mayUse := func(node string) bool { return !slices.Contains(DomainsToAvoidForSpare(c).Nodes, node) }
 	switch {
 	case !c.IsWhole():
 	case lacksSettings(m), m.Disk.TooSmall:
 		return "its configuration is outdated"
 	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
-	case nodes[m.Place.Node] > 0:
+	case nodes[m.Topology.Node] > 0:
 		return "it shares its node with a voter"
 	case HasNeverRun(m) && slices.ContainsFunc(c.Spare.Avoids, mayUse):
 		return "it is unscheduled, and its affinity excludes a node that is now free"
@@ -176,7 +176,7 @@ func lacksSettings(m Member) bool {
 }
 
 // HasNeverRun reports whether a new member still waits for its first node.
-func HasNeverRun(m Member) bool { return !m.Recorded && m.Place.Node == "" && !m.Lost }
+func HasNeverRun(m Member) bool { return !m.Recorded && m.Topology.Node == "" && !m.Lost }
 
 // enlistSpare makes the spare an ordinary joining member if a member is missing. If the spare is unusable or in the wrong node or zone, the
 // rule "grow" creates a member, and the spare is removed.
@@ -255,7 +255,7 @@ func SpareReady(c Cluster) Condition {
 	case !exists:
 		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other operations have priority")}
 	case c.Spare.IsReady():
-		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Place.Node)}
+		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Topology.Node)}
 	case m.LacksRoom && HasNeverRun(m):
 		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.requiredDomain() + " without a voter: " + m.Problem}
 	case m.Answered():

@@ -16,16 +16,16 @@ import (
 // scheduleTimeout is how long a voter may be unschedulable before a spare that is known to block it is removed.
 const scheduleTimeout = 10 * time.Second
 
-// PlacesToAvoidForSpare returns where a new spare must not run. A pending spare could take the node of a restarting voter. The node that a
+// DomainsToAvoidForSpare returns where a new spare must not run. A pending spare could take the node of a restarting voter. The node that a
 // stuck voter has left is excluded too: it is the emptiest, so the scheduler would prefer it.
-func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
+func DomainsToAvoidForSpare(c Cluster) AvoidedDomains {
 	nodes := countByDomain(c, nodeOf)
 	for _, r := range c.RecentReplacements {
 		if r.Reason == reasons.NotServing && r.Node != "" {
 			nodes[r.Node]++
 		}
 	}
-	avoid := CrowdedPlaces{Nodes: slices.Sorted(maps.Keys(nodes)), Strict: true}
+	avoid := AvoidedDomains{Nodes: slices.Sorted(maps.Keys(nodes)), Strict: true}
 	if c.Spare.NeedsOwnZone {
 		avoid.Zones = slices.Sorted(maps.Keys(countByDomain(c, zoneOf)))
 	}
@@ -34,16 +34,16 @@ func PlacesToAvoidForSpare(c Cluster) CrowdedPlaces {
 
 // keepsZones reports whether promoting the spare keeps the voters spread over zones. stay are the remaining members, and others are the
 // nodes where a voter could run instead. mayDetour accepts a crowded zone if a later move will fix it.
-func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
+func keepsZones(c Cluster, stay []Member, others []Topology, mayDetour bool) bool {
 	spare, _ := c.Spare.Current()
 	c.Members = stay
 	zones := countByDomain(c, zoneOf)
-	crowds := func(p Place) bool { return zones[p.Zone] >= quorum.Tolerance(c.Want) }
-	if !crowds(spare.Place) || !slices.ContainsFunc(others, func(p Place) bool { return p.Zone != "" && !crowds(p) }) {
+	crowds := func(p Topology) bool { return zones[p.Zone] >= quorum.Tolerance(c.Want) }
+	if !crowds(spare.Topology) || !slices.ContainsFunc(others, func(p Topology) bool { return p.Zone != "" && !crowds(p) }) {
 		return true
 	}
 	c.Members = append(slices.Clip(stay), spare)
-	c.FreePlaces = others
+	c.FreeNodes = others
 	_, wouldMove := crowdedMember(c)
 	return mayDetour && wouldMove && !forbidsMoves(c) && !triedWithin(c, crowdedPace, crowdedRetry, reasons.NodeCrowded)
 }
@@ -52,16 +52,16 @@ func keepsZones(c Cluster, stay []Member, others []Place, mayDetour bool) bool {
 // able to return to its zone: the volume is retained, and may occupy the zone's only disk.
 func maySpareReplace(c Cluster, m Member) bool {
 	stay := c.membersThat(func(o Member) bool { return isStaying(o) && o.Name != m.Name })
-	return keepsZones(c, stay, []Place{m.Place}, m.Portable)
+	return keepsZones(c, stay, []Topology{m.Topology}, m.Portable)
 }
 
 // isWellPlaced reports whether the spare's node and zone are suitable for the missing member.
 func isWellPlaced(c Cluster, spare Member) bool {
 	if c.count(isMoving) > 0 {
-		return spare.Cordoned == No && !PlacesToAvoid(c).has(spare.Place)
+		return spare.Cordoned == No && !DomainsToAvoid(c).has(spare.Topology)
 	}
 	stay := c.membersThat(func(m Member) bool { return isStaying(m) && !isReplacementPending(m) })
-	return keepsZones(c, stay, c.FreePlaces, c.HealthyVoters() < c.Want)
+	return keepsZones(c, stay, c.FreeNodes, c.HealthyVoters() < c.Want)
 }
 
 // mayNeedCapacityOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.

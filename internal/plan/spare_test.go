@@ -72,7 +72,7 @@ func describeSpare(c Cluster, got Decision, d *datadriven.TestData) (text string
 		text = v.Reason + ": " + v.Message + "\n"
 	}
 	if got.Step == Step(CreateSpare{}) {
-		text += fmt.Sprintf("avoids %+v\n", PlacesToAvoidForSpare(c))
+		text += fmt.Sprintf("avoids %+v\n", DomainsToAvoidForSpare(c))
 	}
 	if IsSpareDueSoon(c) {
 		text += "the next pass has to be on time\n"

@@ -194,7 +194,7 @@ func withoutNode(c plan.Cluster, role plan.Role) plan.Cluster {
 func beforeDrain() plan.Cluster {
 	c := healthyVoters(1)
 	c.Members[0].Cordoned = plan.Yes
-	c.FreePlaces = []plan.Place{{Node: "free"}}
+	c.FreeNodes = []plan.Topology{{Node: "free"}}
 	return c
 }
 
@@ -243,9 +243,9 @@ func TestStuckReplacementsDelayAPossibleOneByMinutesAtMost(t *testing.T) {
 // A cluster that waits for a move is ready, so only the line knows how long it has waited.
 func TestMovesTakeSlotsWithDrainsFirst(t *testing.T) {
 	crowded := healthyVoters(3)
-	crowded.FreePlaces = beforeDrain().FreePlaces
+	crowded.FreeNodes = beforeDrain().FreeNodes
 	for i := range crowded.Members {
-		crowded.Members[i].Place.Node = "full"
+		crowded.Members[i].Topology.Node = "full"
 	}
 	states := []plan.Cluster{crowded, crowded, crowded, beforeDrain(), beforeDrain()}
 	f := newFleet(t, len(states), 1)
