@@ -170,7 +170,7 @@ var risks = map[string]func(*Subject){
 	"QuotaNearVolume":   func(s *Subject) { s.Planned.Space.Volume = 2 << 30 },
 	"DatabaseNearQuota": func(s *Subject) { s.Planned.Members[0].DBSize, s.Planned.Members[0].DBInUse = 1900<<20, 1900<<20 },
 	RemedyFailed: func(s *Subject) {
-		s.Planned.Remedies = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
+		s.Planned.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
 	},
 	"VolumeGrowthBlocked": func(s *Subject) {
 		s.Planned.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", Fixed: true}}}

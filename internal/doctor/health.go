@@ -225,7 +225,7 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 // RemedyFailed is the name of a check, and the reason of an Event.
 const RemedyFailed = "RemedyFailed"
 
-func remedyFailed(s *Subject) string { return strings.Join(plan.FailedRemedies(s.Planned), "; ") }
+func remedyFailed(s *Subject) string { return strings.Join(plan.FailedRemediations(s.Planned), "; ") }
 
 func manyRestarts(s *Subject) string {
 	if s.State == nil {

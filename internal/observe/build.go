@@ -51,9 +51,9 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		Copies:      s.remainingCopies(),
 		Autoscaling: s.buildAutoscaling(now),
 
-		Measuring: s.fitness.IsOpen(),
-		Remedies:  s.buildRemediations(now),
-		Limits:    s.hashLimits(),
+		Measuring:    s.fitness.IsOpen(),
+		Remediations: s.buildRemediations(now),
+		Limits:       s.hashLimits(),
 
 		OrdinalsRecorded: s.Cluster.Status.LastOrdinal >= s.LastOrdinal,
 		SinceLastStep:    timeSince(lastStepTime(s.Cluster), now),

@@ -15,7 +15,7 @@ import (
 func (s *State) buildRemediations(now time.Time) (attempts []plan.Attempt) {
 	for _, r := range s.Cluster.Status.Remedies {
 		attempts = append(attempts, plan.Attempt{
-			Step: plan.RemedyStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
+			Step: plan.RemediationStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
 			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: plan.Outcome(r.Outcome), Limits: r.LimitsHash, Data: r.BytesInUse,
 		})
 	}

@@ -55,9 +55,9 @@ type Cluster struct {
 	FreeNodes              []Topology          // nodes that could take a new member; only known if a member may have to move
 	DBSize                 int64               // size of the largest database, in bytes
 
-	Measuring bool      // a member may be slow or stuck, so another measurement is due soon
-	Remedies  []Attempt // the last attempt of each kind of remediation
-	Limits    string    // hash of the members' names, CPU, memory, quota and volume size
+	Measuring    bool      // a member may be slow or stuck, so another measurement is due soon
+	Remediations []Attempt // the last attempt of each kind of remediation
+	Limits       string    // hash of the members' names, CPU, memory, quota and volume size
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet

@@ -9,12 +9,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Remedy is how a failed member is repaired.
-type Remedy int
+// Remediation is how a failed member is repaired.
+type Remediation int
 
 const (
 	// Heals: the member recovers by itself, or when its environment is repaired. It is never replaced for this failure.
-	Heals Remedy = iota
+	Heals Remediation = iota
 	// Replace: a new member takes its place.
 	Replace
 )
@@ -22,10 +22,10 @@ const (
 // Evidence is a class of member failures, with its consequences. It concerns only the failed member: MayRemove decides whether the cluster
 // can do without it.
 type Evidence struct {
-	Reason string // as in status.failure.reason of the EtcdMember
-	Doc    string
-	Remedy Remedy
-	Damage Damage
+	Reason      string // as in status.failure.reason of the EtcdMember
+	Doc         string
+	Remediation Remediation
+	Damage      Damage
 	// Grace is how long the failure has to last before the member is replaced. If ByNode is set,
 	// spec.memberReplacement.nodeLossGracePeriodSeconds applies instead.
 	Grace  time.Duration
@@ -56,62 +56,62 @@ const repeatedCrashes = 2
 
 // EvidenceClasses are all known failures of a member. A failure that is not listed never leads to a replacement.
 var EvidenceClasses = []Evidence{
-	{Reason: reasons.VolumeMissing, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
+	{Reason: reasons.VolumeMissing, Remediation: Replace, Damage: DataLost, Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
 	{
-		Reason: reasons.VolumeTerminating, Remedy: Replace, External: true, WhileServing: true,
+		Reason: reasons.VolumeTerminating, Remediation: Replace, External: true, WhileServing: true,
 		Doc: "The PersistentVolumeClaim was deleted. Kubernetes removes it as soon as the Pod stops.",
 	},
-	{Reason: reasons.VolumeLost, Remedy: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the PVC is gone (phase Lost)."},
-	{Reason: reasons.MemoryLost, Remedy: Replace, Damage: DataLost, Doc: "The member kept its data in memory, and its Pod is gone."},
+	{Reason: reasons.VolumeLost, Remediation: Replace, Damage: DataLost, Doc: "The PersistentVolume behind the PVC is gone (phase Lost)."},
+	{Reason: reasons.MemoryLost, Remediation: Replace, Damage: DataLost, Doc: "The member kept its data in memory, and its Pod is gone."},
 	{
-		Reason: reasons.DataLost, Remedy: Replace, Damage: DataLost,
+		Reason: reasons.DataLost, Remediation: Replace, Damage: DataLost,
 		Doc: "The launcher found the volume empty, or without etcd's WAL (exit code 42).",
 	},
 	{
-		Reason: reasons.ForeignData, Remedy: Replace, Damage: DataLost,
+		Reason: reasons.ForeignData, Remediation: Replace, Damage: DataLost,
 		Doc: "The launcher found the data of another member or volume, or data of unknown origin (exit code 41).",
 	},
 	{
-		Reason: reasons.CorruptLog, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.CorruptLog, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd cannot read its WAL, or a part of it is missing. One crash is enough if a checksum, the other " +
 			"members or the launcher (exit code 47) prove the damage.",
 	},
 	{
-		Reason: reasons.CorruptDatabase, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.CorruptDatabase, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd cannot read its database. One crash is enough if both copies of the file's header are invalid.",
 	},
 	{
-		Reason: reasons.DataInconsistent, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes, Compared: true,
+		Reason: reasons.DataInconsistent, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes, Compared: true,
 		Doc: "When the member started, etcd found that its data differs from that of its peers, and a majority of the voters has identical data.",
 	},
 	{
-		Reason: reasons.DataDiverged, Remedy: Replace, Damage: DataLost, WhileServing: true,
+		Reason: reasons.DataDiverged, Remediation: Replace, Damage: DataLost, WhileServing: true,
 		Doc: "A comparison found that a majority of the voters has identical data, and that this member's data differs.",
 	},
 	{
-		Reason: reasons.MembershipMoved, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.MembershipMoved, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "Members have joined or left before this one started for the first time. Its member list is out of date, so etcd does not start.",
 	},
 	{
-		Reason: reasons.PeerURLMismatch, Remedy: Replace, Damage: DataLost, Times: repeatedCrashes,
+		Reason: reasons.PeerURLMismatch, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd lists the joining member under another peer URL.",
 	},
-	{Reason: reasons.Requested, Remedy: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
+	{Reason: reasons.Requested, Remediation: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
 	{
-		Reason: reasons.NodeLost, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.NodeLost, Remediation: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "The node is gone or down, the leader cannot reach the member either, and no other node can reach its data.",
 	},
 	{
-		Reason: reasons.Unreachable, Remedy: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.Unreachable, Remediation: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "etcd runs, but neither the operator nor the leader can reach it. A starting member gets an extra 150 s per GB of its database.",
 	},
 	{
-		Reason: reasons.NotServing, Remedy: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
+		Reason: reasons.NotServing, Remediation: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
 		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is partitioned, loses packets, " +
 			"or its disk hangs.",
 	},
 	{
-		Reason: reasons.Crashing, Remedy: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
+		Reason: reasons.Crashing, Remediation: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
 		Doc: "etcd exits repeatedly, and no other reason in this table applies.",
 	},
 
@@ -195,7 +195,7 @@ type Judgement struct {
 // Judge decides what follows from a finding. A member with an unknown reason is never replaced.
 func Judge(f Finding) Judgement {
 	j := Judgement{Class: evidenceFor(f.Reason)}
-	if j.Class.Remedy != Replace {
+	if j.Class.Remediation != Replace {
 		return j
 	}
 	grace := j.Class.Grace
@@ -254,7 +254,7 @@ func (m Member) withFindings(all Findings) Member {
 	m.LacksRoom = f.LacksRoom
 	m.Damage = j.Class.Damage
 	m.MaybeEnvironment = j.Class.MaybeEnvironment
-	m.RecoversItself = j.Class.Remedy == Heals
+	m.RecoversItself = j.Class.Remediation == Heals
 	if f.Reason == reasons.PodRefused {
 		m.PodRefusedFor = f.SeenFor
 	}

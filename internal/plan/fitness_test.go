@@ -12,7 +12,7 @@ import (
 func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 	switch a.Key {
 	case "tried":
-		c.Remedies = append(c.Remedies, parseAttempt(a.Vals))
+		c.Remediations = append(c.Remediations, parseAttempt(a.Vals))
 	case "new-limits":
 		c.Limits = "new"
 	case "replaced-stuck": // on which node, and "followed" if a member was created since

@@ -170,7 +170,7 @@ replaced. It is replaced only if the others can do without it: see the invariant
 
 // remedyText returns when a class of failures leads to a replacement.
 func remedyText(class Evidence) string {
-	if class.Remedy != Replace {
+	if class.Remediation != Replace {
 		return "never"
 	}
 	var when []string

@@ -16,7 +16,7 @@ import (
 
 // Attempt is the last use of a remediation.
 type Attempt struct {
-	Step   RemedyStep
+	Step   RemediationStep
 	Member string
 	At     time.Time
 	Ago    time.Duration
@@ -46,15 +46,15 @@ const changedShare = 5
 // HasFailed reports whether the operator has stopped taking this step.
 func (a Attempt) HasFailed() bool { return a.Outcome == NoEffect || a.Outcome == OOMKilled }
 
-func (c Cluster) lastAttempt(step RemedyStep) Attempt {
-	if i := slices.IndexFunc(c.Remedies, func(a Attempt) bool { return a.Step == step }); i >= 0 {
-		return c.Remedies[i]
+func (c Cluster) lastAttempt(step RemediationStep) Attempt {
+	if i := slices.IndexFunc(c.Remediations, func(a Attempt) bool { return a.Step == step }); i >= 0 {
+		return c.Remediations[i]
 	}
 	return Attempt{}
 }
 
 // mayTry reports whether a rule may use a remediation now.
-func (c Cluster) mayTry(step RemedyStep) bool {
+func (c Cluster) mayTry(step RemediationStep) bool {
 	a := c.lastAttempt(step)
 	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.backoff())
 }
@@ -74,17 +74,17 @@ func WithAttempt(c Cluster, step Step, now time.Time) ([]Attempt, bool) {
 	a.Outcome = OutcomePending
 	a.Limits = c.Limits
 	a.Data = dataSize(c)
-	others := slices.DeleteFunc(slices.Clone(c.Remedies), func(o Attempt) bool { return o.Step == a.Step })
+	others := slices.DeleteFunc(slices.Clone(c.Remediations), func(o Attempt) bool { return o.Step == a.Step })
 	return append(others, a), true
 }
 
-// WithRemediesJudged returns c with the outcomes that are known by now, and without the failures that no longer count.
-func (c Cluster) WithRemediesJudged() Cluster {
-	if !c.Listed || len(c.Remedies) == 0 {
+// WithRemediationsJudged returns c with the outcomes that are known by now, and without the failures that no longer count.
+func (c Cluster) WithRemediationsJudged() Cluster {
+	if !c.Listed || len(c.Remediations) == 0 {
 		return c
 	}
 	var judged []Attempt
-	for _, a := range c.Remedies {
+	for _, a := range c.Remediations {
 		if a.Outcome == OutcomePending {
 			a.After, a.Outcome = judgeAttempt(c, a)
 		}
@@ -92,7 +92,7 @@ func (c Cluster) WithRemediesJudged() Cluster {
 			judged = append(judged, a)
 		}
 	}
-	c.Remedies = judged
+	c.Remediations = judged
 	return c
 }
 
@@ -113,9 +113,9 @@ func awaitsSpaceForCopy(c Cluster, a Attempt) bool {
 	return a.Step == defragRemediation && a.Outcome == NoEffect && c.count(willGrow) > 0
 }
 
-// FailedRemedies says which steps have not helped, and what a user can do.
-func FailedRemedies(c Cluster) (reports []string) {
-	for _, a := range c.Remedies {
+// FailedRemediations says which steps have not helped, and what a user can do.
+func FailedRemediations(c Cluster) (reports []string) {
+	for _, a := range c.Remediations {
 		if a.HasFailed() && !isResolved(c, a) {
 			reports = append(reports, a.Report())
 		}
@@ -124,7 +124,7 @@ func FailedRemedies(c Cluster) (reports []string) {
 }
 
 // failureNote reports the failed attempts of these remediations, to be appended to a message.
-func (c Cluster) failureNote(steps ...RemedyStep) (note string) {
+func (c Cluster) failureNote(steps ...RemediationStep) (note string) {
 	for _, step := range steps {
 		if a := c.lastAttempt(step); a.HasFailed() {
 			note += "; " + a.Report()

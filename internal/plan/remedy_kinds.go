@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// RemedyStep names a remediation. Its values appear in the status.
-type RemedyStep string
+// RemediationStep names a remediation. Its values appear in the status.
+type RemediationStep string
 
 const (
-	leaderRemediation     RemedyStep = "MoveLeader"
-	clientsRemediation    RemedyStep = "MoveClients"
-	defragRemediation     RemedyStep = "Defragment"
-	compactionRemediation RemedyStep = "Compact"
-	hashingRemediation    RemedyStep = "EndHashing"
+	leaderRemediation     RemediationStep = "MoveLeader"
+	clientsRemediation    RemediationStep = "MoveClients"
+	defragRemediation     RemediationStep = "Defragment"
+	compactionRemediation RemediationStep = "Compact"
+	hashingRemediation    RemediationStep = "EndHashing"
 )
 
 // slownessWindow is how long no other member may become slow for a remediation to count as successful. A routine measurement may take a
@@ -21,7 +21,7 @@ const (
 const slownessWindow = 15 * time.Minute
 
 // remediationKinds says what differs between the remediations.
-var remediationKinds = map[RemedyStep]struct {
+var remediationKinds = map[RemediationStep]struct {
 	metric   string          // the metric that the remediation should lower
 	backoffs []time.Duration // back-off after each attempt without an outcome, since the request may be lost; also limits the attempts
 	cooldown time.Duration   // cooldown after a failure, unless limits change: the load may be temporary
@@ -40,10 +40,10 @@ func seconds(counts ...int) (all []time.Duration) {
 	return all
 }
 
-// Figure names the metric that the step should lower.
-func (s RemedyStep) Figure() string          { return remediationKinds[s].metric }
-func (s RemedyStep) maxAttempts() int        { return len(remediationKinds[s].backoffs) }
-func (s RemedyStep) cooldown() time.Duration { return remediationKinds[s].cooldown }
+// Metric names the metric that the step should lower.
+func (s RemediationStep) Metric() string          { return remediationKinds[s].metric }
+func (s RemediationStep) maxAttempts() int        { return len(remediationKinds[s].backoffs) }
+func (s RemediationStep) cooldown() time.Duration { return remediationKinds[s].cooldown }
 
 func (a Attempt) backoff() time.Duration {
 	if a.Times < 1 || a.Times > a.Step.maxAttempts() {

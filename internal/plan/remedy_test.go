@@ -8,7 +8,7 @@ import (
 
 // parseAttempt takes the step, the member, how long ago it was, and further words. Sizes are those of "database-fragmented".
 func parseAttempt(values []string) Attempt {
-	a := Attempt{Step: RemedyStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
+	a := Attempt{Step: RemediationStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
 	a.Ago, _ = time.ParseDuration(values[2])
 	if a.Step == defragRemediation {
 		a.Before, a.Data = 2000<<20, 100<<20
@@ -34,7 +34,7 @@ func parseAttempt(values []string) Attempt {
 }
 
 func describeRemedies(c Cluster) (text string) {
-	for _, a := range c.Remedies {
+	for _, a := range c.Remediations {
 		text += fmt.Sprintf("%s: %s\n", a.Step, a.Outcome)
 	}
 	if c.lastAttempt(defragRemediation).HasFailed() {
@@ -44,7 +44,7 @@ func describeRemedies(c Cluster) (text string) {
 }
 
 func TestRepeatedCallOfACompactionKeepsItsOutcome(t *testing.T) {
-	c := Cluster{Remedies: []Attempt{{Step: compactionRemediation, Ago: time.Minute, Outcome: Helped}}}
+	c := Cluster{Remediations: []Attempt{{Step: compactionRemediation, Ago: time.Minute, Outcome: Helped}}}
 	for planned, want := range map[time.Duration]bool{2 * time.Minute: false, 30 * time.Second: true} {
 		c.History.Since = planned
 		if _, got := WithAttempt(c, Compact{}, time.Time{}); got != want {

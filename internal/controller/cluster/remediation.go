@@ -21,7 +21,7 @@ func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, obser
 		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remediationRecords(attempts) }); err != nil {
 			return err
 		}
-		observed.Remedies = attempts
+		observed.Remediations = attempts
 		r.recordRemediationEvents(before, *observed) // this write may be the first with the outcome of another remediation
 	}
 	return r.applyStep(ctx, s, *observed, step)
@@ -31,7 +31,7 @@ func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecor
 	for _, a := range attempts {
 		record := v1alpha2.RemedyRecord{
 			Step: string(a.Step), Member: a.Member, Time: metav1.NewTime(a.At.Truncate(time.Second)), Attempts: int32(a.Times),
-			Figure: a.Step.Figure(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.Limits, BytesInUse: a.Data,
+			Figure: a.Step.Metric(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.Limits, BytesInUse: a.Data,
 		}
 		if a.Outcome != plan.OutcomePending {
 			record.After = &a.After
@@ -43,7 +43,7 @@ func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecor
 
 // recordRemediationEvents records an Event for each remediation that has just failed.
 func (r *Reconciler) recordRemediationEvents(before *v1alpha2.EtcdCluster, observed plan.Cluster) {
-	for _, a := range observed.Remedies {
+	for _, a := range observed.Remediations {
 		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }
 		if a.HasFailed() && !slices.ContainsFunc(before.Status.Remedies, isSame) {
 			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, doctor.RemedyFailed, string(a.Step), "%s", a.Report())

@@ -85,7 +85,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	st.Compaction = currentCompaction(observed, old.Compaction, now)
 	st.GrownVolumeSize = s.GrownVolumeSize()
 	st.Standby = s.Standby
-	st.Remedies = remediationRecords(observed.Remedies)
+	st.Remedies = remediationRecords(observed.Remediations)
 	if st.ContainerRestart != nil && s.Find(st.ContainerRestart.Member) == nil {
 		st.ContainerRestart = nil
 	}
