@@ -100,10 +100,10 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 	if active == nil {
 		return r
 	}
-	r.Consent = ro.buildConfirmation(active, now)
+	r.Confirmation = ro.buildConfirmation(active, now)
 	r.Served = active.LostSince == nil
 	r.Successor = ro.buildSuccessor(now)
-	r.Saving = ro.buildSafetySnapshot()
+	r.SafetySnapshot = ro.buildSafetySnapshot()
 	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
 	r.StrayPods = slices.DeleteFunc(slices.Sorted(slices.Values(ro.memberPods)), hasMember)
 	return r
@@ -157,7 +157,7 @@ func ValidityOf(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) time.Dur
 	if seconds := request.TimeoutSeconds; seconds != nil {
 		return time.Duration(*seconds) * time.Second
 	}
-	return plan.ConsentTimeout + ExtraRestoreTime(c)
+	return plan.ConfirmationTimeout + ExtraRestoreTime(c)
 }
 
 // ExtraRestoreTime returns how much longer than usual a restore of c may take.
@@ -167,11 +167,11 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 }
 
 // buildConfirmation returns what the user has confirmed for the active recovery, and whether that is still valid.
-func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Consent {
+func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
-	c := plan.Consent{
+	c := plan.Confirmation{
 		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.NamesData(r.Request), Detached: !r.FollowsSpec,
-		Expired: now.After(resource.RecoveryDeadline(r, plan.ConsentTimeout, now).Time), Withdrawn: r.FollowsSpec,
+		Expired: now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Withdrawn: r.FollowsSpec,
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
@@ -240,17 +240,17 @@ func cannotPause(m *Member) bool {
 	return m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory || (m.Pod != nil && m.PVC != nil && m.PVC.DeletionTimestamp != nil)
 }
 
-func (ro *RecoveryObserver) buildSafetySnapshot() plan.Saving {
+func (ro *RecoveryObserver) buildSafetySnapshot() plan.SafetySnapshot {
 	wanted := ro.SafetySnapshot()
 	if wanted == nil {
-		return plan.Saving{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
+		return plan.SafetySnapshot{Problem: "no destination is known: the cluster has neither a schedule nor an earlier snapshot"}
 	}
 	i := slices.IndexFunc(ro.snapshots, func(o *v1alpha2.EtcdSnapshot) bool { return o.Name == wanted.Name })
 	if i < 0 {
-		return plan.Saving{}
+		return plan.SafetySnapshot{}
 	}
 	found := snapshotSource(ro.snapshots[i])
-	saving := plan.Saving{Begun: true, Complete: found.Complete}
+	saving := plan.SafetySnapshot{Begun: true, Complete: found.Complete}
 	if found.Failed {
 		saving.Problem = "EtcdSnapshot " + found.Name + " has failed: " + found.Message
 	}

@@ -201,13 +201,13 @@ func setProgress(n *plan.Successor, pod *corev1.Pod) {
 	}
 }
 
-func containerFailureOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.Setback {
+func containerFailureOf(c corev1.ContainerStatus, end *corev1.ContainerStateTerminated) plan.ContainerFailure {
 	var report struct{ Reason, Message string } // of the launcher, or of an agent
 	if json.Unmarshal([]byte(end.Message), &report) != nil {
 		report.Reason = string(task.Interrupted)
 		report.Message = fmt.Sprintf("%s exited with code %d (%s)", c.Name, end.ExitCode, end.Reason)
 	}
-	return plan.Setback{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
+	return plan.ContainerFailure{Reason: report.Reason, Message: OneLine(report.Message), Restarts: int(c.RestartCount)}
 }
 
 // shortageOf returns why the scheduler has no node for a Pod. Only its message shows that.

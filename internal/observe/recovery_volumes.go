@@ -99,7 +99,7 @@ func (ro *RecoveryObserver) describePod(pod *corev1.Pod, now time.Time) plan.Rec
 	default:
 		p.HasWork = ro.needsCleanupPod(pod)
 		p.Displaced = ro.isDisplaced(pod)
-		p.Sweeping = !hasCleanedUp(pod)
+		p.IsCleanup = !hasCleanedUp(pod)
 	}
 	return p
 }
@@ -152,9 +152,9 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 			switch pod := ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
 			case hasCleanedUp(pod):
-				u.Sweep = plan.Swept
+				u.Cleanup = plan.CleanupDone
 			default:
-				u.Sweep = plan.Sweeping
+				u.Cleanup = plan.CleanupRunning
 			}
 			all = append(all, u)
 		}
@@ -237,12 +237,12 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 		return r
 	}
 	r.Recorded = last.ReusesVolumes
-	r.Volumes = plan.RankBequests(ro.reusableVolumes())
+	r.Volumes = plan.RankReusableVolumes(ro.reusableVolumes())
 	r.Topologies = ro.volumeTopology
 	for _, m := range ro.members {
 		switch {
 		case m.Object.Spec.Subdirectory != "":
-			r.Heirs = append(r.Heirs, m.Object.Name)
+			r.ReusedBy = append(r.ReusedBy, m.Object.Name)
 		case m.Pod != nil && shortageOf(m.Pod) == plan.LacksVolume:
 			r.Volumeless = append(r.Volumeless, m.Object.Name)
 		}
@@ -250,7 +250,7 @@ func (ro *RecoveryObserver) buildReuse() (r plan.Reuse) {
 	return r
 }
 
-func (ro *RecoveryObserver) reusableVolumes() (all []plan.Bequest) {
+func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 	nodes := map[string]bool{}
 	zones := map[string]bool{}
 	for _, m := range ro.members {
@@ -262,7 +262,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.Bequest) {
 	}
 	for _, pvc := range ro.recoveredPVCs() {
 		place := ro.volumeTopology[pvc.Name]
-		all = append(all, plan.Bequest{
+		all = append(all, plan.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), Unproven: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
 		})

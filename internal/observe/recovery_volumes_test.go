@@ -27,7 +27,7 @@ func TestASweepIsCompleteAlthoughAProxyStillRuns(t *testing.T) {
 	s.recovery.recoveryPods = []*corev1.Pod{pod}
 	for _, code := range []int32{0, 1} {
 		endBesideProxy(pod, code)
-		if got := s.Recovery().unusedData(noon); len(got) != 1 || (got[0].Sweep == plan.Swept) != (code == 0) {
+		if got := s.Recovery().unusedData(noon); len(got) != 1 || (got[0].Cleanup == plan.CleanupDone) != (code == 0) {
 			t.Errorf("after the exit code %d: %+v", code, got)
 		}
 	}

@@ -39,12 +39,12 @@ type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
 	Requested bool          // the spec permits a recovery that is not recorded yet
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
-	Consent
+	Confirmation
 
-	Served     bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
-	Unpausable []string // members and spares that lose their data when they stop
-	StrayPods  []string // Pods of members whose EtcdMembers are gone
-	Saving     Saving
+	Served         bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
+	Unpausable     []string // members and spares that lose their data when they stop
+	StrayPods      []string // Pods of members whose EtcdMembers are gone
+	SafetySnapshot SafetySnapshot
 
 	Sources   []DataSource // candidates to recover from
 	Voters    int          // how many voters the cluster may have had
@@ -55,8 +55,8 @@ type Recovery struct {
 	Unused []UnusedData
 }
 
-// Consent is what the user has confirmed for the recorded recovery.
-type Consent struct {
+// Confirmation is what the user has confirmed for the recorded recovery.
+type Confirmation struct {
 	Agreed    Promise  // the data source and possible loss that the status showed
 	AfterLoss bool     // valid only while the quorum is lost
 	Force     bool     // also valid if the quorum could return, or if not all data can be read
@@ -67,8 +67,8 @@ type Consent struct {
 	Expired   bool
 }
 
-// Saving is the state of the snapshot that is taken before stopping members that would lose their data.
-type Saving struct {
+// SafetySnapshot is the state of the snapshot that is taken before stopping members that would lose their data.
+type SafetySnapshot struct {
 	Begun, Complete bool
 	Problem         string // why it has failed, or cannot be taken
 }
@@ -77,8 +77,8 @@ type Saving struct {
 type Leftover struct{ Kind, Name string }
 
 const (
-	// ConsentTimeout is how long a request is valid by default: enough for a slow volume attachment, and to restore 2 GiB.
-	ConsentTimeout = 30 * time.Minute
+	// ConfirmationTimeout is how long a request is valid by default: enough for a slow volume attachment, and to restore 2 GiB.
+	ConfirmationTimeout = 30 * time.Minute
 	// StopTimeout is how long the members of a cluster that served stay paused for a recovery, unless its progress deadline is longer.
 	StopTimeout = 10 * time.Minute
 )
@@ -249,17 +249,17 @@ func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed &&
 // saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
 func saveUnpausable(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
-	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.Saving.Complete:
+	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.SafetySnapshot.Complete:
 		return noDecision()
 	case c.isInterrupted() && !r.Force:
 		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it, " +
 			"use kubectl etcd recover --yes --force")
-	case !c.Listed, r.Saving.Problem != "" && r.Force:
+	case !c.Listed, r.SafetySnapshot.Problem != "" && r.Force:
 		return noDecision()
-	case r.Saving.Problem != "":
-		return c.failRecovery("the members lose their data when they stop, and the safety snapshot failed: " + r.Saving.Problem +
+	case r.SafetySnapshot.Problem != "":
+		return c.failRecovery("the members lose their data when they stop, and the safety snapshot failed: " + r.SafetySnapshot.Problem +
 			"; to discard the data, retry with --force")
-	case !r.Saving.Begun:
+	case !r.SafetySnapshot.Begun:
 		return takeStep(SavePresentData{}, reasons.Recovering, "taking a safety snapshot, because the members lose their data when they stop")
 	}
 	return c.awaitInRecovery("waiting for the safety snapshot of the current data: kubectl get etcdsnapshots shows its progress")

@@ -8,18 +8,18 @@ import (
 
 func TestOnlyPassingSetbacksAreRetried(t *testing.T) {
 	for _, c := range []struct {
-		Setback
+		ContainerFailure
 		beside string
 		state  SuccessorState
 		lacks  Shortage
 	}{
-		{Setback{Reason: "StoreUnreachable", Restarts: 3}, "", SuccessorFetching, LacksNothing},
-		{Setback{Reason: "StoreUnreachable", Restarts: 4}, "", SuccessorFailed, LacksNothing},
-		{Setback{Reason: "SnapshotDamaged"}, "data-a", SuccessorFailed, LacksNothing},
-		{Setback{Reason: "NoRoom"}, "", SuccessorFailed, LacksNothing},
-		{Setback{Reason: "NoRoom"}, "data-a", SuccessorFetching, LacksSpace},
+		{ContainerFailure{Reason: "StoreUnreachable", Restarts: 3}, "", SuccessorFetching, LacksNothing},
+		{ContainerFailure{Reason: "StoreUnreachable", Restarts: 4}, "", SuccessorFailed, LacksNothing},
+		{ContainerFailure{Reason: "SnapshotDamaged"}, "data-a", SuccessorFailed, LacksNothing},
+		{ContainerFailure{Reason: "NoRoom"}, "", SuccessorFailed, LacksNothing},
+		{ContainerFailure{Reason: "NoRoom"}, "data-a", SuccessorFetching, LacksSpace},
 	} {
-		if got := (Successor{State: SuccessorFetching, Beside: c.beside}).After(c.Setback); got.State != c.state || got.Lacks != c.lacks {
+		if got := (Successor{State: SuccessorFetching, Beside: c.beside}).After(c.ContainerFailure); got.State != c.state || got.Lacks != c.lacks {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}
@@ -31,9 +31,9 @@ func TestAPodOfARecoveryStaysWhileItCanDoItsWork(t *testing.T) {
 		{HasWork: true, Age: time.Hour}:  false,
 		{HasWork: true, Displaced: true}: true,
 		{HasWork: true, Broken: true}:    false,
-		{HasWork: true, Broken: true, Age: time.Minute}:   true,
-		{HasWork: true, Sweeping: true, Age: time.Minute}: false,
-		{HasWork: true, Sweeping: true, Age: time.Hour}:   true,
+		{HasWork: true, Broken: true, Age: time.Minute}:    true,
+		{HasWork: true, IsCleanup: true, Age: time.Minute}: false,
+		{HasWork: true, IsCleanup: true, Age: time.Hour}:   true,
 		{Deleting: true}: false,
 		{Deleting: true, HasWork: true, EndOverdueFor: time.Minute}: true,
 	} {
@@ -44,7 +44,7 @@ func TestAPodOfARecoveryStaysWhileItCanDoItsWork(t *testing.T) {
 }
 
 func TestHeirsSpreadOutAndSpareTheVolumeOfTheLeader(t *testing.T) {
-	got := RankBequests([]Bequest{
+	got := RankReusableVolumes([]ReusableVolume{
 		{Volume: "e", Unproven: true, SetAsideAt: time.Unix(1, 0)}, {Volume: "d", Unproven: true, OfLeader: true},
 		{Volume: "c2", BesideMember: true}, {Volume: "c1", InMemberZone: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
 	})

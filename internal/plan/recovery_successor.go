@@ -61,8 +61,8 @@ const (
 	placementTimeout = 2 * time.Minute
 )
 
-// Setback is the failure of a container that prepares a successor. Reason is that of the launcher or of an agent.
-type Setback struct {
+// ContainerFailure is the failure of a container that prepares a successor. Reason is that of the launcher or of an agent.
+type ContainerFailure struct {
 	Reason, Message string
 	Restarts        int
 }
@@ -74,7 +74,7 @@ var transientFailures = []string{reasons.Interrupted, reasons.StoreUnreachable, 
 const maxRestarts = 3
 
 // After returns the state of the successor after a container failure.
-func (n Successor) After(s Setback) Successor {
+func (n Successor) After(s ContainerFailure) Successor {
 	switch {
 	case n.Beside != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
 		n.Lacks = LacksSpace

@@ -20,9 +20,9 @@ var recoveryWords = map[string]func(*Recovery){
 	"request-expired":    func(r *Recovery) { r.Expired = true },
 	"agreed-complete":    func(r *Recovery) { r.Agreed.Complete = true },
 	"served":             func(r *Recovery) { r.Served = true },
-	"saving":             func(r *Recovery) { r.Saving.Begun = true },
-	"saved":              func(r *Recovery) { r.Saving.Complete = true },
-	"saving-failed":      func(r *Recovery) { r.Saving.Problem = "the bucket is full" },
+	"saving":             func(r *Recovery) { r.SafetySnapshot.Begun = true },
+	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
+	"saving-failed":      func(r *Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
 	"reuses-volumes":     func(r *Recovery) { r.Reuse.Recorded = true },
 	"successor-outdated": func(r *Recovery) { r.Successor.Outdated = true },
 }
@@ -53,7 +53,7 @@ var (
 		"lost":         {State: SuccessorLost, Problem: "the Pod n is gone"},
 	}
 	unusedStates = map[string]UnusedData{
-		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true}, "swept": {Sweep: Swept},
+		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true}, "swept": {Cleanup: CleanupDone},
 	}
 	successorSteps = map[string]Step{"volume": CreateSuccessorVolume{}, "pod": CreateSuccessorPod{"nightly"}}
 )
@@ -77,7 +77,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 	}
 	lists := map[string]*[]string{
 		"nodes-off": &r.NodesOff, "unpausable": &r.Unpausable, "stray-pods": &r.StrayPods, "hosts": &r.Successor.Hosts,
-		"reusable": &r.Reuse.Volumes, "volumeless": &r.Reuse.Volumeless, "heirs": &r.Reuse.Heirs,
+		"reusable": &r.Reuse.Volumes, "volumeless": &r.Reuse.Volumeless, "heirs": &r.Reuse.ReusedBy,
 	}
 	if list, ok := lists[a.Key]; ok {
 		*list = a.Vals

@@ -15,13 +15,13 @@ type Reuse struct {
 	Recorded   bool     // the status records that no new volumes are available
 	Volumes    []string // volumes that a recovery has set aside, the best first
 	Volumeless []string // members for which no free disk exists
-	Heirs      []string // members that run on a reused volume
+	ReusedBy   []string // members that run on a reused volume
 
 	Topologies map[string]Topology // node and zone of each volume; known only while a member is missing or moving
 }
 
-// Bequest is a volume that a recovery has set aside, and that a new member can reuse.
-type Bequest struct {
+// ReusableVolume is a volume that a recovery has set aside, and that a new member can reuse.
+type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
 	Unproven     bool // its last member could not start on it
@@ -30,9 +30,9 @@ type Bequest struct {
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
 }
 
-// RankBequests returns the names of the volumes, the best first. Volumes on which a member failed to start are tried in rotation.
-func RankBequests(all []Bequest) (volumes []string) {
-	for _, b := range slices.SortedStableFunc(slices.Values(all), func(a, b Bequest) int {
+// RankReusableVolumes returns the names of the volumes, the best first. Volumes on which a member failed to start are tried in rotation.
+func RankReusableVolumes(all []ReusableVolume) (volumes []string) {
+	for _, b := range slices.SortedStableFunc(slices.Values(all), func(a, b ReusableVolume) int {
 		return cmp.Or(cmp.Compare(a.drawback(), b.drawback()), a.SetAsideAt.Compare(b.SetAsideAt))
 	}) {
 		volumes = append(volumes, b.Volume)
@@ -40,7 +40,7 @@ func RankBequests(all []Bequest) (volumes []string) {
 	return volumes
 }
 
-func (b Bequest) drawback() (points int) {
+func (b ReusableVolume) drawback() (points int) {
 	if b.Unproven {
 		return 8
 	}
@@ -64,7 +64,7 @@ type RecoveryPod struct {
 	HasWork       bool
 	Displaced     bool // a member needs its volume on another node
 	Broken        bool // it exited before its work was done
-	Sweeping      bool // it is a cleanup Pod
+	IsCleanup     bool // it is a cleanup Pod
 }
 
 const (
@@ -78,7 +78,7 @@ func (p RecoveryPod) IsLeftover() bool {
 	if p.Deleting {
 		return p.EndOverdueFor > podRetry
 	}
-	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.Sweeping && p.Age >= cleanupTimeout)
+	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.IsCleanup && p.Age >= cleanupTimeout)
 }
 
 // UnusedData is an unused data directory on a volume that another member uses.
@@ -87,17 +87,17 @@ type UnusedData struct {
 	Since             time.Duration // since it was set aside
 	Abandoned         bool          // a successor has left it without ever serving
 	Redundant         bool          // another volume has the data of its last leader
-	Sweep             SweepState
+	Cleanup           CleanupState
 }
 
-// SweepState is the state of the Pod that deletes unused data.
-type SweepState int
+// CleanupState is the state of the Pod that deletes unused data.
+type CleanupState int
 
 // The states of a cleanup.
 const (
-	NotSwept SweepState = iota
-	Sweeping
-	Swept
+	CleanupPending CleanupState = iota
+	CleanupRunning
+	CleanupDone
 )
 
 // cleanUpAfterRecovery deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the
@@ -126,9 +126,9 @@ func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
 	isDue := u.Abandoned || (isCalm && isDispensable)
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
-	case u.Sweep == Swept:
+	case u.Cleanup == CleanupDone:
 		return takeStep(ForgetData{u.Volume, u.Directory}, reasons.CleaningUp, "recording that "+where+" is deleted")
-	case u.Sweep == NotSwept && isDue:
+	case u.Cleanup == CleanupPending && isDue:
 		return takeStep(SweepData{u.Volume, u.Directory}, reasons.CleaningUp, "deleting "+where)
 	}
 	return noDecision()
@@ -139,7 +139,7 @@ func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 func reuseVolumes(c Cluster) (Decision, bool) {
 	r := c.Recovery.Reuse
 	m, ok := c.firstMember(func(m Member) bool {
-		isStranded := slices.Contains(r.Heirs, m.Name) && m.LacksRoom && m.UnreadyFor >= placementTimeout
+		isStranded := slices.Contains(r.ReusedBy, m.Name) && m.LacksRoom && m.UnreadyFor >= placementTimeout
 		getsNoVolume := m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name)
 		return isJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})
@@ -150,7 +150,7 @@ func reuseVolumes(c Cluster) (Decision, bool) {
 		return takeStep(RecordReuse{}, reasons.Growing,
 			m.Name+" cannot get a new volume: new members will reuse the volumes from before the recovery")
 	}
-	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.Heirs, m.Name)}, reasons.Growing,
+	return takeStep(MarkLeaving{m.Name, reasons.Recovered, slices.Contains(r.ReusedBy, m.Name)}, reasons.Growing,
 		fmt.Sprintf("removing %s, so that another member can reuse a volume from before the recovery%s", m.Name, memberProblems([]Member{m})))
 }
 

@@ -60,7 +60,7 @@ func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now
 	r.Phase = v1alpha2.RecoveryPhase(plan.ReachedPhase(observed))
 	switch {
 	case r.Phase == v1alpha2.RecoveryChecking, r.Phase == v1alpha2.RecoveryStopping:
-		r.ExpiresAt = resource.RecoveryDeadline(r, plan.ConsentTimeout, now.Time)
+		r.ExpiresAt = resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now.Time)
 	case r.Phase == v1alpha2.RecoveryGrowing && r.Phase != st.Recovery.Phase:
 		r.ServingSince = &now
 	}

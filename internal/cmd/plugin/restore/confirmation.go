@@ -21,7 +21,7 @@ type confirmationFlags struct {
 }
 
 // defaultValidity is the API's default for spec.recovery.timeoutSeconds.
-var defaultValidity = optionalDuration{Duration: plan.ConsentTimeout}
+var defaultValidity = optionalDuration{Duration: plan.ConfirmationTimeout}
 
 func (f *confirmationFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -52,7 +52,7 @@ func (f *confirmationFlags) isSet() bool { return f.cancel || f.shapesRequest() 
 
 // shapesRequest reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
 func (f *confirmationFlags) shapesRequest() bool {
-	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConsentTimeout
+	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConfirmationTimeout
 }
 
 func (f *confirmationFlags) check(from string) error {
