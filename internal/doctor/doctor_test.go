@@ -95,13 +95,13 @@ func (s *Subject) condition(kind string, status metav1.ConditionStatus, reason s
 var risks = map[string]func(*Subject){
 	"Unavailable": func(s *Subject) {
 		for i := range s.Planned.Members {
-			s.Planned.Members[i].Health, s.Planned.Members[i].Ready = plan.Answers, false
+			s.Planned.Members[i].Health, s.Planned.Members[i].Ready = plan.Responds, false
 		}
 	},
 	"AvailabilityUnknown": func(s *Subject) {
-		s.Planned.Members[1].Health, s.Planned.Members[2].Health = plan.Answers, plan.Answers
+		s.Planned.Members[1].Health, s.Planned.Members[2].Health = plan.Responds, plan.Responds
 	},
-	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Answers },
+	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Responds },
 	"AlarmRaised":    func(s *Subject) { s.Planned.Alarms = []plan.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
 	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, HasData: true, Lag: time.Hour} },

@@ -11,7 +11,7 @@ import (
 )
 
 // buildClients returns whether m is excluded from the client Service, and whether it was restarted to disconnect its clients.
-func (s *State) buildClients(m *Member, now time.Time) (c plan.Clients) {
+func (s *State) buildClients(m *Member, now time.Time) (c plan.ClientTraffic) {
 	if without := m.Object.Spec.WithoutClients; without != nil {
 		service, _ := s.Objects[plan.ClientService].(*corev1.Service)
 		c.Withheld = without.Reason

@@ -49,7 +49,7 @@ func listVoters(s *State, observed plan.Cluster) []voter {
 				continue
 			}
 			switch {
-			case observed.Members[j].Answered():
+			case observed.Members[j].Responded():
 				v.client = m.Probe.Client
 			case m.Probe.Err != nil:
 				v.problem = m.Probe.Err.Error()

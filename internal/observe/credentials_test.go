@@ -38,7 +38,7 @@ func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 				Reason: v1alpha2.FailureCorruptLog, Times: 9, Proven: true, Since: &since,
 			}
 			p := BuildCluster(s, noon).Members[0]
-			if !p.AccessDenied() || p.Healthy() || p.Answered() || p.SilentFor != 0 {
+			if !p.AccessDenied() || p.Healthy() || p.Responded() || p.SilentFor != 0 {
 				t.Errorf("got %+v", p)
 			}
 			if p.Lost || p.DataUnusable() || p.AwaitsFirst != "" || p.LossReason != "" {

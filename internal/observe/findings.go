@@ -22,7 +22,7 @@ func (s *State) setFindings(m *Member, p *plan.Member, now time.Time) {
 	p.Findings = new(s.findingsOf(m, p, now))
 	describeProbe(m, p)
 	setPending(m, p)
-	p.Silence = s.downtimeOf(m, now)
+	p.Unreachability = s.downtimeOf(m, now)
 	asked := m.Object.Annotations[v1alpha2.AnnotationReplace]
 	p.ReplacementRequested = !p.RemovalConfirmed() && !isNegative(asked)
 }
@@ -38,7 +38,7 @@ func describeProbe(m *Member, p *plan.Member) {
 	case p.AccessDenied():
 		p.Findings.ProbeProblem = accessProblem(p)
 	case p.Healthy() || p.ShouldPause || p.RemovalConfirmed():
-	case m.Probe.Status != nil && !p.Answered():
+	case m.Probe.Status != nil && !p.Responded():
 		p.Findings.ProbeProblem = fmt.Sprintf(
 			"responds as member %x of cluster %x, but its member ID, cluster ID or volume is not the recorded one",
 			m.Probe.Status.MemberID, m.Probe.Status.ClusterID)
@@ -56,7 +56,7 @@ func accessProblem(p *plan.Member) string {
 	if p.DistrustsOperator() {
 		return errOperatorDistrusted.Error()
 	}
-	if p.Access == plan.LoginUnanswered {
+	if p.Access == plan.AuthTimedOut {
 		return "authentication timed out: the member is overloaded, or has no quorum"
 	}
 	return "it rejects the operator's credentials"
@@ -76,7 +76,7 @@ func probeFailure(m *Member) string {
 }
 
 // isUnresponsive reports whether a member neither responded nor rejected the operator's credentials.
-func isUnresponsive(p *plan.Member) bool { return !p.Answered() && !p.AccessDenied() }
+func isUnresponsive(p *plan.Member) bool { return !p.Responded() && !p.AccessDenied() }
 
 // findingsOf collects the evidence against m.
 func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.Findings) {

@@ -133,7 +133,7 @@ func (s *State) probeVoters(now time.Time) (voters []*Member, probes []fitness.P
 		probe := fitness.Probe{Name: m.Object.Name, ID: p.ID, Serves: p.Healthy(), Leads: p.Leader(), ReadTook: m.Probe.ReadTook}
 		probe.Settings = m.FitnessSettings()
 		if isRunning(m.Pod) && !m.Probe.isFromForeignEtcd() {
-			probe.Responds = p.Answered() || m.Probe.IsLoginUnanswered()
+			probe.Responds = p.Responded() || m.Probe.IsLoginUnanswered()
 			probe.Unready = !resource.EtcdStatus(m.Pod).Ready
 			probe.WasReady = p.WasReady()
 		}

@@ -118,7 +118,7 @@ func (jo *JoinObserver) buildExternalMember(m externalMember) plan.Member {
 	}
 	switch answer := jo.healthyProbeOf(e.ID); {
 	case answer != nil && answer.Status.Learner && !e.Learner:
-		p.Health = plan.Answers
+		p.Health = plan.Responds
 	case answer != nil:
 		p.Health = plan.Serves
 		p.Quota = answer.Status.DBSizeQuota
@@ -166,9 +166,9 @@ func (jo *JoinObserver) problemAt(c *endpointProbe) plan.Condition {
 		return rejected("set spec.tls.client, with the CA of the external members")
 	case c.Client == nil:
 		return plan.Condition{Message: c.Err.Error()}
-	case c.access() == plan.LoginRejected && jo.loginError != nil:
+	case c.access() == plan.AuthRejected && jo.loginError != nil:
 		return rejected(jo.loginError.Error())
-	case c.access() == plan.LoginRejected:
+	case c.access() == plan.AuthRejected:
 		return rejected("it rejects the operator: name a Secret with root's current password in spec.auth.rootCredentialsSecretRef")
 	case handshakeError.MatchString(c.Err.Error()):
 		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the external members")

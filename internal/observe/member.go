@@ -20,7 +20,7 @@ func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, no
 		Removal:     removalOf(o),
 		Ready:       kube.IsReady(m.Pod),
 		ShouldPause: o.Spec.Dormant,
-		Records: plan.Records{
+		Membership: plan.Membership{
 			InitialMember: o.Spec.Bootstrap,
 			Admitted:      o.Spec.InitialCluster != "",
 			ListOutdated:  s.hasOutdatedList(m),
@@ -30,10 +30,10 @@ func (s *State) buildMember(rollout *RolloutObserver, a templates, m *Member, no
 			RecordedVoter: o.Status.IsVoter,
 			VolumeMarked:  carriesMemberID(m),
 		},
-		Process:  plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: terminationOverdueFor(m, now)},
-		Settings: plan.Settings{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
-		Clients:  s.buildClients(m, now),
-		Storage:  plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
+		Process:       plan.Process{Down: runningEtcdOf(m.Pod) == nil, EndOverdueFor: terminationOverdueFor(m, now)},
+		SettingsDrift: plan.SettingsDrift{PodOutdated: m.Pod != nil && resource.IsStale(o, m.Pod), LacksCertificate: m.lacksCertificate},
+		ClientTraffic: s.buildClients(m, now),
+		Storage:       plan.Storage{Defragmentation: buildDefragmentation(m, now), ProbeTooShort: isProbeTooShort(m)},
 	}
 	p.Container = s.buildContainer(m, now)
 	s.setMembership(m, &p)
@@ -80,9 +80,9 @@ func (a ProbeResult) access() plan.Access {
 	case a.distrustsOperator():
 		return plan.CertificateRejected
 	case a.IsLoginUnanswered():
-		return plan.LoginUnanswered
+		return plan.AuthTimedOut
 	case a.AccessDenied():
-		return plan.LoginRejected
+		return plan.AuthRejected
 	}
 	return plan.NotRejected
 }
@@ -140,7 +140,7 @@ func (s *State) setHealth(m *Member, p *plan.Member) {
 	switch {
 	// A new voter that still takes itself for a learner has responded from its own data only, and cannot lead yet.
 	case !m.Probe.Healthy, p.Role == plan.Voter && st.Learner:
-		p.Health = plan.Answers
+		p.Health = plan.Responds
 	case s.leaderID() == st.MemberID:
 		p.Health = plan.Leads
 	default:

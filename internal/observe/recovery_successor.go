@@ -218,7 +218,7 @@ func shortageOf(pod *corev1.Pod) plan.Shortage {
 	case kube.NoVolume.IsIn(why):
 		return plan.LacksVolume
 	case kube.NoNodeCapacity.IsIn(why):
-		return plan.LacksNodeRoom
+		return plan.LacksNodeCapacity
 	}
 	return plan.LacksNode
 }

@@ -130,7 +130,7 @@ func needsQuotaOf(m *Member, volume apiresource.Quantity) bool {
 func (s *State) setWALRetention(c *plan.Facts) {
 	for i, m := range s.Members {
 		p := &c.Members[i]
-		p.ShortLog = m.Pod != nil && resource.HasShortWAL(m.Pod)
-		p.CanShortenLog = !p.CannotRestart && resource.GetsShortWAL(m.Object)
+		p.ShortWAL = m.Pod != nil && resource.HasShortWAL(m.Pod)
+		p.CanShortenWAL = !p.CannotRestart && resource.GetsShortWAL(m.Object)
 	}
 }

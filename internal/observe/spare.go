@@ -69,7 +69,7 @@ func summaryOf(cluster *v1alpha2.EtcdCluster, m *Member) v1alpha2.MemberSummary 
 }
 
 // downtimeOf returns for how long a voter has been unhealthy or unreachable, according to the status.
-func (s *State) downtimeOf(m *Member, now time.Time) (silence plan.Silence) {
+func (s *State) downtimeOf(m *Member, now time.Time) (silence plan.Unreachability) {
 	summary := summaryOf(s.Cluster, m)
 	if since := summary.UnhealthySince; since != nil {
 		silence.UnhealthyFor = timeSince(since.Time, now)

@@ -71,7 +71,7 @@ func TestSpareHidesNeitherACrowdedZoneNorItsNode(t *testing.T) {
 // The Pod of a member that answers is not deleted by force: a second process would start on its volume.
 func TestSpareCountsAsAnswering(t *testing.T) {
 	s := stateWithSpare()
-	if s.separateSpares(); !BuildCluster(s, noon).IsAnswering("n4") {
+	if s.separateSpares(); !BuildCluster(s, noon).IsResponding("n4") {
 		t.Error("the spare does not count")
 	}
 }

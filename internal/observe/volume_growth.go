@@ -40,7 +40,7 @@ func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	name := className(m.PVC)
 	v := plan.GrowingVolume{
 		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Desired.Value(), Capacity: size.Capacity.Value(),
-		LongestLog: resource.MaxWALBytes(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
+		MaxWALSize: resource.MaxWALBytes(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
 	}
 	if size.Desired.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
 		return v

@@ -20,7 +20,7 @@ type Facts Cluster
 // Assess draws the conclusions that Next, the conditions, the other controllers and the plugin share: which members are lost, which
 // remediations have helped, which members need a restart to get more space, and the Assessment.
 func Assess(f Facts) Cluster {
-	c := f.withMembersJudged().WithRemediationsJudged().WithRestartsForRoom()
+	c := f.withMembersJudged().WithRemediationsJudged().WithRestartsForSpace()
 	c.Avoid = DomainsToAvoid(c)
 	c.ReservesDisruption = ExpectsSilence(c)
 	return c

@@ -209,7 +209,7 @@ func (c Cluster) immutableSettingsNote() string {
 // recordMembers writes the member ID and the volume of a member that responds into its EtcdMember's status, and later also that it votes.
 func recordMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
-		isConfirmed := c.Listed && m.Answered() && m.Role != Unlisted
+		isConfirmed := c.Listed && m.Responded() && m.Role != Unlisted
 		isNewVoter := m.Role == Voter && !m.RecordedVoter
 		return isConfirmed && !m.Leaving() && (!m.Recorded || isNewVoter)
 	})

@@ -7,13 +7,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Clients says whether a member receives client traffic. Clients are always drained from a member in two steps:
+// ClientTraffic says whether a member receives client traffic. Clients are always drained from a member in two steps:
 //
 //  1. WithholdClients: the client Service routes no new connections to the member.
 //  2. BeginRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
 //
 // The member keeps voting. At most a minority is drained, so every quorum has a member in the Service.
-type Clients struct {
+type ClientTraffic struct {
 	Withheld     string        // why its EtcdMember excludes it from the client Service; empty if it is included
 	WithheldFor  time.Duration // time since the exclusion was recorded
 	OutOfService bool          // the client Service does not select its Pod any more
@@ -24,7 +24,7 @@ type Clients struct {
 }
 
 // timesInARow counts the restarts that disconnected the member's clients. The count resets after an hour without one.
-func (c Clients) timesInARow() int {
+func (c ClientTraffic) timesInARow() int {
 	if c.FreedAgo >= time.Hour {
 		return 0
 	}

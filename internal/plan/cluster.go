@@ -117,9 +117,9 @@ func (c Cluster) findMember(name string) (Member, bool) {
 	return c.firstMember(func(m Member) bool { return m.Name == name })
 }
 
-// IsAnswering reports whether the named member responds to the operator.
-func (c Cluster) IsAnswering(name string) bool {
-	return slices.ContainsFunc(slices.Concat(c.Members, c.Spare.Members), func(m Member) bool { return m.Name == name && isAnswering(m) })
+// IsResponding reports whether the named member responds to the operator.
+func (c Cluster) IsResponding(name string) bool {
+	return slices.ContainsFunc(slices.Concat(c.Members, c.Spare.Members), func(m Member) bool { return m.Name == name && isResponding(m) })
 }
 
 func (c Cluster) membersThat(is func(Member) bool) (ms []Member) {
@@ -172,7 +172,7 @@ func (c Cluster) countPresent() int { return len(c.Members) - c.count(isStuckTer
 
 // IsAccessDenied reports whether rejected credentials are what keeps the operator from reaching a majority.
 func (c Cluster) IsAccessDenied() bool {
-	return c.LacksAccess() && c.count(func(m Member) bool { return m.Role == Voter && m.Access >= LoginRejected }) > 0
+	return c.LacksAccess() && c.count(func(m Member) bool { return m.Role == Voter && m.Access >= AuthRejected }) > 0
 }
 
 // LacksAccess is like IsAccessDenied, but is also true if authentication merely times out.

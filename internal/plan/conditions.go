@@ -64,7 +64,7 @@ func noQuorumCondition(c Cluster, counts string) Condition {
 		return Condition{false, reason, message}
 	case c.IsQuorumUnknown():
 		return Condition{false, reasons.ClusterUnreachable, unknownQuorumMessage(c)}
-	case c.count(isAnswering) == 0:
+	case c.count(isResponding) == 0:
 		return Condition{false, reasons.ClusterUnreachable, "no member responds" + memberProblems(c.Members)}
 	}
 	return Condition{false, reasons.QuorumLost, counts + memberProblems(c.Members)}

@@ -67,7 +67,7 @@ func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 	if targets, _ = SelectDefragTargets(c, DefragRule{All: true}); targets[0].Fail != "FaultyVersion" || targets[3].Fail != "" {
 		t.Errorf("want only b to fail, because a defragmentation in etcd 3.5.5 may damage data: %+v", targets)
 	}
-	c.Members[1].Health = Answers
+	c.Members[1].Health = Responds
 	if _, standing := SelectDefragTargets(c, DefragRule{All: true}); standing.Status != progress.Waiting {
 		t.Errorf("an unhealthy member: %+v", standing)
 	}

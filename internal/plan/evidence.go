@@ -240,7 +240,7 @@ func (m Member) withFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
 	isStarting := f.SeenFor < timeToRead(f.Opening)
-	isDisproved := isAnswering(m) && !j.Class.WhileServing
+	isDisproved := isResponding(m) && !j.Class.WhileServing
 	if f.Reason == "" || isStarting || m.RemovalConfirmed() || isDisproved {
 		return m
 	}
@@ -251,7 +251,7 @@ func (m Member) withFindings(all Findings) Member {
 	}
 	m.Lost = j.Lost
 	m.AwaitsFirst = j.AwaitsFirst
-	m.LacksRoom = f.LacksRoom
+	m.LacksCapacity = f.LacksRoom
 	m.Damage = j.Class.Damage
 	m.MaybeEnvironment = j.Class.MaybeEnvironment
 	m.RecoversItself = j.Class.Remediation == Heals

@@ -17,9 +17,9 @@ func TestWhichFindingCounts(t *testing.T) {
 		"a recorded failure comes next":     {Member{}, Findings{Record: full, Volume: deleted, Leader: unheard}, "DiskFull", false},
 		"then the volume":                   {Member{}, Findings{Volume: deleted, Leader: unheard}, "VolumeTerminating", true},
 		"then the leader":                   {Member{}, Findings{Leader: unheard}, "Unreachable", true},
-		"then measurements":                 {Member{Health: Answers}, Findings{Rounds: stuck}, "NotServing", false},
-		"an answer ends a failure":          {Member{Health: Answers}, Findings{Record: full}, "", false},
-		"so does a rejected login":          {Member{Access: LoginRejected}, Findings{Leader: unheard}, "", false},
+		"then measurements":                 {Member{Health: Responds}, Findings{Rounds: stuck}, "NotServing", false},
+		"an answer ends a failure":          {Member{Health: Responds}, Findings{Record: full}, "", false},
+		"so does a rejected login":          {Member{Access: AuthRejected}, Findings{Leader: unheard}, "", false},
 		"wrong data stays wrong":            {Member{Health: Leads}, Findings{Comparison: diverged}, "DataDiverged", true},
 		"a removed member has no failure":   {Member{Removal: RemovalConfirmed}, Findings{Comparison: diverged}, "", false},
 	} {

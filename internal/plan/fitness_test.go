@@ -29,7 +29,7 @@ func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 
 func stuckFor(d time.Duration) func(*Member) {
 	return func(m *Member) {
-		m.Health, m.Ready, m.UpFor = Answers, false, time.Hour
+		m.Health, m.Ready, m.UpFor = Responds, false, time.Hour
 		m.Stuck, m.StuckNow, m.StuckFor = fitness.NoLeader, true, d
 	}
 }

@@ -24,14 +24,14 @@ type Member struct {
 	ShouldPause bool // its EtcdMember says that it has to be paused
 
 	// Its details, grouped by topic. The groups are embedded, so rules read m.Lost instead of m.Failure.Lost.
-	Records
-	Inheritance
+	Membership
+	Adoption
 	Process
-	Silence
+	Unreachability
 	Fitness
-	Clients
+	ClientTraffic
 	Placement
-	Settings
+	SettingsDrift
 	PeerURLs
 	Storage
 	Failure
@@ -42,8 +42,8 @@ type Member struct {
 	Findings *Findings
 }
 
-// Records say how far a member has joined, according to its EtcdMember, its PVC and etcd.
-type Records struct {
+// Membership say how far a member has joined, according to its EtcdMember, its PVC and etcd.
+type Membership struct {
 	InitialMember     bool // it is one of the members that form the cluster
 	Admitted          bool // its EtcdMember contains the list of members to join, so its Pod may start
 	ListOutdated      bool // that list has changed since, and its Pod has not started
@@ -55,8 +55,8 @@ type Records struct {
 	VolumeRecordsVote bool // its volume is annotated as a voter's, with the member ID
 }
 
-// Inheritance is the progress of a member's legacy adoption: see LegacyAdoption.
-type Inheritance struct {
+// Adoption is the progress of a member's legacy adoption: see LegacyAdoption.
+type Adoption struct {
 	Inherited    bool // version 0.5 of the operator created it, and its EtcdMember is not converted yet
 	BeingDeleted bool // its EtcdMember is being deleted; only an inherited one still exists then
 	VolumeShared bool // the cluster is an owner of its volume, or the volume is retained, or there is none
@@ -97,8 +97,8 @@ type Placement struct {
 	HinderedBySpare Tristate // the spare occupies a node that could run its Pod, or blocks one by anti-affinity
 }
 
-// Settings says how a member differs from its desired settings, and how it can get them.
-type Settings struct {
+// SettingsDrift says how a member differs from its desired settings, and how it can get them.
+type SettingsDrift struct {
 	NeedsReplacement string // settings that it lacks and that only a new member can have, such as "storage.medium"; empty if none
 	NeedsRestart     string // settings that it lacks and gets with a restart, such as "options, version"; empty if none
 	NeedsLiveUpdate  string // settings that it lacks and gets without a restart; empty if none
@@ -133,9 +133,9 @@ type Storage struct {
 	DBSize        int64 // size of its database in bytes, while it responds
 	DBInUse       int64 // the part of it that is not free
 	Quota         int64 // database size in bytes at which it raises NOSPACE
-	ShortLog      bool  // its etcd keeps at most two obsolete WAL files
+	ShortWAL      bool  // its etcd keeps at most two obsolete WAL files
 	ProbeTooShort bool  // its liveness probe would kill etcd during a defragmentation; a new Pod's would not
-	CanShortenLog bool  // ShortLog is true after a restart
+	CanShortenWAL bool  // ShortWAL is true after a restart
 
 	Disk            Disk
 	Defragmentation Defragmentation
@@ -151,7 +151,7 @@ type Failure struct {
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod
 	MaybeEnvironment    bool          // the cause of its failure may be the environment, which would affect a new member too
 	RecoversItself      bool          // its failure can be repaired without a replacement
-	LacksRoom           bool          // it is unschedulable, or a Pod quota is exhausted: it could start if another member left
+	LacksCapacity       bool          // it is unschedulable, or a Pod quota is exhausted: it could start if another member left
 	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume
 	NodeOff             bool          // its data is only on nodes that were deleted or are shut down
 
@@ -171,11 +171,11 @@ func (f Failure) ProblemReason() string {
 // Ref names m in a step.
 func (m Member) Ref() Ref { return Ref{m.Name, m.ID} }
 
-func isVoter(m Member) bool     { return m.Role == Voter }
-func isLearner(m Member) bool   { return m.Role == Learner }
-func isAnswering(m Member) bool { return m.Answered() || m.AccessDenied() }
-func isStaying(m Member) bool   { return !m.Leaving() }
-func isJoiner(m Member) bool    { return m.Role != Voter && !m.Leaving() }
+func isVoter(m Member) bool      { return m.Role == Voter }
+func isLearner(m Member) bool    { return m.Role == Learner }
+func isResponding(m Member) bool { return m.Responded() || m.AccessDenied() }
+func isStaying(m Member) bool    { return !m.Leaving() }
+func isJoiner(m Member) bool     { return m.Role != Voter && !m.Leaving() }
 
 // isHealthyVoter reports whether m is a healthy voter that keeps serving. A Pod that is being deleted may still respond for a moment.
 func isHealthyVoter(m Member) bool { return m.Role == Voter && m.Healthy() && !m.Stopping() }

@@ -36,7 +36,7 @@ func bringUpMember(c Cluster, m Member) (Decision, bool) {
 	if d, ok := updateMemberList(c); ok {
 		return d, ok
 	}
-	if !m.Answered() {
+	if !m.Responded() {
 		return awaitStart(c, m)
 	}
 	if refusal := MayPromote(c, m); !refusal.Allowed() {

@@ -137,7 +137,7 @@ func endMove(c Cluster) (Decision, bool) {
 		}
 	}
 	// If the cluster was scaled up meanwhile, the new member is not surplus. Remove it anyway: the next one has no node restrictions.
-	isStranded := func(m Member) bool { return isJoiner(m) && m.Confined && m.LacksRoom }
+	isStranded := func(m Member) bool { return isJoiner(m) && m.Confined && m.LacksCapacity }
 	if m, ok := c.firstMember(isStranded); ok && c.count(isMoving) == 0 {
 		return takeStep(MarkLeaving{m.Name, reasons.ScaledDown, false}, reasons.MoveGivenUp,
 			"removing "+m.Name+": it was created for a move, but cannot be scheduled")

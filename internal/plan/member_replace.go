@@ -128,7 +128,7 @@ func shouldAwaitJoiner(c Cluster, joiner, m Member) bool {
 func mustMakeRoom(c Cluster, joiner, m Member) bool {
 	lasts := (joiner.UnreadyFor >= unschedulableTimeout && !joiner.Pending) || joiner.PodRefusedFor > 0
 	freesRoom := !joiner.LacksVolumeQuota && !isMoving(m) && m.Cordoned != Yes
-	return joiner.LacksRoom && lasts && freesRoom && c.Voters() >= 3
+	return joiner.LacksCapacity && lasts && freesRoom && c.Voters() >= 3
 }
 
 // isUseful reports whether m is healthy and has its data, so that it can serve the cluster until it is replaced.

@@ -16,14 +16,14 @@ type Health uint8
 
 // The degrees of health.
 const (
-	Silent  Health = iota // it did not respond
-	Answers               // it responded with the recorded cluster ID and its own member ID
-	Serves                // it served a linearizable read; for a learner, any read counts
-	Leads                 // it is the leader
+	Silent   Health = iota // it did not respond
+	Responds               // it responded with the recorded cluster ID and its own member ID
+	Serves                 // it served a linearizable read; for a learner, any read counts
+	Leads                  // it is the leader
 )
 
-// Answered reports whether the member responded with the expected identity.
-func (h Health) Answered() bool { return h >= Answers }
+// Responded reports whether the member responded with the expected identity.
+func (h Health) Responded() bool { return h >= Responds }
 
 // Healthy reports whether the member served a read.
 func (h Health) Healthy() bool { return h >= Serves }
@@ -37,13 +37,13 @@ type Access uint8
 // The degrees of rejection.
 const (
 	NotRejected         Access = iota
-	LoginUnanswered            // authentication timed out: the member is overloaded or has no quorum
-	LoginRejected              // etcd rejected the operator's user or password
+	AuthTimedOut               // authentication timed out: the member is overloaded or has no quorum
+	AuthRejected               // etcd rejected the operator's user or password
 	CertificateRejected        // the TLS handshake failed
 )
 
 // AccessDenied reports whether the member rejects the operator's credentials or certificate, or authentication times out.
-func (a Access) AccessDenied() bool { return a >= LoginUnanswered }
+func (a Access) AccessDenied() bool { return a >= AuthTimedOut }
 
 // DistrustsOperator reports whether the member rejects the operator's certificate.
 func (a Access) DistrustsOperator() bool { return a == CertificateRejected }

@@ -86,7 +86,7 @@ func (w *world) observeMember(i int) Member {
 		Presence: max(stateIf(actual.process == noPod, PodStopped), stateIf(actual.gone, PodAndVolumeGone)),
 		Removal:  max(stateIf(actual.leaving, RemovalWanted), stateIf(actual.removalConfirmed, RemovalConfirmed)),
 		Damage:   max(stateIf(actual.broken, DataUnusable), stateIf(actual.lost, DataLost)),
-		Records: Records{
+		Membership: Membership{
 			InitialMember: actual.initialMember, Admitted: actual.admitted, Recorded: actual.recorded, RecordedVoter: actual.recordedVoter,
 			VolumeRecordsVote: actual.volumeRecordsVote, StartGranted: actual.granted || actual.admitted, VolumeMarked: actual.recorded,
 		},
@@ -97,7 +97,7 @@ func (w *world) observeMember(i int) Member {
 		m.LossReason = "DataLost"
 	}
 	if w.lacksRoom(actual) {
-		m.LossReason, m.LacksRoom, m.RecoversItself, m.Problem = "Unschedulable", true, true, "no node takes it"
+		m.LossReason, m.LacksCapacity, m.RecoversItself, m.Problem = "Unschedulable", true, true, "no node takes it"
 		m.UnreadyFor = unschedulableTimeout
 	}
 	if m.Topology.Node, m.Cordoned = memberLetters[i:i+1], No; actual.cordoned {
@@ -116,7 +116,7 @@ func (w *world) observeMember(i int) Member {
 	switch {
 	case actual.process != up || actual.role == Unlisted:
 	case !w.answers() && actual.role != Learner:
-		m.Health = Answers
+		m.Health = Responds
 	case w.leader == i:
 		m.Health = Leads
 	default:

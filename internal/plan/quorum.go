@@ -106,7 +106,7 @@ func reportNoMemberList(c Cluster) (Decision, bool) {
 // reportUnreachableVoters reports why none of the voters has returned the member list.
 func reportUnreachableVoters(c Cluster) (Decision, bool) {
 	need := quorum.Size(c.Voters())
-	starting := c.count(func(m Member) bool { return m.Role == Voter && (m.Answered() || m.Starting) })
+	starting := c.count(func(m Member) bool { return m.Role == Voter && (m.Responded() || m.Starting) })
 	switch {
 	case c.IsQuorumGone():
 		return stall(reasons.QuorumLost, voterSummary(c)+"; the cluster cannot recover by itself: "+adviseRecovery(c))
@@ -116,7 +116,7 @@ func reportUnreachableVoters(c Cluster) (Decision, bool) {
 		return waitFor(reasons.ClusterUnreachable, unknownQuorumMessage(c)+refusedRecovery(c), progress.RetryDelay)
 	case c.HealthyVoters() >= need:
 		return waitFor(reasons.ClusterUnreachable, "the cluster is serving, but the member list request timed out", progress.RetryDelay)
-	case c.count(isAnswering) == 0:
+	case c.count(isResponding) == 0:
 		return waitFor(reasons.ClusterUnreachable, voterSummary(c)+refusedRecovery(c), progress.RetryDelay)
 	}
 	return waitFor(reasons.QuorumLost,

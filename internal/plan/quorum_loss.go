@@ -25,7 +25,7 @@ const (
 func (c Cluster) RemainsOf(m Member) Remains {
 	isOff := m.NodeOff || (m.LossReason == reasons.NodeLost && slices.Contains(c.Recovery.NodesOff, m.Topology.Node))
 	switch {
-	case isAnswering(m):
+	case isResponding(m):
 		return Running
 	case m.DataLost() || isOff:
 		return Gone

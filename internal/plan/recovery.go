@@ -235,7 +235,7 @@ func recoveryObstacle(c Cluster) string {
 // quota that their Pods use. If they are serving, that needs force.
 func (c Cluster) needsCapacityOfMembers(d Decision) bool {
 	_, isVolume := d.Step.(CreateSuccessorVolume)
-	lacksNode := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeRoom
+	lacksNode := !d.Advances() && c.Recovery.Successor.Lacks == LacksNodeCapacity
 	lacksQuota := !isVolume && slices.ContainsFunc(c.RefusedSteps, func(r RefusedStep) bool { return r.Step == d.Step && r.ByQuota })
 	isDownAnyway := c.HasLostQuorum() && !c.isInterrupted()
 	mayPause := !c.InMemory && (c.Recovery.Force || isDownAnyway)
@@ -369,7 +369,7 @@ func startOver(c Cluster) (Decision, bool) {
 
 func (c Cluster) cannotForm(m Member) bool {
 	isUnproven := c.Recovery.Successor.State == NoSuccessor
-	isStuck := m.LacksVolumeQuota || (m.LacksRoom && m.UnreadyFor >= lastingFailureTimeout)
+	isStuck := m.LacksVolumeQuota || (m.LacksCapacity && m.UnreadyFor >= lastingFailureTimeout)
 	return !m.RemovalConfirmed() && (c.RemainsOf(m) == Gone || (isUnproven && isStuck))
 }
 

@@ -245,7 +245,7 @@ func awaitReading(c Cluster, suffices bool) (Decision, bool) {
 // skipAdvice returns advice for a message about a volume that stays unread, or an empty string.
 func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstacle) {
 	switch {
-	case suffices && (!c.IsAnswering(s.Member) || c.isSpare(s.Member)):
+	case suffices && (!c.IsResponding(s.Member) || c.isSpare(s.Member)):
 		return "; to skip it, use kubectl etcd recover --yes --force", ""
 	case !c.canAbortRecovery():
 		return "; if it is lost, use kubectl etcd restore --in-place with a snapshot, or with --from previous --force", noUsableData
@@ -261,9 +261,9 @@ func (c Cluster) maySkip(s DataSource) bool {
 	case s.Name == c.Recovery.Agreed.Name:
 		return false
 	case c.isSpare(s.Member):
-		return !isAnswering(m) || c.Recovery.Force
+		return !isResponding(m) || c.Recovery.Force
 	}
-	return !isAnswering(m) && (m.DataLost() || s.MayBeEmpty || c.Recovery.Force)
+	return !isResponding(m) && (m.DataLost() || s.MayBeEmpty || c.Recovery.Force)
 }
 
 func sourceProblems(all []DataSource) string {

@@ -47,11 +47,11 @@ type Shortage int
 
 // The shortages.
 const (
-	LacksNothing  Shortage = iota
-	LacksNode              // it is unschedulable, possibly only for now
-	LacksNodeRoom          // the nodes are full
-	LacksVolume            // no free disk exists
-	LacksSpace             // its volume is too full, or cannot be written
+	LacksNothing      Shortage = iota
+	LacksNode                  // it is unschedulable, possibly only for now
+	LacksNodeCapacity          // the nodes are full
+	LacksVolume                // no free disk exists
+	LacksSpace                 // its volume is too full, or cannot be written
 )
 
 const (
@@ -170,7 +170,7 @@ func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 		return takeStep(ConnectSuccessor{source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
 	case n.State == SuccessorProven, n.State == SuccessorFetching && source.InUse:
 		return noDecision()
-	case n.Lacks == LacksNodeRoom && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
+	case n.Lacks == LacksNodeCapacity && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
 		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"
 	}
 	doing := map[SuccessorState]string{

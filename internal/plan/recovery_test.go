@@ -43,7 +43,7 @@ var (
 		"has-volume":   {State: SuccessorHasVolume},
 		"has-pod":      {State: SuccessorHasPod},
 		"lacks-node":   {State: SuccessorStarting, Lacks: LacksNode, Problem: "no node takes it"},
-		"lacks-room":   {State: SuccessorStarting, Lacks: LacksNodeRoom, Problem: "Insufficient memory"},
+		"lacks-room":   {State: SuccessorStarting, Lacks: LacksNodeCapacity, Problem: "Insufficient memory"},
 		"lacks-volume": {State: SuccessorStarting, Lacks: LacksVolume, Problem: "no disk is free"},
 		"lacks-space":  {State: SuccessorStarting, Lacks: LacksSpace, Problem: "the volume is full"},
 		"fetching":     {State: SuccessorFetching},

@@ -139,7 +139,7 @@ func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 func reuseVolumes(c Cluster) (Decision, bool) {
 	r := c.Recovery.Reuse
 	m, ok := c.firstMember(func(m Member) bool {
-		isStranded := slices.Contains(r.ReusedBy, m.Name) && m.LacksRoom && m.UnreadyFor >= placementTimeout
+		isStranded := slices.Contains(r.ReusedBy, m.Name) && m.LacksCapacity && m.UnreadyFor >= placementTimeout
 		getsNoVolume := m.LacksVolumeQuota || slices.Contains(r.Volumeless, m.Name)
 		return isJoiner(m) && !m.Recorded && (getsNoVolume || isStranded)
 	})

@@ -47,7 +47,7 @@ func (c Cluster) mayLackMemory(m Member) bool {
 	}
 	runs := func(o Member) bool { return isVoter(o) && !o.Down }
 	isUnexplained := !isDefragmenting(m) && (m.LossReason == "" || m.LossReason == reasons.Crashing || m.LossReason == reasons.Unreachable)
-	return runs(m) && !isAnswering(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters()) && !c.isOtherAwaitingMemory(m)
+	return runs(m) && !isResponding(m) && isUnexplained && c.count(runs) >= quorum.Size(c.Voters()) && !c.isOtherAwaitingMemory(m)
 }
 
 // isOtherAwaitingMemory reports whether another member got more memory, and is not scheduled yet. Partitioned voters look as if they hang.
@@ -88,7 +88,7 @@ func addMemory(c Cluster) (Decision, bool) {
 // unmarkMemory ends the rollback protection of raised memory once it is obsolete, or if no Pod can be created or scheduled with that much.
 func unmarkMemory(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.Memory.Marked }) {
-		lacksNode := m.LacksRoom && m.UnreadyFor >= unschedulableTimeout && !isStillProvisioning(m)
+		lacksNode := m.LacksCapacity && m.UnreadyFor >= unschedulableTimeout && !isStillProvisioning(m)
 		if m.Memory.Outdated || lacksNode || m.PodRefusedFor >= lastingFailureTimeout {
 			return takeStep(UnmarkMemory{m.Name}, reasons.RecordingMember,
 				fmt.Sprintf("%s gets the same memory as the other members from now on%s", m.Name, memberProblems([]Member{m})))

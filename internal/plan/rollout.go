@@ -99,7 +99,7 @@ func lacksQuorumToStart(c Cluster, m Member) bool {
 	others := c.count(func(o Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
 		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o responds only once m is back
-		isUp := (isAnswering(o) && !isLate) || awaitsIt
+		isUp := (isResponding(o) && !isLate) || awaitsIt
 		failsAlike := hasUnprovenTemplate(o) && hasFailedToStart(c, o)
 		return o.Name != m.Name && o.Role != Learner && (isUp || failsAlike)
 	})
@@ -124,7 +124,7 @@ func failedWithNewTemplate(c Cluster) (Member, bool) {
 // isUnschedulableWithoutQuorum reports whether m is unschedulable while another voter's failure has cost the quorum. A shorter timeout
 // applies then.
 func isUnschedulableWithoutQuorum(c Cluster, m Member) bool {
-	lacksNode := isVoter(m) && m.LacksRoom && !m.PodOutdated && m.UnreadyFor >= lastingFailureTimeout
+	lacksNode := isVoter(m) && m.LacksCapacity && !m.PodOutdated && m.UnreadyFor >= lastingFailureTimeout
 	return lacksNode && c.Voters() >= 3 && c.count(func(o Member) bool { return isVoter(o) && !o.Down }) < quorum.Size(c.Voters())
 }
 

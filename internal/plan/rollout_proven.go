@@ -68,7 +68,7 @@ func changeLearner(c Cluster) (Decision, bool) {
 // failsToStart reports whether m has failed to start. A slow disk or image pull gets more time if the settings of m have worked before.
 func failsToStart(c Cluster, m Member) bool {
 	switch {
-	case m.Answered(), m.Pending && m.HasRecordedTemplate && m.UnreadyFor < startTimeout:
+	case m.Responded(), m.Pending && m.HasRecordedTemplate && m.UnreadyFor < startTimeout:
 		return false
 	case m.PodRefusedFor >= lastingFailureTimeout:
 		return true

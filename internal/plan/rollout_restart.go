@@ -124,7 +124,7 @@ func reconnectLearner(c Cluster) (Decision, bool) {
 // not waited for.
 func mayStillStart(m Member) bool {
 	isInRestart := m.Stopping() || m.Down || isRestarting(m)
-	hasJustStarted := !isAnswering(m) && m.UpFor < lastingFailureTimeout
+	hasJustStarted := !isResponding(m) && m.UpFor < lastingFailureTimeout
 	return isStaying(m) && m.LossReason == "" && (isInRestart || hasJustStarted)
 }
 

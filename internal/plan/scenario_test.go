@@ -311,9 +311,9 @@ var words = map[string]func(*Member){
 	"never-served":          func(m *Member) { m.NeverServed = true },
 	"unmarked":              func(m *Member) { m.VolumeMarked = false },
 	"unrecorded":            func(m *Member) { m.Recorded, m.RecordedVoter = false, false },
-	"access-denied":         func(m *Member) { m.Access = LoginRejected },
+	"access-denied":         func(m *Member) { m.Access = AuthRejected },
 	"distrusts-operator":    func(m *Member) { m.Access = CertificateRejected },
-	"answered":              func(m *Member) { m.Health = Answers },
+	"answered":              func(m *Member) { m.Health = Responds },
 	"healthy":               func(m *Member) { m.Health = Serves },
 	"ready":                 func(m *Member) { m.Ready = true },
 	"unready":               func(m *Member) { m.Ready = false },
@@ -352,7 +352,7 @@ var words = map[string]func(*Member){
 	"moving-off":            func(m *Member) { m.Moving = "NodeCordoned" },
 	"spreading":             func(m *Member) { m.Moving = "NodeCrowded" },
 	"replacement-requested": func(m *Member) { m.ReplacementRequested = true },
-	"just-unschedulable":    func(m *Member) { m.LossReason, m.RecoversItself, m.LacksRoom = "Unschedulable", true, true },
+	"just-unschedulable":    func(m *Member) { m.LossReason, m.RecoversItself, m.LacksCapacity = "Unschedulable", true, true },
 	"pod-refused": func(m *Member) {
 		m.LossReason, m.RecoversItself, m.PodRefusedFor = "PodRefused", true, lastingFailureTimeout
 	},
@@ -401,7 +401,7 @@ var words = map[string]func(*Member){
 	},
 	"node-down": func(m *Member) { m.LossReason = "NodeDown" },
 	"unschedulable": func(m *Member) {
-		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksRoom = unschedulableTimeout, "Unschedulable", true, true
+		m.UnreadyFor, m.LossReason, m.RecoversItself, m.LacksCapacity = unschedulableTimeout, "Unschedulable", true, true
 	},
 	"corrupt":             func(m *Member) { m.LossReason = "CorruptLog" },
 	"of-earlier-pod":      func(m *Member) { m.ProblemOfEarlierPod = true },
@@ -411,7 +411,7 @@ var words = map[string]func(*Member){
 	"lagging":             func(m *Member) { m.Lag = maxLag },
 	"database-full":       func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 1900<<20, 2048<<20 },
 	"database-fragmented": func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 2000<<20, 100<<20, 2048<<20 },
-	"long-log":            func(m *Member) { m.CanShortenLog = true },
+	"long-log":            func(m *Member) { m.CanShortenWAL = true },
 	"quota-512":           func(m *Member) { m.Quota = 512 << 20 },
 	"database-fits":       func(m *Member) { m.DBSize, m.Quota = 2000<<20, 4096<<20 },
 	"defrag-requested":    func(m *Member) { m.Defragmentation.Requested = true },

@@ -68,7 +68,7 @@ func awaitSlot(d Decision, why string) (Decision, work) {
 // Urgent cases cannot wait: an alarm blocks writes, a lost member that responds may serve wrong data, and in-memory data is lost at the
 // next restart.
 func needsSlot(c Cluster, m Member) bool {
-	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Answered()) || c.InMemory
+	isUrgent := len(c.Alarms) > 0 || (m.Lost && m.Responded()) || c.InMemory
 	return isVoter(m) && !isMoving(m) && !c.Spare.IsReady() && !isUrgent
 }
 

@@ -21,7 +21,7 @@ func isCopying(m Member) bool { return isLearner(m) && isStaying(m) && !m.Down &
 
 // meetsObstacle reports whether m lacks a node, a Pod or disk space. A lost member does not count: nothing waits for it to start.
 func meetsObstacle(m Member) bool {
-	isRefused := m.LacksRoom || m.LossReason == reasons.PodRefused || m.Disk.Refused
+	isRefused := m.LacksCapacity || m.LossReason == reasons.PodRefused || m.Disk.Refused
 	return isStaying(m) && !m.Lost && (isRefused || isOnUnreachableNode(m))
 }
 

@@ -65,7 +65,7 @@ func isFull(m Member) bool { return !FitsQuota(m.DBSize, m.Quota) }
 // isBelowQuota reports whether all listed members have responded and are below their quota. Any one can raise NOSPACE, which blocks all
 // writes.
 func isBelowQuota(c Cluster) bool {
-	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Answered() || isFull(m)) }) == 0
+	return c.count(func(m Member) bool { return m.Role != Unlisted && (!m.Responded() || isFull(m)) }) == 0
 }
 
 // alarmNote is appended to the message of a cluster that matches its spec, and so is ready even with a full database.

@@ -15,7 +15,7 @@ const (
 	maxUsedShare = 80
 	// walSize is the usual size of a member's WAL, in bytes: six files of 64 MiB.
 	walSize = 6 * 64 << 20
-	// shortWALSize applies to Member.ShortLog: two WAL files, one preallocated file, and as much again for the file system.
+	// shortWALSize applies to Member.ShortWAL: two WAL files, one preallocated file, and as much again for the file system.
 	shortWALSize = 4 * 64 << 20
 )
 
@@ -48,7 +48,7 @@ func hasSpaceForCopy(c Cluster, m Member) bool {
 
 // spaceForCopy estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
 func spaceForCopy(c Cluster, m Member) int64 {
-	if m.ShortLog && len(c.Alarms) > 0 {
+	if m.ShortWAL && len(c.Alarms) > 0 {
 		return c.Space.Volume - m.DBSize - shortWALSize
 	}
 	return c.Space.Volume - m.DBSize - walSize
@@ -56,7 +56,7 @@ func spaceForCopy(c Cluster, m Member) int64 {
 
 // afterRestart returns m with the WAL that a restart would leave.
 func afterRestart(m Member) Member {
-	m.ShortLog = m.ShortLog || m.CanShortenLog
+	m.ShortWAL = m.ShortWAL || m.CanShortenWAL
 	return m
 }
 

@@ -113,13 +113,13 @@ func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 // The default volume has 1 GiB, and the quota is half of it. A user has deleted two thirds of a full database.
 func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
 	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Space: Space{Quota: 512 << 20, Volume: 1 << 30},
-		Members: []Member{{Name: "a", Storage: Storage{DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenLog: true}}}}
+		Members: []Member{{Name: "a", Storage: Storage{DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenWAL: true}}}}
 	m := &c.Members[0]
 	words["well"](m)
 	if d := Next(c); d.Rule == "defragment" || !needsShorterWAL(c, *m) {
 		t.Errorf("beside a long log, the copy has no room: %+v", d)
 	}
-	m.ShortLog = true
+	m.ShortWAL = true
 	if d := Next(c); d.Rule != "defragment" || needsShorterWAL(c, *m) {
 		t.Errorf("with a short log: %+v", d)
 	}

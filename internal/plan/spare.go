@@ -121,7 +121,7 @@ func spareInTheWay(c Cluster, m Member) string {
 		return "the spare is disabled, or replicas is below 3"
 	case m.ShouldPause:
 		return "it was paused"
-	case m.Answered() && isFull(m) && !hasFreeSpace(c, m):
+	case m.Responded() && isFull(m) && !hasFreeSpace(c, m):
 		return "its database is nearly full, and NOSPACE would block all writes"
 	case c.count(isJoiner) > 0:
 		return "another member is joining, and etcd accepts only one learner"
@@ -161,7 +161,7 @@ func spareMismatch(c Cluster, m Member) string {
 	case !c.IsWhole():
 	case lacksSettings(m), m.Disk.TooSmall:
 		return "its configuration is outdated"
-	case m.Answered() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
+	case m.Responded() && m.UpFor >= spareMinAge && (isFull(m) || m.DBSize > c.DBSize+c.DBSize/4+spareSlack):
 		return "its database is nearly full or larger than those of the voters, and a learner cannot be defragmented"
 	case nodes[m.Topology.Node] > 0:
 		return "it shares its node with a voter"
@@ -256,9 +256,9 @@ func SpareReady(c Cluster) Condition {
 		return Condition{false, reasons.SpareMissing, "there is no spare: " + cmp.Or(spareObstacle(c), "other operations have priority")}
 	case c.Spare.IsReady():
 		return Condition{true, reasons.SpareCaughtUp, fmt.Sprintf("%s on %s is up to date", m.Name, m.Topology.Node)}
-	case m.LacksRoom && HasNeverRun(m):
+	case m.LacksCapacity && HasNeverRun(m):
 		return Condition{false, reasons.SpareNotReady, m.Name + " needs capacity " + c.Spare.requiredDomain() + " without a voter: " + m.Problem}
-	case m.Answered():
+	case m.Responded():
 		return Condition{false, reasons.SpareNotReady, m.Name + " has not caught up with the leader"}
 	default:
 		return Condition{false, reasons.SpareNotReady, m.Name + ": " + cmp.Or(m.Problem, "it does not respond")}

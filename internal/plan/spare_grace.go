@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Silence says how long a voter has been unreachable. With a ready spare, that decides when it is replaced.
-type Silence struct {
+// Unreachability says how long a voter has been unreachable. With a ready spare, that decides when it is replaced.
+type Unreachability struct {
 	UnhealthyFor time.Duration // since it stopped serving the operator
 	UnheardFor   time.Duration // since the leader lost contact; 0 unless the leader confirms that in this reconcile
 	NodeOffFor   time.Duration // since no node could reach its data; 0 unless NodeOff is true
@@ -59,6 +59,6 @@ func (f *Failure) explainWait(more string) {
 func IsSpareDueSoon(c Cluster) bool {
 	spare, _ := c.Spare.Current()
 	return spare.Healthy() && c.count(func(m Member) bool {
-		return isVoter(m) && !isAnswering(m) && m.UnhealthyFor < c.Spare.GracePeriod+leaderDelay
+		return isVoter(m) && !isResponding(m) && m.UnhealthyFor < c.Spare.GracePeriod+leaderDelay
 	}) > 0
 }

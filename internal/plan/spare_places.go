@@ -66,7 +66,7 @@ func isWellPlaced(c Cluster, spare Member) bool {
 
 // mayNeedCapacityOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
 func mayNeedCapacityOfSpare(m Member) bool {
-	return m.LacksRoom && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
+	return m.LacksCapacity && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
 // shouldPreemptSpare is like mayNeedCapacityOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and are

@@ -33,7 +33,7 @@ func (c *Cluster) parseSpare(a datadriven.CmdArg) bool {
 
 // vanish lets the node of m lose power one grace period ago.
 func vanish(m *Member) {
-	m.Silence = Silence{UnhealthyFor: testGracePeriod, UnheardFor: testGracePeriod, HasServed: true}
+	m.Unreachability = Unreachability{UnhealthyFor: testGracePeriod, UnheardFor: testGracePeriod, HasServed: true}
 	m.UpFor = max(m.UpFor, testGracePeriod)
 	m.LossReason = "Unreachable"
 }
@@ -45,10 +45,10 @@ var spareWords = map[string]func(*Member){
 		m.AwaitsFirst = "is replaced if this lasts 5m0s"
 	},
 	"just-silent":      func(m *Member) { m.UnhealthyFor = time.Second },
-	"heard-for-1h":     func(m *Member) { m.Silence = Silence{UnhealthyFor: time.Hour, HasServed: true} },
+	"heard-for-1h":     func(m *Member) { m.Unreachability = Unreachability{UnhealthyFor: time.Hour, HasServed: true} },
 	"opening-database": func(m *Member) { m.HasServed = false },
 	"drained": func(m *Member) {
-		m.Silence = Silence{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
+		m.Unreachability = Unreachability{UnhealthyFor: time.Hour, UnheardFor: time.Hour}
 		m.LossReason = "NodeLost"
 	},
 	"node-deleted": func(m *Member) { m.NodeOffFor = testGracePeriod },

@@ -61,7 +61,7 @@ func healthyCluster(wanted, recorded string, given ...string) Cluster {
 			storage = ""
 		}
 		c.Members = append(c.Members, Member{
-			Name: name, ID: uint64(i + 1), Role: Voter, Health: Serves, Ready: true, Records: Records{Recorded: true, RecordedVoter: true},
+			Name: name, ID: uint64(i + 1), Role: Voter, Health: Serves, Ready: true, Membership: Membership{Recorded: true, RecordedVoter: true},
 		})
 		c.Versions.Members = append(c.Versions.Members, MemberVersion{Name: name, Given: v, Runs: v, Storage: storage})
 		c.Versions.Cluster = minor.MinorString() + ".0"
@@ -93,7 +93,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 	}{
 		{"no change", healthyCluster("3.6.16", "3.6.16", "3.6.16", "3.6.16"), TargetSpec, ""},
 		{"a patch needs no checks", with(healthyCluster("3.6.16", "3.6.14", "3.6.14", "3.6.14"), func(c *Cluster) {
-			c.Members[0].Health = Answers
+			c.Members[0].Health = Responds
 		}), TargetSpec, ""},
 		{"too old a patch of the same minor",
 			healthyCluster("3.6.4", "3.6.14", "3.6.14", "3.6.14"), TargetSpecWithoutVersion, "set version to 3.6.17"},
@@ -103,7 +103,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"members have not crashed", with(healthyCluster("3.7.3", "3.7.3", "3.7.3"), from35), TargetSpec, ""},
 		{"another minor version, and all checks pass", upgrade(func(*Cluster) {}), TargetSpec, ""},
 
-		{"a member is down", upgrade(func(c *Cluster) { c.Members[1].Health = Answers }), TargetCurrent, ""},
+		{"a member is down", upgrade(func(c *Cluster) { c.Members[1].Health = Responds }), TargetCurrent, ""},
 		{"a member does not report its version", upgrade(func(c *Cluster) { c.Versions.Members[0].Runs = "" }), TargetCurrent, ""},
 		{"the data was not compared", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: NotCompared} }), TargetCurrent, ""},
 		{"a snapshot is to be taken", upgrade(func(c *Cluster) { c.Versions.UpgradeSnapshot.Wanted = true }), TargetCurrent, ""},
@@ -130,10 +130,10 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 			c.Versions.Compared = Condition{Reason: ComparedUnclear}
 		}), TargetSpecWithoutVersion, ""},
 		{"a member has been unready for long", upgrade(func(c *Cluster) {
-			c.Members[1].Health, c.Members[1].UnreadyFor = Answers, unreadyTimeout
+			c.Members[1].Health, c.Members[1].UnreadyFor = Responds, unreadyTimeout
 		}), TargetSpecWithoutVersion, ""},
 		{"a member has failed", upgrade(func(c *Cluster) {
-			c.Members[1].Health, c.Members[1].LossReason = Answers, "OutOfMemory"
+			c.Members[1].Health, c.Members[1].LossReason = Responds, "OutOfMemory"
 		}), TargetSpecWithoutVersion, ""},
 		{"an alarm", upgrade(func(c *Cluster) { c.Alarms = []Alarm{{ID: 1}} }), TargetSpecWithoutVersion, ""},
 		{"the data differs", upgrade(func(c *Cluster) { c.Versions.Compared = Condition{Reason: "Diverged"} }), TargetSpecWithoutVersion, ""},
@@ -149,7 +149,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 
 		{"an upgrade that has begun continues, even with an unhealthy member",
 			with(healthyCluster("3.6.16", "3.5.35", "3.6.16", "3.5.35"), func(c *Cluster) {
-				c.Members[1].Health = Answers
+				c.Members[1].Health = Responds
 			}), TargetSpec, ""},
 		{"half way, the spec is changed back", healthyCluster("3.5.35", "3.5.35", "3.6.16", "3.5.35"), TargetSpec, ""},
 		{"the spec is changed back after all members have the new version: the upgrade has to be recorded first",
@@ -215,7 +215,7 @@ func TestNoRollbackToAVersionThatCannotReadTheData(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := healthyCluster(tc.wanted, "3.6.16", tc.given)
-			c.Members[0].Health, c.Versions.Members[0].Runs, c.Versions.Cluster = Answers, "", "3.6"
+			c.Members[0].Health, c.Versions.Members[0].Runs, c.Versions.Cluster = Responds, "", "3.6"
 			tc.change(&c.Versions)
 			got := ChooseRolloutTarget(c)
 			if got.Settings != tc.want || got.CannotRollBack != tc.noWayBack || (got.Refusal == "") != (tc.says == "") ||

@@ -19,7 +19,7 @@ type GrowingVolume struct {
 	Usable       int64  // the size from which etcd's defaults, such as the quota, are derived
 	Requested    int64  // more than Usable while the volume grows
 	Capacity     int64  // may be more than was requested
-	LongestLog   int64  // worst-case WAL size, with the largest allowed writes
+	MaxWALSize   int64  // worst-case WAL size, with the largest allowed writes
 	Fixed        bool   // its StorageClass does not expand volumes
 	Refusal      string // why the API server or the storage does not grant Requested
 	NeedsRestart bool   // the member must restart to use the added space
@@ -50,7 +50,7 @@ func neededVolumeSize(c Cluster) int64 {
 		}
 	}
 	for _, v := range c.VolumeGrowth.Volumes {
-		log = max(log, v.LongestLog)
+		log = max(log, v.MaxWALSize)
 	}
 	database += database / 4
 	return database + max(log, database+walSize)

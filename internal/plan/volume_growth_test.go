@@ -29,7 +29,7 @@ func (c *Cluster) parseGrowth(a datadriven.CmdArg) bool {
 			v.Refusal = "Refused: exceeded quota"
 		}
 		if slices.Contains(a.Vals, "log-3000") {
-			v.LongestLog = 3000 << 20
+			v.MaxWALSize = 3000 << 20
 		}
 		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
 	default:

@@ -7,7 +7,7 @@ import "testing"
 func TestMemberLeavesEarlyToMakeRoomForAPodButNotForAVolume(t *testing.T) {
 	leaving := Member{Name: "a", Role: Voter, Health: Serves, Failure: Failure{ReplacementRequested: true}}
 	c := Cluster{Members: []Member{leaving, {Name: "b", Role: Voter, Health: Serves}, {Name: "c", Role: Voter, Health: Serves}}}
-	joiner := Member{Name: "d", Role: Learner, Failure: Failure{LacksRoom: true, PodRefusedFor: lastingFailureTimeout}}
+	joiner := Member{Name: "d", Role: Learner, Failure: Failure{LacksCapacity: true, PodRefusedFor: lastingFailureTimeout}}
 	if !mustMakeRoom(c, joiner, leaving) {
 		t.Error("the member stays, although its leaving would make room for the new Pod")
 	}

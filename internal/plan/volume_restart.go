@@ -6,9 +6,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// WithRestartsForRoom sets NeedsRestart on each member that needs a new Pod to gain disk space. It is applied to every observation, and not
-// only in Next, because other controllers also wait for restarts.
-func (c Cluster) WithRestartsForRoom() Cluster {
+// WithRestartsForSpace sets NeedsRestart on each member that needs a new Pod to gain disk space. It is applied to every observation, and
+// not only in Next, because other controllers also wait for restarts.
+func (c Cluster) WithRestartsForSpace() Cluster {
 	for i, m := range c.Members {
 		if why := restartForSpace(c, m); why != "" {
 			c.Members = slices.Clone(c.Members)

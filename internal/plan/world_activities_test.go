@@ -50,7 +50,7 @@ func (w *world) observeActivities(c *Cluster) {
 func (m realMember) observeActivity(into *Member) {
 	into.Presence = max(into.Presence, stateIf(m.evicted, PodEvicted))
 	into.Defragmentation = Defragmentation{Requested: m.defragRequested, Running: m.defragRecorded}
-	if m.full && into.Answered() {
+	if m.full && into.Responded() {
 		into.DBSize, into.DBInUse, into.Quota = 2000<<20, 100<<20, 2048<<20
 	}
 }

@@ -98,7 +98,7 @@ func ForEachMember[T any](
 	var failed error
 	all := map[string]T{}
 	for i, m := range o.State.Members {
-		if !o.Planned.Members[i].Answered() {
+		if !o.Planned.Members[i].Responded() {
 			continue
 		}
 		each.Go(func() {

@@ -115,7 +115,7 @@ func (obs *Observer) unreachableReason(o *Observation) error {
 			blocked = fmt.Errorf("authentication is enabled, and the root password cannot be read: %w", loginErr)
 			continue
 		}
-		if o.Planned.Members[i].Answered() || err == nil {
+		if o.Planned.Members[i].Responded() || err == nil {
 			reached = true
 			continue
 		}

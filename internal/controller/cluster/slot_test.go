@@ -69,7 +69,7 @@ func healthyVoters(n int) plan.Cluster {
 	c := plan.Cluster{Want: n, ClusterID: 1, Listed: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
 	for i := range n {
 		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true}
-		m.Records = plan.Records{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}
+		m.Membership = plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}
 		m.UpFor, m.Quota, m.HasRecordedTemplate = time.Hour, 1000, true
 		c.Members = append(c.Members, m)
 	}
@@ -184,9 +184,9 @@ func withoutNode(c plan.Cluster, role plan.Role) plan.Cluster {
 	m.Ready = false
 	m.Down = true
 	m.NeedsRestart = ""
-	m.Failure = plan.Failure{LossReason: "Unschedulable", LacksRoom: true, RecoversItself: true}
+	m.Failure = plan.Failure{LossReason: "Unschedulable", LacksCapacity: true, RecoversItself: true}
 	if role == plan.Learner {
-		m.Records = plan.Records{Admitted: true, StartGranted: true}
+		m.Membership = plan.Membership{Admitted: true, StartGranted: true}
 	}
 	return c
 }

@@ -22,7 +22,7 @@ var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 func voter(name string) plan.Member {
 	return plan.Member{
 		Name: name, ID: 1, Role: plan.Voter, Health: plan.Serves, Ready: true,
-		Records: plan.Records{Admitted: true, Recorded: true, RecordedVoter: true},
+		Membership: plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true},
 	}
 }
 
@@ -68,14 +68,14 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			status.CurrentStatus, metav1.ConditionTrue, metav1.ConditionFalse,
 		},
 		"a forming cluster is in progress": {
-			plan.Cluster{Want: 3, InitialMembers: []string{"a"}, Members: []plan.Member{{Name: "a", Records: plan.Records{InitialMember: true}}}},
+			plan.Cluster{Want: 3, InitialMembers: []string{"a"}, Members: []plan.Member{{Name: "a", Membership: plan.Membership{InitialMember: true}}}},
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
 		"a cluster without quorum is in progress, because it may recover by itself": {
 			with(healthyCluster(3), func(c *plan.Cluster) {
 				c.Listed = false
 				for i := range c.Members {
-					c.Members[i].Health, c.Members[i].Ready = []plan.Health{plan.Answers, plan.Silent, plan.Silent}[i], false
+					c.Members[i].Health, c.Members[i].Ready = []plan.Health{plan.Responds, plan.Silent, plan.Silent}[i], false
 				}
 			}),
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
@@ -92,7 +92,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			status.FailedStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 		"a cluster with a member that is not ready is in progress and available": {
-			with(healthyCluster(3), func(c *plan.Cluster) { c.Members[2].Health, c.Members[2].Ready = plan.Answers, false }),
+			with(healthyCluster(3), func(c *plan.Cluster) { c.Members[2].Health, c.Members[2].Ready = plan.Responds, false }),
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionTrue,
 		},
 	} {
@@ -132,7 +132,7 @@ func TestAnEvenNumberOfMembersSetsACondition(t *testing.T) {
 
 func TestAMissedProgressDeadlineIsReportedAndDoesNotStallTheCluster(t *testing.T) {
 	overdue := with(healthyCluster(3), func(c *plan.Cluster) {
-		c.Members[2].Health = plan.Answers
+		c.Members[2].Health = plan.Responds
 		c.SinceLastStep = c.ProgressDeadline
 	})
 	st := statusOf(overdue)
@@ -191,7 +191,7 @@ func TestAMemberThatDeniesAccessDoesNotCountAsUnhealthy(t *testing.T) {
 	if got := unhealthySince(silent, &hour, noon); got == nil || !got.Equal(&hour) {
 		t.Errorf("the voter has been unhealthy since %v", got)
 	}
-	silent.Access = plan.LoginRejected
+	silent.Access = plan.AuthRejected
 	if got := unhealthySince(silent, &hour, noon); got != nil {
 		t.Errorf("a member that denies access has been unhealthy since %v", got)
 	}
@@ -221,7 +221,7 @@ func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *tes
 	silent := voter("a")
 	silent.Health = plan.Silent
 	answering := silent
-	answering.Health = plan.Answers
+	answering.Health = plan.Responds
 	for name, tc := range map[string]struct {
 		m    observe.Member
 		p    plan.Member
@@ -242,7 +242,7 @@ func TestDeniedAccessIsNotReportedAsALostQuorum(t *testing.T) {
 	observed := with(healthyCluster(3), func(c *plan.Cluster) {
 		c.Listed = false
 		for i := range c.Members {
-			c.Members[i].Health, c.Members[i].Access = plan.Silent, plan.LoginRejected
+			c.Members[i].Health, c.Members[i].Access = plan.Silent, plan.AuthRejected
 		}
 	})
 	got := meta.FindStatusCondition(statusOf(observed).Conditions, v1alpha2.ConditionAvailable)

@@ -44,7 +44,7 @@ func memberSummary(
 	out.UnhealthySince = unhealthySince(p, before.UnhealthySince, now)
 	out.MissedSince = unheardSince(m, p, before.MissedSince, now)
 	setFitness(&out, p.Verdict, before, now)
-	if !p.Answered() {
+	if !p.Responded() {
 		return out
 	}
 	st := m.Probe.Status
@@ -116,7 +116,7 @@ func unhealthySince(p plan.Member, before *metav1.Time, now time.Time) *metav1.T
 // previous value stays.
 func unheardSince(m *observe.Member, p plan.Member, before *metav1.Time, now time.Time) *metav1.Time {
 	switch {
-	case p.Answered() || p.AccessDenied() || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:
+	case p.Responded() || p.AccessDenied() || m.HeardByLeader || p.Role != plan.Voter || p.ShouldPause:
 		return nil
 	case before != nil || !m.UnheardByLeader:
 		return before

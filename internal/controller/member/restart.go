@@ -98,7 +98,7 @@ func (r *Reconciler) deleteLostPod(ctx context.Context, s *memberState, next pro
 	if err != nil {
 		return err
 	}
-	if cluster.IsAnswering(s.member.Name) {
+	if cluster.IsResponding(s.member.Name) {
 		s.deletionBlocked = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
 		return nil
 	}

@@ -132,7 +132,7 @@ func TestARejectedPodIsAFailure(t *testing.T) {
 // TestAPodWhoseEtcdAnswersIsNotForceDeleted deletes only the Node object, while the machine keeps running.
 func TestAPodWhoseEtcdAnswersIsNotForceDeleted(t *testing.T) {
 	w := newScheduledMember(t, nil, nil)
-	w.observed = &plan.Cluster{ClusterID: 1, Members: []plan.Member{{Name: w.key.Name, Role: plan.Voter, Health: plan.Answers}}}
+	w.observed = &plan.Cluster{ClusterID: 1, Members: []plan.Member{{Name: w.key.Name, Role: plan.Voter, Health: plan.Responds}}}
 	w.removeObject(w.node("n1"))
 	w.settle()
 	w.now = w.now.Add(2 * nodeQuarantine)

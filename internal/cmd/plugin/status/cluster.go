@@ -223,7 +223,7 @@ func (s *Cluster) aggregateMembers(o *remote.Observation) {
 // newestRevision returns the newest revision that a member has reported.
 func newestRevision(o *remote.Observation) (newest int64) {
 	for i, m := range o.State.Members {
-		if o.Planned.Members[i].Answered() {
+		if o.Planned.Members[i].Responded() {
 			newest = max(newest, m.Probe.Status.Revision)
 		}
 	}
@@ -234,7 +234,7 @@ func newestRevision(o *remote.Observation) (newest int64) {
 func listAlarms(o *remote.Observation) []string {
 	var out []string
 	for i, m := range o.State.Members {
-		if !o.Planned.Members[i].Answered() {
+		if !o.Planned.Members[i].Responded() {
 			continue
 		}
 		for _, a := range m.Probe.Status.Alarms {
@@ -268,7 +268,7 @@ func buildNotes(o *remote.Observation, statusAgeSeconds *int64) []string {
 		if err := o.Failures[m.Object.Name]; err != nil {
 			out = append(out, fmt.Sprintf("%s cannot be reached from here: %s", m.Object.Name, remote.ShortError(err)))
 		}
-		if p := o.Planned.Members[i]; !p.Answered() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
+		if p := o.Planned.Members[i]; !p.Responded() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
 			old = append(old, p.Name)
 		}
 	}

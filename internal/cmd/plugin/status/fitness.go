@@ -53,10 +53,10 @@ func failingState(p plan.Member, quorumServes bool) string {
 	hasHadClients := p.Ready || p.WasReady()
 	switch {
 	case p.Healthy():
-	case p.Answered() && !quorumServes:
+	case p.Responded() && !quorumServes:
 		return "no quorum"
 	case p.Stopping():
-	case p.Answered() && hasHadClients, p.Starting && p.WasReady(), p.Access == plan.LoginUnanswered && quorumServes && hasHadClients:
+	case p.Responded() && hasHadClients, p.Starting && p.WasReady(), p.Access == plan.AuthTimedOut && quorumServes && hasHadClients:
 		return notServing
 	}
 	return ""

@@ -91,7 +91,7 @@ func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p pla
 	if p.ID != 0 {
 		m.ID = observe.FormatID(p.ID)
 	}
-	if !p.Answered() {
+	if !p.Responded() {
 		return
 	}
 	st := from.Probe.Status
@@ -155,7 +155,7 @@ func memberState(p plan.Member, from *observe.Member, quorumServes bool) string 
 		return failingState(p, quorumServes)
 	case p.Problem == plan.ProblemRequested:
 		return "being replaced"
-	case p.Problem != "" && !p.Answered():
+	case p.Problem != "" && !p.Responded():
 		return unreachableState(p, from)
 	}
 	return progressState(p)
