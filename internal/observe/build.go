@@ -203,7 +203,7 @@ func (s *State) unknownMembers() (out []plan.UnknownMember) {
 		name := s.memberWithPeerURL(url)
 		out = append(out, plan.UnknownMember{
 			ID: e.ID, Name: e.Name, PeerURL: url, Member: name, Learner: e.Learner, Remains: s.hasPodOrPVC(name),
-			Outside: resource.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
+			External: resource.IsJoinGivenUp(s.Cluster) && externalRecord(s.Cluster, e).PeerURL != "",
 		})
 	}
 	return out

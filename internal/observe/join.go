@@ -70,7 +70,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	spec := jo.cluster.Spec.Join
 	record := joinRecord(jo.cluster)
 	c.Join = &plan.Join{
-		Stage: plan.JoinStage(spec.Stage), Outside: jo.buildExternalMembers(),
+		Stage: plan.JoinStage(spec.Stage), External: jo.buildExternalMembers(),
 		Version:     jo.cluster.Spec.Version,
 		Quota:       resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
 		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
@@ -87,7 +87,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 			c.Join.Contact = jo.problemAt(answer)
 		}
 	}
-	if slices.ContainsFunc(c.Join.Outside, func(m plan.Member) bool { return hasDiverged(jo.cluster, m.ID) }) {
+	if slices.ContainsFunc(c.Join.External, func(m plan.Member) bool { return hasDiverged(jo.cluster, m.ID) }) {
 		c.Join.Diverged = jo.cluster.Status.Consistency.Message
 	}
 }

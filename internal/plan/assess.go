@@ -22,7 +22,7 @@ type Facts Cluster
 func Assess(f Facts) Cluster {
 	c := f.withMembersJudged().WithRemediationsJudged().WithRestartsForSpace()
 	c.Avoid = DomainsToAvoid(c)
-	c.ReservesDisruption = ExpectsSilence(c)
+	c.ReservesDisruption = ExpectsDisruption(c)
 	return c
 }
 

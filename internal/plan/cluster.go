@@ -243,13 +243,13 @@ type Alarm struct {
 
 // UnknownMember is an entry of etcd's member list without an EtcdMember.
 type UnknownMember struct {
-	ID      uint64
-	Name    string // empty if it has never started
-	PeerURL string
-	Member  string // name of the member to which the operator would have given this peer URL; empty if it would not have
-	Remains bool   // the Pod or the volume of that member still exists
-	Learner bool
-	Outside bool // it is an external member of a join whose spec.join was removed
+	ID       uint64
+	Name     string // empty if it has never started
+	PeerURL  string
+	Member   string // name of the member to which the operator would have given this peer URL; empty if it would not have
+	Remains  bool   // the Pod or the volume of that member still exists
+	Learner  bool
+	External bool // it is an external member of a join whose spec.join was removed
 }
 
 // ObjectKind is the kind of an object that belongs to the cluster as a whole. Its value appears in messages.

@@ -20,9 +20,10 @@ func isDefragmenting(m Member) bool {
 	return m.Defragmentation.Running && m.UpFor >= m.Defragmentation.Since
 }
 
-// ExpectsSilence reports whether a member is, or is about to be, unavailable without an eviction: for an optional restart or an EtcdDefrag.
-// Its Pod stays ready for some seconds, so the PDB must require one more member. The stricter PDB must not block a rollout's eviction.
-func ExpectsSilence(c Cluster) bool {
+// ExpectsDisruption reports whether a member is, or is about to be, unavailable without an eviction: for an optional restart or an
+// EtcdDefrag. Its Pod stays ready for some seconds, so the PDB must require one more member. The stricter PDB must not block a rollout's
+// eviction.
+func ExpectsDisruption(c Cluster) bool {
 	return c.Voters() > 2 && c.count(func(m Member) bool {
 		isDue := m.Defragmentation.Requested && !awaitsClientDrain(c, m)
 		isNext := isDue && c.count(isRestarting) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()

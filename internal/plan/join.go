@@ -34,9 +34,9 @@ func (s JoinStage) Want(replicas int) int {
 // Join describes the external cluster that the managed members join. This file has its invariants; the rules are in join_rules.go.
 type Join struct {
 	Stage JoinStage
-	// Outside are the members that the operator does not manage. Only Name, ID, Role, Health, ListedPeerURL, Quota, Problem and Down are set.
+	// External are the members that the operator does not manage. Only Name, ID, Role, Health, ListedPeerURL, Quota, Problem and Down are set.
 	// Down means that neither the operator nor the leader can reach the member.
-	Outside  []Member
+	External []Member
 	Versions []string // etcd versions of the external members
 
 	Version     string // etcd version of a new member
@@ -61,7 +61,7 @@ func (c Cluster) ServesOldClients() bool {
 }
 
 // external returns a cluster of only the external members.
-func (c Cluster) external() Cluster { return Cluster{Members: c.Join.Outside} }
+func (c Cluster) external() Cluster { return Cluster{Members: c.Join.External} }
 
 func (c Cluster) countExternal(is func(Member) bool) int {
 	if c.Join == nil {
@@ -140,7 +140,7 @@ func checkCompatibility(c Cluster) Refusal {
 // quotaFits compares with the lowest quota of the external members, which blocks writes first. etcd 3.5 does not report its quota.
 func quotaFits(c Cluster, _ Member) string {
 	var theirs int64
-	for _, m := range c.Join.Outside {
+	for _, m := range c.Join.External {
 		if m.Quota > 0 && (theirs == 0 || m.Quota < theirs) {
 			theirs = m.Quota
 		}

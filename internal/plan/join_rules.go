@@ -51,7 +51,7 @@ func enterCluster(c Cluster) (Decision, bool) {
 	case c.countExternal(isNotHealthy) > 0:
 		return awaitExternal(c)
 	}
-	return takeStep(BeginJoin{}, reasons.Joining, "recording the external cluster and its members: "+memberNames(c.Join.Outside))
+	return takeStep(BeginJoin{}, reasons.Joining, "recording the external cluster and its members: "+memberNames(c.Join.External))
 }
 
 func stallIncompatible(refusal Refusal) (Decision, bool) {
@@ -81,7 +81,7 @@ func awaitExternal(c Cluster) (Decision, bool) {
 // reachExternal blocks later rules until the member list can be read. It finishes the join once no external member is listed.
 func reachExternal(c Cluster) (Decision, bool) {
 	switch {
-	case c.Listed && len(c.Join.Outside) == 0 && c.isInStage(JoinOwn):
+	case c.Listed && len(c.Join.External) == 0 && c.isInStage(JoinOwn):
 		return takeStep(FinishJoin{}, reasons.Joined, "no external member is left: the join is complete, and spec.join can be removed")
 	case c.Listed:
 		return noDecision()
@@ -90,7 +90,7 @@ func reachExternal(c Cluster) (Decision, bool) {
 	}
 	return waitFor(reasons.QuorumLost, fmt.Sprintf("%d of %d voters are healthy: restart the others with their data. "+
 		"If their data is lost, remove spec.join, and run kubectl etcd recover with --force%s",
-		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.Outside, c.Members))), progress.RetryDelay)
+		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.External, c.Members))), progress.RetryDelay)
 }
 
 // mayServeUnseen reports whether etcd may have a quorum that the operator cannot reach. A ready voter proves a quorum. A learner starts no
@@ -143,7 +143,7 @@ func withdrawMembers(c Cluster) (Decision, bool) {
 	m := leastNeeded(left)
 	if refusal := MayRemove(c, m); m.Role != Unlisted && !refusal.Allowed() {
 		return waitForInvariant(reasons.RemovalRefused,
-			fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.Outside)),
+			fmt.Sprintf("cannot remove %s yet: %s%s", m.Name, refusal, memberProblems(c.Join.External)),
 			refusal, progress.RetryDelay)
 	}
 	return takeStep(MarkLeaving{m.Name, reasons.Left, isVoter(m)}, reasons.Leaving, "spec.join.stage is Leave: removing "+m.Name)
@@ -212,7 +212,7 @@ func correctLearner(c Cluster, fits bool) (Decision, bool) {
 // awaitStage reports what the join waits for once all managed members vote. It always returns a decision.
 func awaitStage(c Cluster) (Decision, bool) {
 	switch {
-	case len(c.Join.Outside) == 0:
+	case len(c.Join.External) == 0:
 		return stallWithoutExternal()
 	case len(c.Alarms) > 0:
 		return stall(reasons.JoinUnsafe, "do not stop any external member: "+noAlarm(c, Member{}))
@@ -223,7 +223,7 @@ func awaitStage(c Cluster) (Decision, bool) {
 	case c.Join.Compared:
 		return waitFor(reasons.Voting,
 			fmt.Sprintf("%d managed and %d external members are voting: move the clients to the new Service, then set spec.join.stage to Own",
-				c.Want, len(c.Join.Outside)), progress.RepairDelay)
+				c.Want, len(c.Join.External)), progress.RepairDelay)
 	case c.Join.Diverged != "":
 		return stall(reasons.JoinUnsafe, "an external member has diverged from the majority: "+c.Join.Diverged+
 			"; remove it from etcd, or set spec.join.stage to Leave")
@@ -238,9 +238,9 @@ func awaitStops(c Cluster) (Decision, bool) {
 			"these external members will be removed once the leader cannot reach them either: "+memberNames(silent)+
 				memberProblems(silent), progress.RetryDelay)
 	}
-	if refusal := MayStop(c, c.Join.Outside[0]); !refusal.Allowed() {
+	if refusal := MayStop(c, c.Join.External[0]); !refusal.Allowed() {
 		return waitForInvariant(reasons.Joining, "do not stop any external member yet: "+refusal.String(), refusal, progress.RetryDelay)
 	}
-	return waitFor(reasons.AwaitingStop, "stop one of these external members, and keep its data: "+memberNames(c.Join.Outside),
+	return waitFor(reasons.AwaitingStop, "stop one of these external members, and keep its data: "+memberNames(c.Join.External),
 		progress.RetryDelay)
 }

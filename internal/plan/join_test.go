@@ -19,7 +19,7 @@ func newJoin(stage JoinStage) *Join {
 
 func (c *Cluster) addOutside(m Member) {
 	m.ListedPeerURL = "http://" + m.Name + ":2380"
-	c.Join.Outside = append(c.Join.Outside, m)
+	c.Join.External = append(c.Join.External, m)
 }
 
 // parseJoin parses the argument join=STAGE, and those that may follow it.
@@ -106,7 +106,7 @@ func TestNoStepOfAJoinIsUnsafe(t *testing.T) {
 			}
 			for i := range 16 {
 				c := Cluster{ClusterID: 1, Listed: true, Members: members, Join: newJoin([]JoinStage{JoinLearn, JoinVote, JoinOwn, JoinLeave}[i%4])}
-				c.Want, c.Spare.Wanted, c.Join.Outside, c.Join.Compared, c.DBSize = c.Join.Stage.Want(0), true, outside, i&4 > 0, int64(i&8)<<30
+				c.Want, c.Spare.Wanted, c.Join.External, c.Join.Compared, c.DBSize = c.Join.Stage.Want(0), true, outside, i&4 > 0, int64(i&8)<<30
 				d := Next(c)
 				if seen[StepName(d.Step)] = true; !isSafeInJoin(c, d.Step) || d.Rule == "steady" {
 					t.Fatalf("%s in case %d with [%s] beside [%s]: %s", describe(d.Step), i, memberNames(members), memberNames(outside), d.Message)
@@ -138,7 +138,7 @@ func servesWithout(members []Member, stopped, removed uint64) bool {
 }
 
 func isSafeInJoin(c Cluster, step Step) bool {
-	all, stage, fits := slices.Concat(c.Members, c.Join.Outside), c.Join.Stage, c.DBSize == 0
+	all, stage, fits := slices.Concat(c.Members, c.Join.External), c.Join.Stage, c.DBSize == 0
 	switch s := step.(type) {
 	case Nothing, MarkLeaving:
 		return true
@@ -152,7 +152,7 @@ func isSafeInJoin(c Cluster, step Step) bool {
 	case MoveLeader:
 		return slices.ContainsFunc(all, func(m Member) bool { return m.ID == s.To.ID && isHealthyVoter(m) })
 	case FinishJoin:
-		return stage == JoinOwn && len(c.Join.Outside) == 0
+		return stage == JoinOwn && len(c.Join.External) == 0
 	case Remove:
 		return servesWithout(all, 0, 0) && servesWithout(all, 0, s.Member.ID) && isSafeRemoval(c, s.Member.Name)
 	}
@@ -164,15 +164,15 @@ func isSafeRemoval(c Cluster, name string) bool {
 		return m.Down && c.Join.Stage == JoinOwn && c.Join.Compared && c.count(isHealthyVoter) >= 2
 	}
 	m, _ := c.findMember(name)
-	return !m.Leader() && (c.Join.Stage != JoinLeave || servesWithout(c.Join.Outside, 0, 0))
+	return !m.Leader() && (c.Join.Stage != JoinLeave || servesWithout(c.Join.External, 0, 0))
 }
 
 func checkStops(t *testing.T, c Cluster) {
 	t.Helper()
-	for _, m := range c.Join.Outside {
+	for _, m := range c.Join.External {
 		if MayStop(c, m).Allowed() &&
-			(m.Leader() || !c.Join.Compared || c.count(isHealthyVoter) < 3 || !servesWithout(slices.Concat(c.Members, c.Join.Outside), m.ID, 0)) {
-			t.Fatalf("%s may stop, with [%s] beside [%s]", m.Name, memberNames(c.Members), memberNames(c.Join.Outside))
+			(m.Leader() || !c.Join.Compared || c.count(isHealthyVoter) < 3 || !servesWithout(slices.Concat(c.Members, c.Join.External), m.ID, 0)) {
+			t.Fatalf("%s may stop, with [%s] beside [%s]", m.Name, memberNames(c.Members), memberNames(c.Join.External))
 		}
 	}
 }

@@ -74,7 +74,7 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 	s := c.UnknownMembers[0]
 	id := fmt.Sprintf("%x (%s)", s.ID, s.PeerURL)
 	switch {
-	case s.Outside:
+	case s.External:
 		return stall(reasons.UnknownMember, fmt.Sprintf("etcd still lists the external member %s, but spec.join was removed: set it again, or "+
 			"run etcd-migrate join with --finish or --undo", id))
 	case s.Member == "":

@@ -28,7 +28,7 @@ func TestDefragmentationGoesOnIfAPolicyKeepsTheMemberInTheService(t *testing.T) 
 	c.Objects = []Object{{Kind: ClientService, Exists: true}}
 	c = afterFailureOf(t, c, Apply{ClientService}, "a policy forbids changes of the selector")
 	if d := Next(c); !d.isStep() {
-		t.Errorf("after half an hour, %s still waits (%s); drains wait too: %t", d.Rule, d.Message, ExpectsSilence(c))
+		t.Errorf("after half an hour, %s still waits (%s); drains wait too: %t", d.Rule, d.Message, ExpectsDisruption(c))
 	}
 }
 

@@ -39,7 +39,7 @@ type ResizePhase uint8
 const (
 	NoResize        ResizePhase = iota
 	ResizeByRollout             // it restarts or is replaced, as for other settings
-	ResizeHeld                  // deferred until its Pod is next recreated
+	ResizeDeferred              // deferred until its Pod is next recreated
 	ResizeWanted                // its EtcdMember does not have the new resources yet
 	ResizeBegun                 // its EtcdMember has the new resources
 	ResizeAsked                 // the in-place resize was requested
@@ -97,9 +97,9 @@ func ChooseResize(f ResizeFacts) Resize {
 	case f.Applied && (!f.Asked || f.AskedAgo >= healthInterval): // a limit that kills etcd at once must not reach the next member
 		return Resize{Phase: ResizeApplied}
 	case f.Method == WithNextPod:
-		return Resize{Phase: ResizeHeld}
+		return Resize{Phase: ResizeDeferred}
 	case why != "":
-		return Resize{ResizeHeld, why}
+		return Resize{ResizeDeferred, why}
 	case !f.Asked:
 		return Resize{Phase: ResizeBegun}
 	}

@@ -100,7 +100,7 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	if !c.Autoscaling.AfterFailure {
 		why = c.Rollout.Failed
 	}
-	if m, ok := c.firstMember(func(m Member) bool { return m.Resize.Phase == ResizeHeld && m.Resize.Why != "" }); ok {
+	if m, ok := c.firstMember(func(m Member) bool { return m.Resize.Phase == ResizeDeferred && m.Resize.Why != "" }); ok {
 		why = fmt.Sprintf("%s would have to restart: %s", m.Name, m.Resize.Why)
 	}
 	if why == "" {
@@ -140,7 +140,7 @@ func isFreeToAutoscale(c Cluster) bool {
 		return true
 	}
 	changing := c.count(func(m Member) bool { return !m.HasRequested || m.PodOutdated }) > 0
-	held := c.count(func(m Member) bool { return m.Resize.Phase == ResizeHeld }) > 0
+	held := c.count(func(m Member) bool { return m.Resize.Phase == ResizeDeferred }) > 0
 	return c.IsWhole() && !c.Recovery.isActive() && !changing && c.Rollout.HasRecord && (!c.Rollout.IsNew || held)
 }
 

@@ -286,7 +286,7 @@ func parseUnknownMember(f []string) UnknownMember {
 		case "started":
 			s.Name = "someone"
 		case "outside":
-			s.Outside = true
+			s.External = true
 		}
 	}
 	return s
@@ -386,8 +386,8 @@ var words = map[string]func(*Member){
 	"resize-begun":         resizing(ResizeBegun, ""),
 	"resize-deferred":      resizing(ResizeAsked, "Deferred"),
 	"resize-applied":       resizing(ResizeApplied, ""),
-	"resize-held":          resizing(ResizeHeld, ""),
-	"resize-refused":       resizing(ResizeHeld, "Infeasible"),
+	"resize-held":          resizing(ResizeDeferred, ""),
+	"resize-refused":       resizing(ResizeDeferred, "Infeasible"),
 	"needs-restart":        func(m *Member) { m.NeedsRestart = "options" },
 	"needs-urgent-restart": func(m *Member) { m.NeedsRestart, m.Urgent = "tls", true },
 	"needs-downgrade":      func(m *Member) { m.NeedsRestart, m.DowngradesTo = "version", "3.6" },

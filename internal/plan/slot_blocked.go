@@ -5,9 +5,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// IsHeldUp reports whether the cluster only waits for a node, a disk, a quota or manual action after d. Only active work occupies a
+// IsBlocked reports whether the cluster only waits for a node, a disk, a quota or manual action after d. Only active work occupies a
 // concurrency slot, so a blocked cluster releases its slots. Once unblocked, it continues without queueing again.
-func IsHeldUp(c Cluster, d Decision) bool {
+func IsBlocked(c Cluster, d Decision) bool {
 	switch {
 	case d.Status == progress.Ready, d.Advances(), c.SinceLastStep < progress.ObstacleGrace, c.count(isCopying) > 0:
 		return false

@@ -43,7 +43,7 @@ func TestOnlyAClusterThatCannotWorkIsHeldUp(t *testing.T) {
 		}
 		for _, idle := range []time.Duration{0, progress.ObstacleGrace, progress.SlowStartGrace} {
 			c.SinceLastStep = idle
-			if got := IsHeldUp(c, tc.decision); got != (idle >= tc.after) {
+			if got := IsBlocked(c, tc.decision); got != (idle >= tc.after) {
 				t.Errorf("%s, %s: held up after %s: %t", tc.members, tc.decision.Status, idle, got)
 			}
 		}

@@ -37,7 +37,7 @@ func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 // setJoin sets status.join. If the user has removed spec.join after quorum loss, the external members stay recorded until etcd lists none
 // of them: a recovery has to count their votes, and the join resumes if they return.
 func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
-	hasOutside := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.Outside })
+	hasOutside := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.External })
 	isAlone := (observed.Listed && !hasOutside) || st.ClusterID == ""
 	switch c := s.Cluster; {
 	case resource.IsJoining(c):
@@ -78,7 +78,7 @@ func joinProgress(
 }
 
 func mayStop(observed plan.Cluster, m v1alpha2.OutsideMember) bool {
-	return !observed.Disabled && slices.ContainsFunc(observed.Join.Outside, func(p plan.Member) bool {
+	return !observed.Disabled && slices.ContainsFunc(observed.Join.External, func(p plan.Member) bool {
 		return p.ListedPeerURL == m.PeerURL && plan.MayStop(observed, p).Allowed()
 	})
 }

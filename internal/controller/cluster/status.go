@@ -108,7 +108,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 		st.LastProgressTime = &metav1.Time{Time: now.Truncate(time.Second)}
 	}
 	setRollingOut(&st, &observed, d, conditions, now)
-	st.HeldUp = plan.IsHeldUp(observed, d)
+	st.HeldUp = plan.IsBlocked(observed, d)
 	setConditions(&st, observed, d, conditions)
 	setSpare(s, observed, &st, now)
 	setConsistency(s, observed, d, &st, now)
