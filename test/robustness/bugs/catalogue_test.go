@@ -200,7 +200,7 @@ var bugs = []bug{
 		name:   "spare-ignores-zones",
 		breaks: "A spare takes the place of a voter that reboots, and two voters share a zone from then on.",
 		edits: []edit{
-			{planner + "spare_places.go", "return zones[p.Zone] >= quorum.Tolerance(c.Want)",
+			{planner + "spare_topology.go", "return zones[p.Zone] >= quorum.Tolerance(c.Want)",
 				"return zones[p.Zone] > quorum.Size(c.Want)"},
 		},
 		suite: trials("89"), caughtBy: "test/simulation: a property of random histories",
@@ -229,7 +229,7 @@ var bugs = []bug{
 	{
 		name:   "remedy-without-a-record",
 		breaks: "A defragmentation that ends with an OOM kill is repeated without end.",
-		edits:  []edit{{planner + "remedy.go", `if a.Step == "" || last.HasFailed() {`, "if true {"}},
+		edits:  []edit{{planner + "remediation.go", `if a.Step == "" || last.HasFailed() {`, "if true {"}},
 		suite:  storms, caughtBy: "test/simulation: a property of random histories",
 		message: `a remedy repeats without an effect.*`,
 	},
