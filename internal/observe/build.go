@@ -33,6 +33,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		ClusterID:        ParseID(s.Cluster.Status.ClusterID),
 		Listed:           s.MemberList != nil,
 		PreviousObjects:  s.PreviousObjects,
+		HasPreviousPVC:   s.hasPreviousPVC,
 		LeftBehind:       s.LeftBehind,
 		CopiedVolumes:    s.CopiedVolumes,
 		Origin:           s.buildOrigin(),

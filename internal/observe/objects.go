@@ -110,6 +110,8 @@ func (s *State) isOurs(kind string, o client.Object) bool {
 		s.LeftBehind = append(s.LeftBehind, kind+" "+o.GetName())
 	} else {
 		s.PreviousObjects = append(s.PreviousObjects, kind+" "+o.GetName())
+		_, isPVC := o.(*corev1.PersistentVolumeClaim)
+		s.hasPreviousPVC = s.hasPreviousPVC || isPVC
 	}
 	return false
 }

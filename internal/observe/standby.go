@@ -76,11 +76,11 @@ func (s *State) WasStandby() bool {
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	overwrite := resource.OverwriteOf(s.Cluster)
 	t := plan.PromotionCheck{
-		Name: s.Cluster.Name, Own: siteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
+		Name: s.Cluster.Name, Own: SiteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
 		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
 	}
 	if p.Spec != nil {
-		t.Primary = new(siteOf(&v1alpha2.EtcdCluster{Spec: *p.Spec}))
+		t.Primary = new(SiteOf(&v1alpha2.EtcdCluster{Spec: *p.Spec}))
 	}
 	found := &v1alpha2.StandbyComparison{
 		Obstacle: t.Obstacle(), AuthOff: !p.AuthEnabled, Ancestors: p.Ancestors, Newer: p.Newer,
@@ -95,8 +95,8 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	return found
 }
 
-// siteOf returns the settings that are compared between a standby and its primary.
-func siteOf(c *v1alpha2.EtcdCluster) plan.Site {
+// SiteOf returns the settings that are compared between a standby and its primary.
+func SiteOf(c *v1alpha2.EtcdCluster) plan.Site {
 	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
 	size := resource.StorageLike(c).Size
 	site := plan.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
@@ -138,7 +138,9 @@ func (s *State) buildStandby() plan.Standby {
 		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
 	}
 	if standby.Unstarted {
-		standby.Lacks = strings.Join(resource.FirstStartChanges(s.Cluster, s.Members[0].Object), ", ")
+		changed := resource.FirstStartChanges(s.Cluster, s.Members[0].Object)
+		standby.Lacks = strings.Join(changed, ", ")
+		standby.SourceChanged = slices.Contains(changed, "bootstrap")
 		standby.Unsecured = !resource.CanSecure(s.Cluster)
 		standby.OldPod = s.hasOldStandbyPod()
 		standby.Distrusts = s.standbyDistrusts

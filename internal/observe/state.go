@@ -30,6 +30,7 @@ type State struct {
 
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
 	LeftBehind      []string // those of them that have no owner
+	hasPreviousPVC  bool     // PreviousObjects includes a PVC
 	previousMembers []*v1alpha2.EtcdMember
 	PreviousPods    []*corev1.Pod
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.

@@ -66,7 +66,8 @@ func judgeMember(m Member) Member {
 	}
 	m.Problem = cmp.Or(m.Problem, found.PodPending)
 	if m.ReplacementRequested {
-		m.Problem = cmp.Or(m.Problem, ProblemRequested)
+		m.OnlyRequested = m.Problem == ""
+		m.Problem = cmp.Or(m.Problem, problemRequested)
 	}
 	return m
 }

@@ -34,7 +34,8 @@ type Cluster struct {
 
 	Objects         []Object       // Services and PDB without a name conflict, in creation order
 	PreviousObjects []string       // leftovers of a previous cluster with the same name, as "Kind name"
-	LeftBehind      []string       // the PreviousObjects that have no owner, so that Kubernetes does not delete them
+	HasPreviousPVC  bool           // one of them is a PVC, which is deleted with its owner
+	LeftBehind      []string       // leftovers without an owner, which Kubernetes does not delete
 	Copies          []Copy         // objects that a backup tool or a user has created from an export of the operator's objects
 	CopiedVolumes   []string       // unused PVCs that a backup tool has restored; their data may be stale
 	NameConflicts   []string       // objects outside this cluster that have a needed name, as "Kind name"

@@ -8,7 +8,7 @@ import (
 func TestWhenAClusterIsDegraded(t *testing.T) {
 	well := Member{Role: Voter, Health: Serves, Ready: true}
 	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Damage: DataUnusable, Failure: Failure{Lost: true}}
-	requested.ReplacementRequested, requested.Problem = true, ProblemRequested
+	requested.ReplacementRequested, requested.Problem = true, problemRequested
 	refused := Member{Name: "a", Role: Voter, Failure: Failure{LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}}
 	for pvc, tc := range map[string]struct {
 		members  []Member

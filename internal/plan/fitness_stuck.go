@@ -81,6 +81,7 @@ func withStuckJudged(c Cluster) []Member {
 		m.StuckNow = m.StuckNow || m.Lost // it has been Unreachable for long, perhaps without any metrics
 		grace := stuckGrace(c, *m)
 		isLost := false
+		m.OnlyRequested = false
 		m.Problem = reasons.NotServing + ": " + m.Stuck.Explain()
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:

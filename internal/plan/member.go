@@ -157,6 +157,7 @@ type Failure struct {
 
 	Lost                 bool // the evidence is sufficient to replace it
 	ReplacementRequested bool // an annotation asks for its replacement
+	OnlyRequested        bool // that request is its only Problem
 	ReplacementRecorded  bool // the status of the cluster records that it has to be replaced
 }
 

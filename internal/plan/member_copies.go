@@ -2,8 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
@@ -37,8 +35,7 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 // askAboutLeftBehind stalls on ownerless objects of a previous cluster, and tells the user how to keep their data.
 func askAboutLeftBehind(c Cluster) (Decision, bool) {
 	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + progress.JoinNames(c.LeftBehind)
-	ownsVolume := slices.ContainsFunc(c.PreviousObjects, func(o string) bool { return strings.HasPrefix(o, "PersistentVolumeClaim ") })
-	if c.InMemory || ownsVolume || len(c.Origin.RetainedVolumes) == 0 {
+	if c.InMemory || c.HasPreviousPVC || len(c.Origin.RetainedVolumes) == 0 {
 		return stall(reasons.AwaitingNamesake, found+"; deleting them may delete their data, "+
 			"so save a snapshot with etcdctl before you delete them by name, or create this cluster under another name")
 	}

@@ -251,13 +251,13 @@ func awaitReplacement(c Cluster) (Decision, bool) {
 	return waitForInvariant(reasons.ReplacementRefused, message, refusal, progress.RetryDelay)
 }
 
-// ProblemRequested is the Problem of a member that has not failed, but whose replacement was requested.
-const ProblemRequested = reasons.Requested + ": a user has asked for its replacement"
+// problemRequested is the Problem of a member that has not failed, but whose replacement was requested.
+const problemRequested = reasons.Requested + ": a user has asked for its replacement"
 
 // replacementReason returns why m is replaced, for messages.
 func replacementReason(c Cluster, m Member) string {
 	switch {
-	case m.Problem != "" && m.Problem != ProblemRequested:
+	case m.Problem != "" && !m.OnlyRequested:
 		return m.Problem
 	case isLearnerStuck(c, m), isLearner(m) && m.ReplacementRecorded && m.LossReason == "" && !m.ReplacementRequested:
 		return "the learner has not caught up in time"

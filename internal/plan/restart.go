@@ -150,7 +150,8 @@ func endRestart(m Member, isWanted bool) (Decision, bool) {
 	return noDecision()
 }
 
-// RestartWaitPrefix begins the last part of the message of a ready cluster, if a restart waits. An EtcdDefrag quotes that part.
+// RestartWaitPrefix begins the last part of a ready cluster's message if a restart is deferred. An EtcdDefrag quotes that part, because
+// only the cluster controller knows whether the cluster is queued. Released operators look for this text, so it must not change.
 const RestartWaitPrefix = "; the restart of "
 
 // restartNote says why an optional restart does not begin, to be appended to a message.

@@ -111,6 +111,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.NameConflicts = a.Vals
 	case "previous-objects":
 		c.PreviousObjects = a.Vals
+		c.HasPreviousPVC = strings.Contains(a.String(), "PersistentVolumeClaim")
 	case "left-behind":
 		c.LeftBehind = a.Vals
 	case "copies":

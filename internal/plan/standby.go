@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -26,10 +25,11 @@ type Standby struct {
 	Lag          time.Duration
 	Problem      string
 
-	Lacks     string // pending changes of settings that can only be applied before the first start
-	Unsecured bool   // the certificates of spec.tls are not ready
-	OldPod    bool   // an older operator created its Pod, which would overwrite the root password
-	Distrusts bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
+	Lacks         string // pending changes of settings that can only be applied before the first start
+	SourceChanged bool   // Lacks includes spec.bootstrap, which says how to reach the archive
+	Unsecured     bool   // the certificates of spec.tls are not ready
+	OldPod        bool   // an older operator created its Pod, which would overwrite the root password
+	Distrusts     bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck
 	Obstacle string // see PromotionCheck
@@ -119,7 +119,7 @@ func renewStandby(c Cluster) (Decision, bool) {
 func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	s := c.Standby
 	lacks := cmp.Or(m.NeedsReplacement, s.Lacks)
-	mayReload := !s.HasData || s.ReachesStore || strings.Contains(s.Lacks, "bootstrap")
+	mayReload := !s.HasData || s.ReachesStore || s.SourceChanged
 	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
 	case m.DataLost():

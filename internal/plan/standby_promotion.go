@@ -52,16 +52,23 @@ func (t PromotionCheck) Obstacle() string {
 	return t.rootObstacle()
 }
 
+// OverwritingRootSuffices reports whether replacing the root password removes every obstacle. It needs only Own and AuthOn.
+func (t PromotionCheck) OverwritingRootSuffices() bool {
+	t.ReplacesRoot = true
+	return t.AuthOn && t.Own.EnablesAuth && t.Obstacle() == ""
+}
+
+// rootObstacle must keep "--overwrite root" at the end of its message: released plugins look for it.
 func (t PromotionCheck) rootObstacle() string {
-	remedy := ""
+	alternative := ""
 	if t.Own.EnablesAuth {
-		remedy = ", or replace the password by promoting with --overwrite root"
+		alternative = ", or replace the password by promoting with --overwrite root"
 	}
 	switch secret := t.Own.RootSecret; {
 	case secret != "" && !t.RootAccepted:
-		return "Secret " + secret + " does not contain the primary's root password: update the Secret" + remedy
+		return "Secret " + secret + " does not contain the primary's root password: update the Secret" + alternative
 	case secret == "" && t.Own.EnablesAuth && t.Primary != nil && t.Primary.RootSecret != "":
-		return "root has a password on the primary: set spec.auth.rootCredentialsSecretRef to a Secret that contains it" + remedy
+		return "root has a password on the primary: set spec.auth.rootCredentialsSecretRef to a Secret that contains it" + alternative
 	}
 	return ""
 }

@@ -79,3 +79,20 @@ func TestAPromotionCheckSaysWhatClientsNeed(t *testing.T) {
 		}
 	}
 }
+
+// The plugin does not know the primary's spec or password, but must accept --overwrite root exactly if the operator advises it.
+func TestOverwritingRootSufficesIfTheObstacleAdvisesIt(t *testing.T) {
+	for bits := range 1 << 8 {
+		has := func(bit int) bool { return bits>>bit&1 == 1 }
+		secret := map[bool]string{true: "root"}
+		own := Site{TLS: has(0), ClientCertificates: has(1), EnablesAuth: has(2), RootSecret: secret[has(3)]}
+		operator := PromotionCheck{
+			Own: own, AuthOn: has(4), RootAccepted: has(5), ReplacesRoot: has(6), Primary: &Site{RootSecret: secret[has(7)]},
+		}
+		obstacle := operator.Obstacle()
+		suffices := PromotionCheck{Own: own, AuthOn: operator.AuthOn}.OverwritingRootSuffices()
+		if obstacle != "" && suffices != strings.HasSuffix(obstacle, "--overwrite root") {
+			t.Errorf("%+v: got %t for %q", operator, suffices, obstacle)
+		}
+	}
+}

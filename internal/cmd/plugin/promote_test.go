@@ -19,7 +19,7 @@ func promote(t *testing.T, st testEnv, status v1alpha2.StandbyStatus, flags stri
 	t.Helper()
 	o := st.state.Cluster
 	status.Comparison = cmp.Or(status.Comparison, &v1alpha2.StandbyComparison{})
-	o.Spec.Standby, o.Status = true, v1alpha2.EtcdClusterStatus{Standby: &status}
+	o.Spec.Standby, o.Status = true, v1alpha2.EtcdClusterStatus{Standby: &status, TLS: o.Status.TLS}
 	st.onGet = func(read client.Object) {
 		if got, ok := read.(*v1alpha2.EtcdCluster); ok && resource.AsksForPromotion(got) {
 			got.Status.RestoredFrom = status.Reached
@@ -40,6 +40,12 @@ func promote(t *testing.T, st testEnv, status v1alpha2.StandbyStatus, flags stri
 	return out, isPromoted
 }
 
+func enableAuth(c *v1alpha2.EtcdCluster) {
+	c.Spec.Auth = &v1alpha2.AuthSpec{Enabled: true}
+	c.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
+	c.Status.TLS = &v1alpha2.TLSStatus{Client: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSMutual}}
+}
+
 func TestPromoteNeedsProofOrForce(t *testing.T) {
 	point := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now)}
 	old := &v1alpha2.ArchivePoint{Timeline: "a", Revision: 48211, Time: metav1.NewTime(now.AddDate(0, 0, -1))}
@@ -49,7 +55,8 @@ func TestPromoteNeedsProofOrForce(t *testing.T) {
 	}
 	newer := v1alpha2.StandbyComparison{Newer: []v1alpha2.ArchivePoint{{Timeline: "b", Revision: 90000, Time: point.Time}}}
 	oldRoot := v1alpha2.StandbyComparison{
-		Obstacle: "Secret root lacks the password that root has on the primary: put it there, or replace it by promoting with --overwrite root",
+		Obstacle: "Secret root does not contain the primary's root password: update the Secret, " +
+			"or replace the password by promoting with --overwrite root",
 	}
 	differing := v1alpha2.StandbyComparison{Differences: []string{
 		"clients need the CA in ConfigMap demo-connection", "on the primary, user app has another password than its Secret",
@@ -71,7 +78,11 @@ func TestPromoteNeedsProofOrForce(t *testing.T) {
 		"promote-problem":  {v1alpha2.StandbyStatus{Reached: point, Message: "a private key is missing"}, "", false},
 		"promote-empty":    {v1alpha2.StandbyStatus{Message: "downloading a snapshot"}, "--force", false},
 	} {
-		out, isPromoted := promote(t, testEnv{state: demoState(1)}, c.status, c.flags)
+		state := demoState(1)
+		if c.status.Comparison != nil && c.status.Comparison.Obstacle != "" {
+			enableAuth(state.Cluster)
+		}
+		out, isPromoted := promote(t, testEnv{state: state}, c.status, c.flags)
 		if isPromoted != c.promotes {
 			t.Errorf("%s: promoted: %t", name, isPromoted)
 		}

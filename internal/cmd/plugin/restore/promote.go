@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
@@ -78,6 +79,8 @@ type promotion struct {
 	v1alpha2.StandbyStatus
 	unchecked []string // the backups that could not be checked for newer data
 	overwrite v1alpha2.Overwrite
+
+	overwritingRootSuffices bool // --overwrite root removes Comparison.Obstacle
 }
 
 func (r *promoteRequest) run(ctx context.Context) error {
@@ -100,6 +103,8 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
 	ofSpec := plan.Standby{Wanted: true, Unsecured: !resource.CanSecure(c), Paused: remote.DesiredMembers(c) == 0}
 	p.Comparison.Obstacle = cmp.Or(ofSpec.Unfit(), p.Comparison.Obstacle)
+	check := plan.PromotionCheck{Own: observe.SiteOf(c), AuthOn: !p.Comparison.AuthOff}
+	p.overwritingRootSuffices = ofSpec.Unfit() == "" && check.OverwritingRootSuffices()
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
@@ -122,8 +127,9 @@ func (r *promoteRequest) refusal(p promotion) error {
 	if r.overwrite != "" {
 		force += " --overwrite " + r.overwrite
 	}
-	isAccepted := r.overwrite != "" && strings.HasSuffix(p.Comparison.Obstacle, "--overwrite root") ||
-		p.overwrite == v1alpha2.OverwriteAll && p.Comparison.AuthOff
+	replacesRoot := r.overwrite != "" && p.overwritingRootSuffices
+	enablesAuth := p.overwrite == v1alpha2.OverwriteAll && p.Comparison.AuthOff
+	isAccepted := replacesRoot || enablesAuth
 	switch {
 	case p.Comparison.Obstacle != "" && !isAccepted:
 		return fmt.Errorf("%s would not serve, so nothing was changed: %s", name, p.Comparison.Obstacle)

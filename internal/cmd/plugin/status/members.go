@@ -153,7 +153,7 @@ func memberState(p plan.Member, from *observe.Member, quorumServes bool) string 
 		return failureReason(p, from)
 	case failingState(p, quorumServes) != "":
 		return failingState(p, quorumServes)
-	case p.Problem == plan.ProblemRequested:
+	case p.OnlyRequested:
 		return "being replaced"
 	case p.Problem != "" && !p.Responded():
 		return unreachableState(p, from)
