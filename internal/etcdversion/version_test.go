@@ -40,7 +40,7 @@ func TestWhichVersionChangesArePossible(t *testing.T) {
 		{"two minors up from a patch too old", "3.5.10", "3.7.3", false, Upgrade, "set version to 3.6.17 first"},
 		{"another major", "3.7.3", "4.0.0", false, SameMinor, "3.5, 3.6 and 3.7 are"},
 		{"an unknown minor version", "3.7.3", "3.8.0", false, SameMinor, "etcd 3.8.0 is not supported: 3.5, 3.6 and 3.7 are"},
-		{"an unknown minor version, two steps away", "3.6.16", "3.8.0", false, SameMinor, "are; the next one after 3.6 is 3.7.4"},
+		{"an unknown minor version, two steps away", "3.6.16", "3.8.0", false, SameMinor, "and 3.7; the next version after 3.6 is 3.7.4"},
 		{"a minor version that is no longer supported", "3.5.35", "3.4.37", false, SameMinor, "etcd 3.4.37 is not supported"},
 		{"from an unknown minor version", "3.4.37", "3.5.35", false, SameMinor, "is unknown"},
 		{"one minor down", "3.6.16", "3.5.35", false, Downgrade, ""},

@@ -68,7 +68,7 @@ func TestRiskySettingsWaitForStartupCheck(t *testing.T) {
 		}, false, "3.6.14", ""},
 		{"timers that conflict with those of a member", func(s *State) {
 			s.Cluster.Spec.Options = &v1alpha2.EtcdOptions{ElectionTimeoutMilliseconds: new(int32(6000))}
-		}, false, "3.6.14", "the spec asks for heartbeats every 100ms and elections after 6s, but " + firstMemberName + " has 100ms and 1s"},
+		}, false, "3.6.14", "heartbeat interval 100ms and election timeout 6s are incompatible with " + firstMemberName + " (100ms, 1s)"},
 	} {
 		t.Run(tc.claim, func(t *testing.T) {
 			s := stateWithNewVersion()

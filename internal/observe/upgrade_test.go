@@ -30,13 +30,16 @@ func TestTargetWhileVersionWaits(t *testing.T) {
 		// The member runs 3.6.14, and the spec asks for 3.6.16.
 		{"the version does not have to wait", plan.RolloutTarget{}, nil, false, "3.6.16", true},
 		{"only the version has to wait", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, false, "3.6.14", true},
-		{"members need another patch first", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15", true},
-		{"the version waits, and the options are not checked", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14", false},
+		{"members need another patch first", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion, First: "3.6.15"}, nil, false, "3.6.15",
+			true},
+		{"the version waits, and the options are not checked", plan.RolloutTarget{Settings: plan.TargetSpecWithoutVersion}, nil, true, "3.6.14",
+			false},
 		// If the wait is short, the options wait too, so that members restart only once. A change that a member already has goes on.
 		{"the version changes soon", plan.RolloutTarget{Settings: plan.TargetCurrent}, nil, false, "3.6.14", false},
-		{"the version changes soon, and a member has the new options", plan.RolloutTarget{Settings: plan.TargetCurrent}, func(m *v1alpha2.EtcdMember) {
-			m.Spec.Options = options
-		}, false, "3.6.14", true},
+		{"the version changes soon, and a member has the new options", plan.RolloutTarget{Settings: plan.TargetCurrent},
+			func(m *v1alpha2.EtcdMember) {
+				m.Spec.Options = options
+			}, false, "3.6.14", true},
 		{"the settings are rolled back", plan.RolloutTarget{Settings: plan.TargetLastCommon}, nil, false, "3.6.14", false},
 		// Without a way back, members keep the settings of the newest member while those of the spec have to wait.
 		{"no rollback is possible, and the options are not checked", plan.RolloutTarget{CannotRollBack: true}, func(m *v1alpha2.EtcdMember) {

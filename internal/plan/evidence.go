@@ -56,7 +56,8 @@ const repeatedCrashes = 2
 
 // EvidenceClasses are all known failures of a member. A failure that is not listed never leads to a replacement.
 var EvidenceClasses = []Evidence{
-	{Reason: reasons.VolumeMissing, Remediation: Replace, Damage: DataLost, Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
+	{Reason: reasons.VolumeMissing, Remediation: Replace, Damage: DataLost,
+		Doc: "The PersistentVolumeClaim is gone, or another one has its name."},
 	{
 		Reason: reasons.VolumeTerminating, Remediation: Replace, External: true, WhileServing: true,
 		Doc: "The PersistentVolumeClaim was deleted. Kubernetes removes it as soon as the Pod stops.",
@@ -96,7 +97,8 @@ var EvidenceClasses = []Evidence{
 		Reason: reasons.PeerURLMismatch, Remediation: Replace, Damage: DataLost, Times: repeatedCrashes,
 		Doc: "etcd lists the joining member under another peer URL.",
 	},
-	{Reason: reasons.Requested, Remediation: Replace, External: true, Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
+	{Reason: reasons.Requested, Remediation: Replace, External: true,
+		Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
 	{
 		Reason: reasons.NodeLost, Remediation: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
 		Doc: "The node is gone or down, the leader cannot reach the member either, and no other node can reach its data.",

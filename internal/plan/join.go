@@ -98,8 +98,9 @@ var compatibilityInvariants = []Invariant{
 	joinInvariant("QuotaFits", "the member's quota is large enough for the database, and not below that of the external members. "+
 		"Even a learner raises NOSPACE for the whole cluster.", quotaFits),
 	joinInvariant("SameMinor", "the member has the minor version of the external members. They could not rejoin after an upgrade.", sameMinor),
-	joinInvariant("SamePeerScheme", "the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
-		"it would seem healthy until it needs a snapshot.", samePeerScheme),
+	joinInvariant("SamePeerScheme",
+		"the member uses peer TLS if and only if the external members do. With a connection in only one direction, "+
+			"it would seem healthy until it needs a snapshot.", samePeerScheme),
 	joinInvariant("NoAlarm", "etcd has raised no alarm.", noAlarm),
 	joinInvariant(invariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
 		func(c Cluster, _ Member) string { return c.Join.Barred }),

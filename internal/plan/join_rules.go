@@ -47,7 +47,8 @@ func enterCluster(c Cluster) (Decision, bool) {
 	case c.Join.Mismatch != "":
 		return stall(reasons.JoinUnsafe, "cannot join: "+c.Join.Mismatch)
 	case c.countExternal(isLearner) > 0:
-		return stall(reasons.JoinUnsafe, "cannot join: "+c.external().describeFirst("is a learner, and etcd accepts only one: remove it", isLearner))
+		why := c.external().describeFirst("is a learner, and etcd accepts only one: remove it", isLearner)
+		return stall(reasons.JoinUnsafe, "cannot join: "+why)
 	case c.countExternal(isNotHealthy) > 0:
 		return awaitExternal(c)
 	}
@@ -117,9 +118,9 @@ func reportLostMembership(c Cluster) (Decision, bool) {
 func giveLeadershipBack(c Cluster) (Decision, bool) {
 	m, leads := c.firstMember(isLeader)
 	_, hasSuccessor := NextLeader(c, m)
-	outside := c.external()
-	outside.SinceLastStep = c.SinceLastStep
-	to, ok := NextLeader(outside, Member{})
+	external := c.external()
+	external.SinceLastStep = c.SinceLastStep
+	to, ok := NextLeader(external, Member{})
 	leadStaysInside := !c.isInStage(JoinLeave) && (isStaying(m) || hasSuccessor)
 	if !leads || !ok || leadStaysInside {
 		return noDecision()
@@ -233,10 +234,10 @@ func awaitStage(c Cluster) (Decision, bool) {
 }
 
 func awaitStops(c Cluster) (Decision, bool) {
-	if silent := c.external().membersThat(isNotHealthy); len(silent) > 0 {
+	if unhealthy := c.external().membersThat(isNotHealthy); len(unhealthy) > 0 {
 		return waitFor(reasons.RetiringMember,
-			"these external members will be removed once the leader cannot reach them either: "+memberNames(silent)+
-				memberProblems(silent), progress.RetryDelay)
+			"these external members will be removed once the leader cannot reach them either: "+memberNames(unhealthy)+
+				memberProblems(unhealthy), progress.RetryDelay)
 	}
 	if refusal := MayStop(c, c.Join.External[0]); !refusal.Allowed() {
 		return waitForInvariant(reasons.Joining, "do not stop any external member yet: "+refusal.String(), refusal, progress.RetryDelay)

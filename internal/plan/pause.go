@@ -93,7 +93,7 @@ func reportPaused(c Cluster) (Decision, bool) {
 	}
 	d := Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.Paused, Message: paused, RequeueAfter: progress.IdleDelay}
 	if len(lost) > 0 {
-		d.Message += fmt.Sprintf("; %d members without data will then be replaced%s", len(lost), memberProblems(lost))
+		d.Message += fmt.Sprintf(", and to replace %d without data%s", len(lost), memberProblems(lost))
 	}
 	d.Message += refusedRecovery(c)
 	return d, true

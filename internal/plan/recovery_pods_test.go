@@ -19,7 +19,8 @@ func TestOnlyPassingSetbacksAreRetried(t *testing.T) {
 		{ContainerFailure{Reason: "NoRoom"}, "", SuccessorFailed, LacksNothing},
 		{ContainerFailure{Reason: "NoRoom"}, "data-a", SuccessorFetching, LacksSpace},
 	} {
-		if got := (Successor{State: SuccessorFetching, Beside: c.beside}).After(c.ContainerFailure); got.State != c.state || got.Lacks != c.lacks {
+		got := Successor{State: SuccessorFetching, Beside: c.beside}.After(c.ContainerFailure)
+		if got.State != c.state || got.Lacks != c.lacks {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}

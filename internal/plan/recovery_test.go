@@ -53,7 +53,8 @@ var (
 		"lost":         {State: SuccessorLost, Problem: "the Pod n is gone"},
 	}
 	unusedStates = map[string]UnusedData{
-		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true}, "swept": {Cleanup: CleanupDone},
+		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true},
+		"swept": {Cleanup: CleanupDone},
 	}
 	successorSteps = map[string]Step{"volume": CreateSuccessorVolume{}, "pod": CreateSuccessorPod{"nightly"}}
 )

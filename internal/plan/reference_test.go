@@ -42,7 +42,7 @@ func rulesPage() string {
 	b.WriteString(generated)
 	b.WriteString(`# Rules
 
-The operator tries these rules in order, takes at most one step, and then observes the cluster again. A rule that waits holds back only
+The operator tries these rules in order, takes at most one step, and then observes the cluster again. A rule that waits blocks only
 the kinds of later steps that its row names. If no step is left, the status reports the first wait. ` + "`kubectl etcd explain CLUSTER`" + `
 shows which rule decides now.
 
@@ -53,13 +53,13 @@ shows which rule decides now.
 		fmt.Fprintf(&b, "| %s | %s |\n", kind.name, kind.doc)
 	}
 	b.WriteString(`
-A rule that *interrupts* a member has to meet the [invariants](invariants.md#to-interrupt-a-member). One that *needs a turn* waits
-for [other clusters](../operations/fleets.md). If a rule *may fail*, others go on when its step is refused. During a join, only the rules
+A rule that *interrupts* a member has to meet the [invariants](invariants.md#to-interrupt-a-member). One that *needs a slot* waits
+for [other clusters](../operations/fleets.md). If a rule *may fail*, others continue when its step is refused. During a join, only the rules
 run whose rows say so.
 `)
 	number := 0
 	for _, s := range stages {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| | Rule | Meaning | Steps | Holds back | Notes |\n|---|---|---|---|---|---|\n", s.name, s.doc)
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| | Rule | Meaning | Steps | Blocks | Notes |\n|---|---|---|---|---|---|\n", s.name, s.doc)
 		for _, r := range s.rules {
 			number++
 			fmt.Fprintf(&b, "| %d | `%s` | %s | %s | %s | %s |\n", number, r.name, r.doc, workText(r.does), workText(r.blocks), notesOf(r))
@@ -74,8 +74,8 @@ var workKinds = []struct {
 	name, doc string
 }{
 	{records, "records", "Statuses, owners, labels and annotations"},
-	{room, "room", "More memory and larger volumes"},
-	{repairs, "repairs", "All that gives the cluster its wanted members, and makes them serve"},
+	{room, "room", "More memory, larger volumes, and compaction"},
+	{repairs, "repairs", "Everything that gives the cluster its desired members, and makes them healthy"},
 	{rollouts, "rollouts", "New settings and versions for members that serve"},
 	{upkeep, "upkeep", "Moves, requested defragmentations, and the deletion of old volumes"},
 	{spares, "spares", "A new spare"},
@@ -96,7 +96,7 @@ func workText(w work) string {
 
 func notesOf(r rule) string {
 	notes := map[string]bool{
-		"interrupts": r.interrupts != 0, "needs a turn": r.slot != 0, "may fail": r.mayFail,
+		"interrupts": r.interrupts != 0, "needs a slot": r.slot != 0, "may fail": r.mayFail,
 		"also in a join": r.join == alsoInJoin, "only in a join": r.join == onlyInJoin,
 	}
 	maps.DeleteFunc(notes, func(_ string, applies bool) bool { return !applies })
@@ -108,8 +108,8 @@ var invariantLists = map[string][]Invariant{
 	"To promote a learner to a voter": PromotionInvariants,
 	"To remove a member":              RemovalInvariants,
 	"To replace a member":             ReplacementInvariants,
-	"To let an outside member stop":   stopInvariants,
-	"To remove an outside member":     retirementInvariants,
+	"To let an external member stop":  stopInvariants,
+	"To remove an external member":    retirementInvariants,
 }
 
 func invariantsPage() string {
@@ -134,7 +134,7 @@ func interruptionsSection() string {
 	b.WriteString(`
 ## To interrupt a member
 
-A member does not answer while it restarts or is defragmented, and it delays writes while its data is compared. A restart needs no quorum
+A member does not respond while it restarts or is defragmented, and it delays writes while its data is compared. A restart needs no quorum
 if the member is down anyway, or if members reject each other's certificates.
 
 | Invariant | Meaning | Restart | Defragmentation of a full database | EtcdDefrag | kubectl etcd defrag | Comparison |

@@ -53,7 +53,7 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 		"the message names the full member": {"database-full",
 			"the database of b uses 2000 MiB of its quota of 2048 MiB; raise options.quotaBackendBytes"},
 		"the message announces a defragmentation": {"database-fragmented", "of which 1900 MiB are free; the operator defragments it"},
-		"the message says when the alarm ends":    {"database-fits", "disarms the alarm when every member answers and has room"},
+		"the message says when the alarm ends":    {"database-fits", "disarms the alarm when every member responds and is below its quota"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster{Want: 2, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 2}}, Members: []Member{{Name: "a"}, {Name: "b"}}}

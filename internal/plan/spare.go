@@ -153,7 +153,7 @@ func spareFailure(c Cluster, m Member) string {
 // none.
 //
 // A spare lacks new settings only once a voter runs with them. It then leaves before the next voter restarts, so it is never the last
-// member with a lower quota, which would raise NOSPACE, or with an older version, which would hold back that of the cluster.
+// member with a lower quota, which would raise NOSPACE, or with an older version, which would keep the cluster version from rising.
 func spareMismatch(c Cluster, m Member) string {
 	nodes := countByDomain(c, nodeOf)
 	mayUse := func(node string) bool { return !slices.Contains(DomainsToAvoidForSpare(c).Nodes, node) }

@@ -45,11 +45,11 @@ func TestAPromotionCheckNamesTheEditThatItNeeds(t *testing.T) {
 		"both open":            {PromotionCheck{}, ""},
 		"both secured":         {PromotionCheck{Own: secured, AuthOn: true, RootAccepted: true}, ""},
 		"without TLS":          {PromotionCheck{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
-		"without a login":      {PromotionCheck{Own: Site{TLS: true}, AuthOn: true}, "with rootCredentialsSecretRef"},
+		"without a login":      {PromotionCheck{Own: Site{TLS: true}, AuthOn: true}, "including rootCredentialsSecretRef"},
 		"with an old password": {PromotionCheck{Own: secured, AuthOn: true}, "Secret root lacks the password"},
 		"root is replaced":     {PromotionCheck{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
 		"both by certificate":  {PromotionCheck{Own: certified, Primary: &certified, AuthOn: true}, ""},
-		"root got a password":  {PromotionCheck{Own: certified, Primary: &secured, AuthOn: true}, "name a Secret with it"},
+		"root got a password":  {PromotionCheck{Own: certified, Primary: &secured, AuthOn: true}, "to a Secret that contains it"},
 		"the primary is open":  {PromotionCheck{Own: secured}, "set spec.auth.enabled to false"},
 		"and that is known":    {PromotionCheck{Own: secured, ReplacesAll: true}, ""},
 	} {

@@ -19,7 +19,7 @@ func CheckComparison(last RecentComparison, dbSize int64) Condition {
 	case last.Diverged:
 		return Condition{Reason: comparedDiverged, Message: last.Message}
 	case !IsReadQuickly(dbSize):
-		return Condition{Holds: true, Message: "not compared first, because that takes long; etcd has raised no alarm"}
+		return Condition{Holds: true, Message: "skipped, because comparing a large database takes too long; etcd has raised no alarm"}
 	case last.Unclear:
 		return Condition{
 			Reason: ComparedUnclear, Message: "the members' data is compared again, because the last result was unclear: " + last.Message,

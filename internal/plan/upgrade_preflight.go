@@ -245,23 +245,23 @@ func FailingChecks(checks []Check) string {
 // UpgradeReady reports whether members may get the minor version that the spec asks for. Until they do, it also returns the checks. If the
 // spec asks for no other minor version, the condition has no reason.
 func UpgradeReady(c Cluster) (Condition, []Check) {
-	route := ChooseRolloutTarget(c)
+	target := ChooseRolloutTarget(c)
 	v := c.Versions
 	var checks []Check
-	if route.Pending {
+	if target.Pending {
 		checks = Preflight(c)
 	}
 	failing := FailingChecks(checks)
 	switch {
-	case route.Refusal != "":
-		return Condition{Reason: reasons.VersionRefused, Message: route.Refusal}, checks
+	case target.Refusal != "":
+		return Condition{Reason: reasons.VersionRefused, Message: target.Refusal}, checks
 	case v.Downgrade.Target != "":
 		return Condition{true, reasons.Downgrading, fmt.Sprintf("the downgrade to etcd %s is in progress", v.Downgrade.Target)}, checks
 	case failing != "":
 		return Condition{Reason: reasons.PreflightFailed, Message: failing}, checks
-	case route.Pending:
+	case target.Pending:
 		return Condition{true, reasons.Ready, "all checks pass"}, checks
-	case route.Kind != etcdversion.SameMinor:
+	case target.Kind != etcdversion.SameMinor:
 		return Condition{true, reasons.Changing, fmt.Sprintf("members are changing to etcd %s", v.Wanted)}, nil
 	}
 	return Condition{}, nil

@@ -98,7 +98,7 @@ func TestWhichSettingsMembersGet(t *testing.T) {
 		{"too old a patch of the same minor",
 			healthyCluster("3.6.4", "3.6.14", "3.6.14", "3.6.14"), TargetSpecWithoutVersion, "set version to 3.6.17"},
 		{"a known crash", with(healthyCluster("3.7.3", "3.6.16", "3.6.16"), from35), TargetSpecWithoutVersion, "set version to 3.7.4"},
-		{"back to a known crash", with(healthyCluster("3.7.2", "3.7.4", "3.7.4"), from35), TargetSpecWithoutVersion, "crashes on log"},
+		{"back to a known crash", with(healthyCluster("3.7.2", "3.7.4", "3.7.4"), from35), TargetSpecWithoutVersion, "crashes on WAL"},
 		{"the patch without the crash", with(healthyCluster("3.7.4", "3.6.16", "3.6.16", "3.6.16", "3.6.16"), from35), TargetSpec, ""},
 		{"members have not crashed", with(healthyCluster("3.7.3", "3.7.3", "3.7.3"), from35), TargetSpec, ""},
 		{"another minor version, and all checks pass", upgrade(func(*Cluster) {}), TargetSpec, ""},

@@ -113,7 +113,7 @@ func TestOffersOfAWaitingClusterKeepItsManifest(t *testing.T) {
 	store := c.newBucket()
 	c.writeStoreSecret(store, nil)
 	archive, last := store.Location("main", true), ""
-	for _, purpose := range []string{"start empty", "the end of the continuous backup", "the end of the archive in spec.bootstrap"} {
+	for _, purpose := range []string{"start empty", "latest point of the continuous backup", "latest point of the archive in spec.bootstrap"} {
 		c.create(replicas(1), restoredWithOrEmpty(archive))
 		inGit := c.get().Spec
 		c.forceSync(inGit, archive)

@@ -36,8 +36,8 @@ func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 		o := w.get()
 		w.Expect(condition(o, v1alpha2.ConditionAvailable)).To(gomega.HavePrefix("False QuorumLost"))
 		text := condition(o, kind)
-		w.Expect(text).To(gomega.And(gomega.ContainSubstring("QuorumLost"), gomega.ContainSubstring("1 of 3 voters answer; a quorum needs 2"),
-			gomega.ContainSubstring("answering: "), gomega.ContainSubstring(reported)))
+		w.Expect(text).To(gomega.And(gomega.ContainSubstring("QuorumLost"), gomega.ContainSubstring("1 of 3 voters respond; a quorum needs 2"),
+			gomega.ContainSubstring("responding: "), gomega.ContainSubstring(reported)))
 		for _, victim := range victims {
 			w.Expect(text).To(gomega.ContainSubstring(victim))
 		}
@@ -60,7 +60,7 @@ func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 // could start.
 func TestOperatorWaitsForALostQuorum(t *testing.T) {
 	parallel(t, 3)
-	loseQuorum(t, `chmod 0 "$1/data/member"`, `chmod 700 "$1/data/member"`, v1alpha2.ConditionReady, "could start: ")
+	loseQuorum(t, `chmod 0 "$1/data/member"`, `chmod 700 "$1/data/member"`, v1alpha2.ConditionReady, "down with data intact: ")
 }
 
 // TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted empties the volumes of two members. The operator must report that their data

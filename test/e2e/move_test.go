@@ -79,7 +79,7 @@ func TestMemberStaysIfNoOtherNodeTakesIt(t *testing.T) {
 	open := cordonNodes(t, append(others, own)...) // the member's node last, or the member would move
 	w.await("Ready says why the node cannot be drained", func() {
 		w.Expect(condition(w.get(), v1alpha2.ConditionReady)).To(gomega.And(
-			gomega.HavePrefix("True"), gomega.ContainSubstring("is cordoned"), gomega.ContainSubstring("no other node can take it")))
+			gomega.HavePrefix("True"), gomega.ContainSubstring("is cordoned"), gomega.ContainSubstring("no other node is available")))
 	})
 	open()
 	w.await("Ready no longer mentions the cordon", func() {

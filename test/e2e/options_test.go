@@ -127,7 +127,7 @@ func TestStartupCheckWithoutANodeIsReportedAndWaits(t *testing.T) {
 	w.await("Ready reports that no node accepts the Pod", func() {
 		o := w.get()
 		w.Expect(condition(o, v1alpha2.ConditionReady)).To(gomega.And(
-			gomega.HavePrefix("False Rehearsing"), gomega.ContainSubstring("no node takes it"), gomega.ContainSubstring("affinity")))
+			gomega.HavePrefix("False Rehearsing"), gomega.ContainSubstring("its Pod is unschedulable"), gomega.ContainSubstring("affinity")))
 		w.Expect(condition(o, v1alpha2.ConditionStalled)).To(gomega.BeEmpty())
 	})
 	w.Expect(w.podUIDs()).To(gomega.Equal(pods))

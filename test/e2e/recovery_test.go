@@ -205,7 +205,7 @@ func TestOnlyForceGivesUpMembersThatCouldComeBack(t *testing.T) {
 		w.Expect(w.get().Status.QuorumLoss).To(gomega.HaveField("Permanent", false))
 	})
 	output, err := w.tryPlugin("recover", w.name, "--yes")
-	w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("the cluster serves again once they start")), output)
+	w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("the quorum returns once they start")), output)
 	w.Expect(w.get().Spec.Recovery).To(gomega.BeNil())
 	w.recover(3, "--force")
 }
@@ -234,7 +234,7 @@ func TestClusterRecoversAfterTwoNodesAreDestroyed(t *testing.T) {
 		w.Expect(loss.Members).To(gomega.ContainElement(gomega.HaveField("Message", gomega.ContainSubstring("the node "+off[1]+" is down"))))
 	})
 	output, err := w.tryPlugin("recover", w.name, "--yes")
-	w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("the cluster serves again once they start")), output)
+	w.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("the quorum returns once they start")), output)
 	w.Expect(w.get().Spec.Recovery).To(gomega.BeNil())
 
 	w.t.Log(w.runPlugin("recover", w.name, "--yes", "--node-off", off[0], "--node-off", off[1]))

@@ -63,11 +63,11 @@ func TestOrphanedMembersLoseNoWriteInARestore(t *testing.T) {
 	c.create(func(o *v1alpha2.EtcdCluster) { o.Spec.NodeSelector = map[string]string{"no": "such-node"} })
 	c.awaitNotReady("VolumesRetained", "--from volumes")
 	c.runPlugin("restore", c.name, "--from", "volume/"+one, "--apply")
-	c.awaitNotReady("VolumesRetained", "may still take writes")
+	c.awaitNotReady("VolumesRetained", "may still accept writes")
 	c.awaitAcks(load, 20)
 
 	t.Log(c.runPlugin("restore", c.name, "--from", "volumes", "--apply"))
-	c.awaitNotReady("Rehearsing", "no node takes it")
+	c.awaitNotReady("Rehearsing", "its Pod is unschedulable")
 	c.awaitAcks(load, 20)
 	out, err := testbed.Kubectl(t, "-n", c.namespace, "patch", "etcdcluster", c.name, "--type=merge", "-p", `{"spec":{"nodeSelector":null}}`)
 	c.Expect(err).NotTo(gomega.HaveOccurred(), out)

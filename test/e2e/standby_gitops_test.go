@@ -271,7 +271,8 @@ func TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries(t *testing.T) {
 		a.setPassword("root", "root-1")
 		a.setPassword("app", "app-1")
 	})
-	b.awaitCondition(v1alpha2.ConditionReady, "False StandbyUnfit: a promotion would not serve: the primary has authentication on")
+	b.awaitCondition(v1alpha2.ConditionReady,
+		"False StandbyUnfit: the standby is not ready for promotion: the primary has authentication enabled")
 	out, err := b.tryPlugin("promote", b.name, "--force")
 	b.Expect(err).To(gomega.MatchError(gomega.ContainSubstring("would not serve")), out)
 	a.commit(func() { a.encrypt(newAgeKey(t)) })

@@ -45,7 +45,7 @@ func TestAdvisedPauseRegainsAccessAfterTheClientCAAndAVoterAreLost(t *testing.T)
 	d.loseSecrets(resource.CASecretName(d.name, resource.ClientPlane), resource.OperatorClientName(d.name))
 	d.scaleOperator(2)
 
-	d.awaitNotReady("CertificateRefused", "delete the Pod "+victim+", set replicas to 0")
+	d.awaitNotReady("CertificateRefused", "delete Pod "+victim+", set replicas to 0")
 	d.deletePod(victim, false)
 	d.scale(0)
 	d.awaitCondition(v1alpha2.ConditionReady, "True Paused")

@@ -28,7 +28,8 @@ func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 	seen, err := testbed.Kubectl(t, "describe", "etcdcluster", w.name, "--namespace="+w.namespace)
 	w.Expect(err).NotTo(gomega.HaveOccurred())
 	w.Expect(seen).To(gomega.ContainSubstring("VersionRefused"))
-	w.Expect(seen).To(gomega.ContainSubstring("etcd 3.8.0 is not supported: 3.5, 3.6 and 3.7 are; the next one after 3.6 is 3.7."))
+	w.Expect(seen).To(gomega.ContainSubstring(
+		"etcd 3.8.0 is not supported; the supported versions are 3.5, 3.6 and 3.7; the next version after 3.6 is 3.7."))
 	w.await("the operator's log contains the message", func() {
 		operators, err := testbed.OperatorPods(w.ctx)
 		w.Expect(err).NotTo(gomega.HaveOccurred())

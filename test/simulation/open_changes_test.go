@@ -68,7 +68,7 @@ func (r *randomHistory) closeChanges() {
 	r.sizes.pending = ""
 	r.canSave = func() bool { return r.countServing() > 0 }
 	r.setCompaction("")
-	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "no room for a defragmentation") {
+	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "no space for a defragmentation") {
 		r.enlargeVolumes(nil)
 	}
 	r.change(func(s *clusterSpec) {

@@ -96,7 +96,7 @@ func (r *randomHistory) shrinkByHand() {
 	if !r.shrinksByHand {
 		return
 	}
-	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "OOM kill") {
+	if c := r.conditionOf(v1alpha2.ConditionAvailable); c != nil && strings.Contains(c.Message, "OOM-killed during defragmentation") {
 		for _, p := range r.kubelet.processes {
 			p.SetDBSize(1<<20, 1<<20)
 		}

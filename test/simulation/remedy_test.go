@@ -26,7 +26,7 @@ func TestOneRestartIsTheLastIfSlownessFollowsTheClients(t *testing.T) {
 	}
 	p.requireRestarts(0, 1)
 	slow := p.conditionOf(v1alpha2.ConditionMembersSlow).Message
-	if len(p.leftOutVoters()) > 0 || !strings.Contains(slow, "moves no more") || !slices.Contains(p.status().Risks, "RemedyFailed") {
+	if len(p.leftOutVoters()) > 0 || !strings.Contains(slow, "not move them") || !slices.Contains(p.status().Risks, "RemedyFailed") {
 		t.Errorf("the Service leaves out %v, and the risks are %v: %s", p.leftOutVoters(), p.status().Risks, slow)
 	}
 	var recorded strings.Builder

@@ -24,7 +24,7 @@ func TestStandbyThatWouldRejectTheOperatorWaitsForItsBucket(t *testing.T) {
 	r.outliveCA()
 	r.promote()
 	r.within(10*time.Minute, never)
-	if r.status().Promotion != nil || !strings.Contains(r.message(), "would reject the operator") {
+	if r.status().Promotion != nil || !strings.Contains(r.message(), "does not trust the certificates of the operator") {
 		t.Fatalf("the promotion does not wait: %s: %s", r.reason(), r.message())
 	}
 	r.bucketAway = false

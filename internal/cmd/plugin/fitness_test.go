@@ -36,7 +36,7 @@ func withSlowFollower() *observe.State {
 	}
 	s.Objects[plan.ClientService] = s.Desired(plan.ClientService, plan.Cluster{})
 	report(s, v1alpha2.ConditionMembersSlow, metav1.ConditionTrue, "SlowDisk",
-		"demo-m4dzf has a slow disk; the client Service leaves out demo-m4dzf")
+		"demo-m4dzf has a slow disk; the client Service excludes demo-m4dzf")
 	return s
 }
 

@@ -127,7 +127,7 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 		"a member is down":               {unhealthy, nil, "defrag demo", "2 of 3 members are healthy voters"},
 		"a snapshot is being taken":      {demoState(3), []*v1alpha2.EtcdSnapshot{saving}, "defrag demo", "EtcdSnapshot now is being taken"},
 		"a single member, without --yes": {roomyState(1), nil, "defrag demo", "add --yes to confirm"},
-		"a volume without room":          {demoState(3), nil, "defrag demo", "has no room for a copy of 255 MiB"},
+		"a volume without room":          {demoState(3), nil, "defrag demo", "needs 255 MiB for a copy"},
 		"a rollout is under way":         {restarting, nil, "defrag demo", "has to restart with new settings first"},
 		"a too short liveness probe":     {shortProbe, nil, "defrag demo", "run \"kubectl etcd -n default restart demo\" first"},
 		"defrag with the alarm CORRUPT":  {corrupt, nil, "defrag demo", "etcd has raised CORRUPT"},

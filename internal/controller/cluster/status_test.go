@@ -68,7 +68,8 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 			status.CurrentStatus, metav1.ConditionTrue, metav1.ConditionFalse,
 		},
 		"a forming cluster is in progress": {
-			plan.Cluster{Want: 3, InitialMembers: []string{"a"}, Members: []plan.Member{{Name: "a", Membership: plan.Membership{InitialMember: true}}}},
+			plan.Cluster{Want: 3, InitialMembers: []string{"a"},
+				Members: []plan.Member{{Name: "a", Membership: plan.Membership{InitialMember: true}}}},
 			status.InProgressStatus, metav1.ConditionFalse, metav1.ConditionFalse,
 		},
 		"a cluster without quorum is in progress, because it may recover by itself": {

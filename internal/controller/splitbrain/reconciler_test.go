@@ -60,7 +60,7 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	for want, answer := range map[string]task.SplitBrainDetectorState{
 		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute)},
 		"Unknown: s3://etcd/old/ got writes until":             {End: end(7, -time.Minute), Writing: true},
-		"True: another cluster has written":                    {End: end(7, time.Minute), Writing: true},
+		"True: split brain: another cluster is still writing":  {End: end(7, time.Minute), Writing: true},
 		"False: s3://etcd/old/ has writes up to revision 9":    {End: end(9, time.Minute)},
 		"Unknown: cannot tell whether s3://etcd/old/ still ge": {Problem: "access is denied"},
 	} {

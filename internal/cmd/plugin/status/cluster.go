@@ -268,7 +268,8 @@ func buildNotes(o *remote.Observation, statusAgeSeconds *int64) []string {
 		if err := o.Failures[m.Object.Name]; err != nil {
 			out = append(out, fmt.Sprintf("%s cannot be reached from here: %s", m.Object.Name, remote.ShortError(err)))
 		}
-		if p := o.Planned.Members[i]; !p.Responded() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
+		p := o.Planned.Members[i]
+		if !p.Responded() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
 			old = append(old, p.Name)
 		}
 	}
