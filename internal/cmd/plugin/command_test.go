@@ -241,7 +241,7 @@ func TestStatusObservesMembersAndSetsTheExitCode(t *testing.T) {
 	}{
 		"all answer":          {0, cli.ExitHealthy, "HEALTHY   3/3 members ready"},
 		"one does not answer": {1, cli.ExitDegraded, "DEGRADED   2/3 members ready"},
-		"two do not answer":   {2, cli.ExitUnavailable, "UNKNOWN   0 of 3 voters respond to the operator"},
+		"two do not answer":   {2, cli.ExitUnavailable, "UNKNOWN   0 of 3 voters serve reads"},
 		"none answers":        {3, cli.ExitUnavailable, "ClusterUnreachable"},
 	} {
 		t.Run(name, func(t *testing.T) {

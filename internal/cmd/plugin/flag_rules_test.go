@@ -161,7 +161,7 @@ func TestADryRunSaysWhatTheRealRunWouldMeet(t *testing.T) {
 		{roomy(), "schedule set demo --every 1h --keep 1", "--keep 1, --keep-for unset, --verify-every unset, --continuous=false"},
 		{roomy(), "snapshot create demo" + bucket, "there is no Secret s3"},
 		{roomy(), "snapshot create demo --to pvc://nope/demo", "as soon as the PersistentVolumeClaim nope exists"},
-		{paused(), "snapshot create demo" + bucket, "as soon as demo serves"},
+		{paused(), "snapshot create demo" + bucket, "as soon as demo is available"},
 		{paused(), "restart demo", "the cluster is paused"},
 		{roomy(), "recover dmeo --drill", `error: no EtcdCluster "dmeo"`},
 		{roomy(), "recover demo --drill --yes", "error: --drill works on a copy"},

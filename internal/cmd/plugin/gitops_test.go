@@ -24,7 +24,7 @@ func TestUpgradeFailsIfGitUndoesIt(t *testing.T) {
 		publishStatus(s, 0)
 		syncFromGit(s.Cluster, "version")
 		out, _ := testEnv{state: s}.play(t, "upgrade demo --to 3.7.4 --yes"+flags, func(c *v1alpha2.EtcdCluster) { c.Spec.Version = "3.7.3" })
-		contains(t, out, "Argo CD manages demo", "the change of demo was undone")
+		contains(t, out, "Argo CD manages demo", "the change to demo was reverted")
 	}
 }
 

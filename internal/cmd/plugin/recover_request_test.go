@@ -115,7 +115,7 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		left  string // the token that stays in the spec
 	}{
 		"an expected snapshot":       {lossEnv(onlySnapshot), yes + " --force --expect nightly", succeeds, "serves again", ""},
-		"a refusal after the record": {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest}, "not recover demo: the cluster is paused", ""},
+		"a refusal after the record": {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest}, "refuses to recover demo: the cluster is paused", ""},
 		"a brief refusal":            {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest, endsRequest}, "serves again", ""},
 		"a timeout":                  {lossEnv(nil), yes + " --timeout 2s", steps{acceptsRequest}, "Cancel it with", lossToken},
 		"no operator":                {lossEnv(nil), yes + " --timeout 2s --valid-for 5m", nil, "until 5m after the operator", lossToken},
@@ -238,9 +238,9 @@ func TestStatusAndDoctorShowARequest(t *testing.T) {
 	for want, steps := range map[string][]operatorStep{
 		"pending: the operator has not processed the request yet": nil,
 		"pending: the new member fetches the data":                {acceptsRequest},
-		"runs: the new member fetches the data":                   {acceptsRequest, passesNoReturn},
+		"running: the new member fetches the data":                {acceptsRequest, passesNoReturn},
 		"has no effect: the cluster is paused":                    {acceptsRequest, holdsRequest},
-		"has failed: it has expired":                              {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
+		"failed: it has expired":                                  {reports("False", v1alpha2.ReasonRecoveryFailed, "it has expired")},
 	} {
 		env := servingEnv("").after(asks(earlierToken)).after(steps...)
 		_, message, _ := strings.Cut(want, ": ")

@@ -110,6 +110,6 @@ func TestASurvivorWithoutQuorumIsSavedOnlyOnRequest(t *testing.T) {
 	save := "snapshot save demo " + filepath.Join(t.TempDir(), "demo.db")
 	contains(t, env.transcript(t, save), "error: no member", "--member MEMBER")
 	contains(t, env.transcript(t, save+" --member other"), "is not a member")
-	contains(t, env.transcript(t, save+" --member "+names[1]), "does not answer")
+	contains(t, env.transcript(t, save+" --member "+names[1]), "is unreachable")
 	contains(t, env.transcript(t, save+" --member "+names[0]), "may lack acknowledged writes", "checksum verified")
 }
