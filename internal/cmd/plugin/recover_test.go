@@ -219,7 +219,7 @@ func TestARestoreInPlaceSaysWhyItTakesNoSnapshotAndGoesOn(t *testing.T) {
 		forbidden []string
 		schedules []client.Object
 	}{
-		"demo does not serve":        {available: metav1.ConditionFalse},
+		"demo is unavailable":        {available: metav1.ConditionFalse},
 		"jane may not":               {available: metav1.ConditionTrue, forbidden: []string{"EtcdSnapshotScheduleList"}},
 		"demo has several schedules": {available: metav1.ConditionTrue, schedules: []client.Object{schedule("hourly"), schedule("nightly")}},
 	} {

@@ -70,7 +70,7 @@ func TestBadPointsAreRefused(t *testing.T) {
 		"demo --in-place --timeline abc":                     "no such timeline",
 		"demo --in-place --until=" + fromBucket:              "--until is empty",
 		"demo --in-place --until-revision 0" + fromBucket:    "must be 1 or more",
-		"demo --in-place --until-revision 7 --from previous": "previous is no archive",
+		"demo --in-place --until-revision 7 --from previous": "previous is not an archive",
 		"demo --in-place --standby":                          "none of the others",
 		"other --until-revision 7":                           "other has no continuous backup",
 		"demo --standby":                                     "cannot become a standby",

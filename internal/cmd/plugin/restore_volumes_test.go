@@ -20,7 +20,7 @@ func retainedPVC(name, cluster, uid string) *corev1.PersistentVolumeClaim {
 
 func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 	for args, want := range map[string]string{
-		"old --from volumes --like demo":     "the newest data on a, b, and",
+		"old --from volumes --like demo":     "the newest data on a, b, without",
 		"old --from volumes --version 3.7.4": "its clients need certificates",
 		"old --from volumes":                 "apply the manifest of the cluster first",
 		"new --from volume/a --like demo":    "the last writes may be only on another of a, b",

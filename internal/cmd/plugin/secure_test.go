@@ -190,7 +190,7 @@ func TestErrorsOfCertificateRequests(t *testing.T) {
 			st.onCreateSecret = func(s *corev1.Secret) { s.Annotations[v1alpha2.AnnotationCertificateRefused] = "because" }
 		}, nil, "the operator rejected the request in Secret demo-client-shop: because"},
 		"the operator does nothing": {auto, nil, []string{"demo", "shop", "--timeout=0s"},
-			"within 0s: TLSReady is False, SecretMissing: Secret x"},
+			"within 0s, and the request is still pending: TLSReady is False, SecretMissing: Secret x"},
 		"the name of a member": {nil, nil, []string{"demo-7x2kb", "shop"}, "demo-7x2kb is a member: use the name of its cluster, demo"},
 		"a missing cluster":    {nil, nil, []string{"other", "shop"}, `no EtcdCluster "other"`},
 	} {

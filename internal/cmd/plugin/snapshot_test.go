@@ -221,8 +221,8 @@ func TestCreateWaitsForTheSnapshot(t *testing.T) {
 func TestVerifyReportsTheResult(t *testing.T) {
 	for outcome, want := range map[v1alpha2.VerificationOutcome]string{
 		v1alpha2.VerificationVerified:     "",
-		v1alpha2.VerificationFailed:       "the verification of nightly-20261120-020000 ended as Failed: because",
-		v1alpha2.VerificationInconclusive: "the verification of nightly-20261120-020000 ended as Inconclusive: because",
+		v1alpha2.VerificationFailed:       "the verification of nightly-20261120-020000 finished with outcome Failed: because",
+		v1alpha2.VerificationInconclusive: "the verification of nightly-20261120-020000 finished with outcome Inconclusive: because",
 	} {
 		t.Run(string(outcome), func(t *testing.T) {
 			st := testEnv{state: demoState(1), objects: snapshotObjects()}
@@ -265,7 +265,7 @@ func TestVerifyReportsItsProgress(t *testing.T) {
 	}
 	out, err := st.run(t, "snapshot", "verify", "nightly-20261120-020000", "--wait", "--timeout", "5s")
 	contains(t, out, "nightly-20261120-020000: waiting for the operator to begin\nnightly-20261120-020000: no node has room\n")
-	if err == nil || !strings.Contains(err.Error(), "was not finished within 5s, and continues: no node has room") {
+	if err == nil || !strings.Contains(err.Error(), "did not finish within 5s, and continues in the background: no node has room") {
 		t.Errorf("got %v", err)
 	}
 }

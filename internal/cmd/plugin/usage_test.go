@@ -127,5 +127,5 @@ func TestUsageShowsNoNegativeSizeIfTheDataGrowsMeanwhile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, out, "100 B   100%  present", "0 B     0%  history", "0 B     0%  free")
+	contains(t, out, "100 B   100%  current", "0 B     0%  history", "0 B     0%  free")
 }

@@ -196,7 +196,7 @@ func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *core
 
 // timeoutError returns the error for a certificate that did not arrive in time. It adds the condition TLSReady, which may have the cause.
 func (a *certificateRequest) timeoutError(ctx context.Context) error {
-	late := fmt.Errorf("Secret %s got no certificate within %s, and the request is still pending", a.key.Name, a.timeout)
+	late := fmt.Errorf("the Secret %s got no certificate within %s, and the request is still pending", a.key.Name, a.timeout)
 	if err := a.kube.Get(ctx, client.ObjectKeyFromObject(a.cluster), a.cluster); err != nil {
 		return errors.Join(late, fmt.Errorf("get EtcdCluster: %w", err))
 	}

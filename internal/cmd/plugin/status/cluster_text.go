@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
 )
 
@@ -291,7 +292,7 @@ func problemsText(s Cluster, p ui.Page) string {
 	}
 	out := ""
 	for _, m := range s.Members {
-		if m.Problem != "" && m.Problem != "does not answer" && !strings.Contains(above, m.Problem) {
+		if m.Problem != "" && m.Problem != observe.ProblemNoResponse && !strings.Contains(above, m.Problem) {
 			out += strings.Join(ui.Wrap(m.Name+": "+m.Problem, p.Width), "\n") + "\n"
 		}
 	}
