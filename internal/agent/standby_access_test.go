@@ -41,7 +41,7 @@ func TestAStandbyComparesItsSecretsWithThePrimary(t *testing.T) {
 	g.Expect(s.reaches(5, "").Primary).To(And(HaveField("RootAccepted", true), HaveField("OtherAccess", BeEmpty())))
 	s.setUsers(3, "root:root-2", "app:app-2")
 	g.Expect(s.reaches(5, "").Primary).To(And(HaveField("RootAccepted", false), HaveField("OtherAccess", HaveExactElements(
-		"user app has another password than its Secret", "user gone is declared, but does not exist"))))
+		"user app has a password that differs from its Secret", "user gone is declared, but does not exist"))))
 	s.declare(auth.Want{Root: "root-2", Users: []auth.User{{Name: "app", Password: "app-2"}}})
 	g.Expect(s.reaches(5, "").Primary).To(And(HaveField("RootAccepted", true), HaveField("OtherAccess", BeEmpty())))
 	s.serves(5, "fifth")

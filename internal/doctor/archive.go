@@ -59,13 +59,13 @@ func archiveGrows(s *Subject) string {
 		case schedule.Spec.Retention == nil:
 			return "keeps every change forever"
 		case archiving.Reason == reasons.PruningFailed:
-			return "only grows: " + archiving.Message
+			return "is not pruned: " + archiving.Message
 		}
 		return ""
 	})
 }
 
-// sourceNotArchived finds a manifest that would come back from a disaster empty, or with old data.
+// sourceNotArchived finds a manifest that would recreate the cluster empty, or with old data, after a disaster.
 func sourceNotArchived(s *Subject) string {
 	restore := resource.BootstrapOf(s.Cluster)
 	if restore == nil || !restore.OrEmpty || restore.Source == nil {
@@ -75,7 +75,8 @@ func sourceNotArchived(s *Subject) string {
 		switch at := schedule.Spec.Destination; {
 		case schedule.Spec.Continuous == nil || !task.SameLocation(task.Source(*restore.Source), at):
 		case at.EncryptionSecretRef != nil && !equality.Semantic.DeepEqual(at.EncryptionSecretRef, restore.Source.EncryptionSecretRef):
-			return "after a disaster the cluster needs the keys in Secret " + at.EncryptionSecretRef.Name + ", but its source does not name that"
+			return "after a disaster the cluster needs the keys in Secret " + at.EncryptionSecretRef.Name +
+				", but spec.bootstrap.restore.source does not name that Secret"
 		default:
 			return ""
 		}

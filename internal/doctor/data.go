@@ -49,10 +49,11 @@ func backupOld(s *Subject) string {
 	return ""
 }
 
-// backupNotVerified leaves out clusters whose schedule verifies in time, because it takes other snapshots between two verifications.
+// backupNotVerified skips a cluster whose schedule has verified a snapshot within two periods: a schedule does not verify every snapshot.
 func backupNotVerified(s *Subject) string {
 	for i := range s.Schedules {
-		period, at := task.VerificationPeriod(&s.Schedules[i]), s.Schedules[i].Status.LastVerifiedTime
+		period := task.VerificationPeriod(&s.Schedules[i])
+		at := s.Schedules[i].Status.LastVerifiedTime
 		if period > 0 && at != nil && s.Now.Sub(at.Time)/2 < period {
 			return ""
 		}

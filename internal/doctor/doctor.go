@@ -28,7 +28,7 @@ type Subject struct {
 	Zones             map[string]string      // by node
 	Measurements      map[string]etcd.Measurements
 	Autoscaler        autoscaler.Found
-	MovedServices     []corev1.Service // the old Services of a join
+	MovedServices     []corev1.Service // the Services that a join has redirected to this cluster
 }
 
 // Severity says how soon a finding needs attention.
@@ -63,9 +63,10 @@ type Check struct {
 // Examine runs all checks. Findings are in the order of Checks, which begins with problems.
 func Examine(s *Subject) []Finding { return examine(s, nil) }
 
-// examine takes the evidence of a check that finds nothing from recorded, by the name of the check.
+// examine runs all checks. If a check finds nothing, its entry in recorded, by check name, is used as the evidence.
 func examine(s *Subject, recorded map[string]string) []Finding {
-	findings, names := []Finding{}, placeholders(s)
+	findings := []Finding{}
+	names := placeholders(s)
 	for _, check := range Checks {
 		if evidence := cmp.Or(check.evidence(s), recorded[check.Name]); evidence != "" {
 			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.Remediation)})
@@ -74,7 +75,7 @@ func examine(s *Subject, recorded map[string]string) []Finding {
 	return findings
 }
 
-// placeholders returns a Replacer that fills in the placeholders of remedies, so that their commands work when pasted.
+// placeholders returns a Replacer that fills in the placeholders of remediations, so that their commands work when pasted.
 func placeholders(s *Subject) *strings.Replacer {
 	snapshot := "SNAPSHOT"
 	if last := s.Cluster.Status.LastSnapshot; last != nil {

@@ -169,7 +169,7 @@ var risks = map[string]func(*Subject){
 	"NoRoomToHeal":      func(s *Subject) { s.Quotas[0].Status.Used["pods"] = apiresource.MustParse("10") },
 	"QuotaNearVolume":   func(s *Subject) { s.Planned.Space.Volume = 2 << 30 },
 	"DatabaseNearQuota": func(s *Subject) { s.Planned.Members[0].DBSize, s.Planned.Members[0].DBInUse = 1900<<20, 1900<<20 },
-	RemedyFailed: func(s *Subject) {
+	"RemedyFailed": func(s *Subject) {
 		s.Planned.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
 	},
 	"VolumeGrowthBlocked": func(s *Subject) {

@@ -50,7 +50,7 @@ func memberDown(s *Subject) string {
 	for _, m := range s.Planned.Members {
 		switch {
 		case !s.isRunning() || m.Role != plan.Voter:
-		case m.Stuck != "" && m.LossReason == "": // it has answered this read by luck
+		case m.Stuck != "" && m.LossReason == "": // a stuck member may still serve a single read
 			found = append(found, whyNotServing(m.Name, m.Stuck))
 		case m.Healthy():
 		case m.Problem != "":
@@ -63,7 +63,8 @@ func memberDown(s *Subject) string {
 }
 
 func isRestarting(m plan.Member) bool {
-	return m.Stopping() || m.PodOutdated || m.Starting && !m.WasReady()
+	isStartingUp := m.Starting && !m.WasReady()
+	return m.Stopping() || m.PodOutdated || isStartingUp
 }
 
 func notHealthy(members []string) string {
@@ -152,7 +153,7 @@ func sharedZone(s *Subject) string {
 	return s.crowded("zone", func(node string) string { return s.Zones[node] })
 }
 
-// crowded finds a node or zone with more members than the cluster can lose. place maps the name of a node to that node or to its zone.
+// crowded finds a node or zone with more members than the cluster can lose. domainOf maps the name of a node to that node or to its zone.
 func (s *Subject) crowded(kind string, domainOf func(node string) string) string {
 	if !s.isRunning() || s.Planned.Want < 3 {
 		return ""
@@ -185,13 +186,14 @@ func manualReplacement(s *Subject) string {
 	return ""
 }
 
-// noRoomToHeal finds a ResourceQuota without room for one more member.
+// noRoomToHeal finds a ResourceQuota without capacity for one more member.
 func noRoomToHeal(s *Subject) string {
 	for _, quota := range s.Quotas {
 		needs := memberQuotaUsage(s.Cluster)
 		for _, name := range slices.Sorted(maps.Keys(needs)) {
 			hard, limited := quota.Status.Hard[name]
-			left, need := hard.DeepCopy(), needs[name]
+			left := hard.DeepCopy()
+			need := needs[name]
 			left.Sub(quota.Status.Used[name])
 			if limited && !need.IsZero() && left.Cmp(need) < 0 {
 				return fmt.Sprintf("the ResourceQuota %s has %s of %s %s left, and one more member needs %s", quota.Name, left.String(),
@@ -207,23 +209,24 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	one := *apiresource.NewQuantity(1, apiresource.DecimalSI)
 	needs := corev1.ResourceList{"pods": one, "count/pods": one}
 	if c.Spec.Storage.Medium != v1alpha2.StorageMediumMemory {
-		needs["persistentvolumeclaims"], needs["count/persistentvolumeclaims"] = one, one
+		needs["persistentvolumeclaims"] = one
+		needs["count/persistentvolumeclaims"] = one
 		needs["requests.storage"] = resource.NewVolumeSize(c)
 	}
 	pod := resource.Pod(resource.Member(c, resource.MemberIntent{}), resource.PodIntent{})
 	etcd := pod.Spec.Containers[0].Resources
 	for name, limit := range etcd.Limits {
 		needs["limits."+name] = limit
-		needs[name], needs["requests."+name] = limit, limit // without a request, Kubernetes uses the limit as the request
+		// Without a request, Kubernetes uses the limit as the request.
+		needs[name] = limit
+		needs["requests."+name] = limit
 	}
 	for name, request := range etcd.Requests {
-		needs[name], needs["requests."+name] = request, request
+		needs[name] = request
+		needs["requests."+name] = request
 	}
 	return needs
 }
-
-// RemedyFailed is the name of a check, and the reason of an Event.
-const RemedyFailed = "RemedyFailed"
 
 func remedyFailed(s *Subject) string { return strings.Join(plan.FailedRemediations(s.Planned), "; ") }
 
@@ -248,7 +251,7 @@ func manyRestarts(s *Subject) string {
 // faultyVersion finds members without the fixes of known data losses and security issues.
 func faultyVersion(s *Subject) string {
 	if faulty, better := advisedPatch(s); better != "" {
-		return fmt.Sprintf("etcd %s lacks fixes of data losses or security issues that %s has", faulty, better)
+		return fmt.Sprintf("etcd %s has data loss or security bugs that are fixed in %s", faulty, better)
 	}
 	return ""
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// OldServiceAstray names the check of the Services that a join has moved.
+// OldServiceAstray names the check that finds a Service of the former etcd that no longer routes to the members after a join.
 const OldServiceAstray = "OldServiceAstray"
 
 func joinOpen(s *Subject) string {
@@ -28,9 +28,9 @@ func externalMemberDown(s *Subject) string {
 		return ""
 	}
 	if s.Cluster.Status.QuorumLoss != nil {
-		return "etcd has no quorum, and these outside members are not healthy: " + strings.Join(down, ", ")
+		return "etcd has no quorum, and these external members are not healthy: " + strings.Join(down, ", ")
 	}
-	return "these outside members are not healthy: " + strings.Join(down, ", ")
+	return "these external members are not healthy: " + strings.Join(down, ", ")
 }
 
 func oldServiceAstray(s *Subject) string {
@@ -43,5 +43,5 @@ func oldServiceAstray(s *Subject) string {
 	if len(misrouted) == 0 {
 		return ""
 	}
-	return "these Services of the former etcd do not lead to the members, so their clients may be cut off: " + strings.Join(misrouted, ", ")
+	return "these Services of the former etcd do not route to the members, so their clients may be cut off: " + strings.Join(misrouted, ", ")
 }

@@ -14,7 +14,7 @@ import (
 // heapGrowth is how much memory etcd takes for each byte that it keeps: Go collects garbage when the heap has doubled.
 const heapGrowth = 2
 
-// logNearVolume finds a member whose log can fill its volume. It assumes the largest writes, because a measurement would warn only minutes
+// logNearVolume finds a member whose WAL can fill its volume. It assumes the largest writes, because a measurement would warn only minutes
 // before all members stop. Users who set the option know their writes better.
 func logNearVolume(s *Subject) string {
 	space := s.Planned.Space
@@ -23,20 +23,20 @@ func logNearVolume(s *Subject) string {
 	}
 	available := resource.WALSpace(space.Volume, space.Quota)
 	for _, m := range s.State.Members {
-		// Without any room, the checks of the volume's size have the better advice.
+		// Without any space for the WAL, the checks of the volume's size have the better advice.
 		if log := resource.LogLimitsOf(m.Pod); available > 0 && log.OnVolume*log.EntryBytes > available {
-			return fmt.Sprintf("%s keeps up to %d writes in its write-ahead log: beside a full database, they fill the volume if they "+
+			return fmt.Sprintf("%s keeps up to %d writes in its WAL: together with a full database, they fill the volume if they "+
 				"average more than %d KiB", m.Object.Name, log.OnVolume, available/log.OnVolume>>10)
 		}
 	}
 	return ""
 }
 
-// ordinaryWrite is a generous average for the writes of configuration, locks and the objects of Kubernetes.
+// ordinaryWrite is a generous average size, in bytes, for writes of configuration, locks and Kubernetes objects.
 const ordinaryWrite = 16 << 10
 
-// logNearMemory finds a memory limit that even ordinary writes can exceed. The operator does not shorten this log itself, because a
-// follower that falls behind it needs a copy of the whole database.
+// logNearMemory finds a memory limit that even ordinary writes can exceed. The operator does not shorten the in-memory Raft log itself,
+// because a follower that falls behind it needs a copy of the whole database.
 func logNearMemory(s *Subject) string {
 	if average, message := s.WriteSizeLimit(); average < ordinaryWrite {
 		return message
@@ -51,10 +51,11 @@ func writeSizeLimited(s *Subject) string {
 	return ""
 }
 
-// WriteSizeLimit returns the average size of writes above which the log exceeds the memory limit. The message is empty if the largest
-// writes fit, or if users have chosen the length of the log.
+// WriteSizeLimit returns the average size of writes above which the Raft log exceeds the memory limit. The message is empty if the largest
+// writes fit, or if users have chosen the length of the Raft log.
 func (s *Subject) WriteSizeLimit() (average int64, message string) {
-	available, entries := s.memoryBesideData()/heapGrowth, int64(0)
+	available := s.memoryBesideData() / heapGrowth
+	entries := int64(0)
 	if s.State == nil || available <= 0 || s.options().SnapshotCatchUpEntries != nil {
 		return 0, ""
 	}
@@ -66,13 +67,15 @@ func (s *Subject) WriteSizeLimit() (average int64, message string) {
 	if entries == 0 {
 		return 0, ""
 	}
-	return available / entries, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
-		entries, s.memoryLimit(), available/entries>>10)
+	average = available / entries
+	return average, fmt.Sprintf("members keep up to %d writes in memory: these exceed the limit of %s if they average more than %d KiB",
+		entries, s.memoryLimit(), average>>10)
 }
 
 func dataNearMemory(s *Subject) string {
 	if limit := s.memoryLimit(); !limit.IsZero() && s.memoryBesideData() <= 0 {
-		return fmt.Sprintf("the data may take %s of memory, which leaves etcd nothing of its limit of %s", &s.Cluster.Spec.Storage.Size, limit)
+		return fmt.Sprintf("the data may take %s of memory, which leaves nothing for etcd within its limit of %s", &s.Cluster.Spec.Storage.Size,
+			limit)
 	}
 	return ""
 }
@@ -82,7 +85,7 @@ func (s *Subject) memoryLimit() *apiresource.Quantity {
 	return limits.Memory()
 }
 
-// memoryBesideData returns the memory limit, without the size of a volume in memory. Without a limit, it is 0 or less.
+// memoryBesideData returns the memory limit, minus the size of an in-memory volume. Without a limit, it is 0 or less.
 func (s *Subject) memoryBesideData() int64 {
 	spec := &s.Cluster.Spec
 	if spec.Storage.Medium == v1alpha2.StorageMediumMemory {

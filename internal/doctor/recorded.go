@@ -21,7 +21,8 @@ func RisksMessage(c *v1alpha2.EtcdCluster, checks []string) string {
 
 // ExamineRecorded is like Examine for a Subject without a State. Checks that need the members report what the operator has recorded.
 func ExamineRecorded(s *Subject) []Finding {
-	st, recorded := &s.Cluster.Status, map[string]string{}
+	st := &s.Cluster.Status
+	recorded := map[string]string{}
 	for _, name := range observe.RecordedRisks(s.Cluster) {
 		recorded[name] = "the operator has found this risk"
 	}

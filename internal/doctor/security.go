@@ -52,9 +52,11 @@ type plane struct {
 }
 
 func (s *Subject) planes() [2]plane {
-	client, peer := plane{connections: "from clients"}, plane{connections: "between members"}
+	client := plane{connections: "from clients"}
+	peer := plane{connections: "between members"}
 	if status := s.Cluster.Status.TLS; status != nil {
-		client.status, peer.status = status.Client, status.Peer
+		client.status = status.Client
+		peer.status = status.Peer
 	}
 	if s.Cluster.Spec.TLS == nil {
 		return [2]plane{client, peer}
@@ -94,7 +96,11 @@ func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (
 			continue
 		}
 		end, renewal := of(p)
-		if end == nil || !end.Time.Before(first) || renewal > 0 && end.Sub(s.Now) >= renewal/2 {
+		if end == nil || !end.Time.Before(first) {
+			continue
+		}
+		isRenewalOnTime := renewal > 0 && end.Sub(s.Now) >= renewal/2
+		if isRenewalOnTime {
 			continue
 		}
 		first = end.Time
@@ -121,18 +127,19 @@ func plainPeers(s *Subject) string {
 }
 
 func noAuthentication(s *Subject) string {
-	if s.Cluster.Status.AuthEnabled || resource.RootLoginOf(s.Cluster) != "" && !s.isAuthPending() {
+	startsWithAuth := resource.RootLoginOf(s.Cluster) != "" && !s.isAuthPending()
+	if s.Cluster.Status.AuthEnabled || startsWithAuth {
 		return ""
 	}
 	_, mutual := resource.WantsTLS(s.Cluster, resource.ClientPlane)
-	if mutual && !s.Cluster.Spec.TLS.Client.AcceptPlaintext &&
-		s.membersWhosePod(resource.AcceptsPlainClients)+s.membersWhosePod(resource.AsksForNoClientCertificate) == "" {
+	openMembers := s.membersWhosePod(resource.AcceptsPlainClients) + s.membersWhosePod(resource.AsksForNoClientCertificate)
+	if mutual && !s.Cluster.Spec.TLS.Client.AcceptPlaintext && openMembers == "" {
 		return ""
 	}
 	return "clients need neither a certificate nor a password"
 }
 
-// isAuthPending reports whether etcd had authentication off when the operator last asked, although the spec enables it.
+// isAuthPending reports whether etcd had authentication off when the operator last checked, although the spec enables it.
 func (s *Subject) isAuthPending() bool {
 	return resource.RootLoginOf(s.Cluster) != "" && s.Cluster.Status.ClusterID != "" && !s.Cluster.Status.AuthEnabled
 }

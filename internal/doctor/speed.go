@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// maxClockDifference leaves room for imprecision: members report their time in whole seconds, and not at the same moment.
+// maxClockDifference allows for imprecision: members report their time in whole seconds, and not at the same moment.
 const maxClockDifference = 5 * time.Second
 
 // measuredMember is a voter, with what the operator has measured in the last minutes.
@@ -23,7 +23,7 @@ type measuredMember struct {
 	fitness.Verdict
 }
 
-// measuredVoters returns the voters in the status. A paused cluster has none, because its figures are old.
+// measuredVoters returns the voters in the status. A paused cluster has none, because its measurements are old.
 func (s *Subject) measuredVoters() (voters []measuredMember) {
 	for _, m := range s.Cluster.Status.Members {
 		if m.Role == v1alpha2.MemberRoleVoter && s.Planned.Want > 0 {
@@ -38,17 +38,17 @@ func (s *Subject) recommended() fitness.Delays {
 	return fitness.Settings{Heartbeat: heartbeat}.Recommended()
 }
 
-// slowMembers describes the voters that have a delay, or are slow for the cause. It begins with the worst one.
+// slowMembers describes the voters that have a high latency, or are slow for the given cause. It begins with the worst one.
 func (s *Subject) slowMembers(what string, cause fitness.Cause, delay func(fitness.Delays) time.Duration) string {
 	hasCause := func(m measuredMember) bool { return cause != "" && m.Slow == cause }
-	slow := s.measuredVoters()
-	voters := len(slow)
-	if slow = slices.DeleteFunc(slow, func(m measuredMember) bool { return delay(m.Delays) == 0 && !hasCause(m) }); len(slow) == 0 {
+	voters := len(s.measuredVoters())
+	slow := slices.DeleteFunc(s.measuredVoters(), func(m measuredMember) bool { return delay(m.Delays) == 0 && !hasCause(m) })
+	if len(slow) == 0 {
 		return ""
 	}
 	weight := func(m measuredMember) time.Duration {
 		if hasCause(m) {
-			return cmp.Or(delay(m.Delays), 5*delay(s.recommended())) // the verdict needs that much
+			return cmp.Or(delay(m.Delays), 5*delay(s.recommended())) // the verdict implies at least this latency
 		}
 		return delay(m.Delays)
 	}
@@ -89,11 +89,11 @@ func atCPULimit(s *Subject) string { return s.starvedMembers(fitness.CPULimit) }
 func overloaded(s *Subject) string { return s.starvedMembers(fitness.Overloaded) }
 
 func slowDisk(s *Subject) string {
-	return s.slowMembers("writes to the log", fitness.SlowDisk, func(d fitness.Delays) time.Duration { return d.LogSync })
+	return s.slowMembers("WAL fsyncs", fitness.SlowDisk, func(d fitness.Delays) time.Duration { return d.LogSync })
 }
 
 func slowDatabase(s *Subject) string {
-	return s.slowMembers("writes to the database", "", func(d fitness.Delays) time.Duration { return d.Commit })
+	return s.slowMembers("backend commits", "", func(d fitness.Delays) time.Duration { return d.Commit })
 }
 
 func slowNetwork(s *Subject) string {
@@ -110,14 +110,15 @@ func leaderChanges(s *Subject) string {
 	if worst.name == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s has seen %d changes of the leader in about a quarter of an hour; fewer than %d are normal",
+	return fmt.Sprintf("%s has seen %d leader changes in about 15 minutes; fewer than %d are normal",
 		worst.name, worst.Delays.Elections, s.recommended().Elections)
 }
 
 func clocksApart(s *Subject) string {
 	for _, name := range slices.Sorted(maps.Keys(s.Measurements)) {
 		for _, other := range slices.Sorted(maps.Keys(s.Measurements)) {
-			a, b := s.Measurements[name].Clock, s.Measurements[other].Clock
+			a := s.Measurements[name].Clock
+			b := s.Measurements[other].Clock
 			if ahead := a.Sub(b); !a.IsZero() && !b.IsZero() && ahead > maxClockDifference {
 				return fmt.Sprintf("the clock of %s is %s ahead of that of %s", name, ahead, other)
 			}

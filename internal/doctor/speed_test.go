@@ -35,20 +35,20 @@ func TestChecksOfSpeedNameTheWorstMember(t *testing.T) {
 		want   string
 	}{
 		{"SlowDisk", []delays{{LogMilliseconds: 12}, {LogMilliseconds: 300}}, "",
-			"writes to the log of b took about 300ms in the last minutes; at most 10ms is recommended; also slow: a"},
+			"WAL fsyncs of b took about 300ms in the last minutes; at most 10ms is recommended; also slow: a"},
 		{"SlowDisk", []delays{{LogMilliseconds: 60}, {LogMilliseconds: 70}, {LogMilliseconds: 80}}, "SlowDisk",
-			"writes to the log of c took about 80ms in the last minutes; at most 10ms is recommended; all 3 voters are slow"},
-		{"SlowDisk", []delays{{LogMilliseconds: 12}}, "SlowDisk", "writes to the log of c are slow; at most 10ms is recommended; also slow: a"},
+			"WAL fsyncs of c took about 80ms in the last minutes; at most 10ms is recommended; all 3 voters are slow"},
+		{"SlowDisk", []delays{{LogMilliseconds: 12}}, "SlowDisk", "WAL fsyncs of c are slow; at most 10ms is recommended; also slow: a"},
 		{"SlowDisk", []delays{{DatabaseMilliseconds: 40}}, "SlowNetwork", ""},
 		{"SlowDatabase", []delays{{}, {DatabaseMilliseconds: 40}}, "SlowDisk",
-			"writes to the database of b took about 40ms in the last minutes; at most 25ms is recommended"},
+			"backend commits of b took about 40ms in the last minutes; at most 25ms is recommended"},
 		{"SlowNetwork", []delays{{}, {NetworkMilliseconds: 1200}}, "",
 			"the shortest round trips of b took about 1.2s in the last minutes; at most 50ms is recommended"},
 		{"SlowNetwork", nil, "SlowNetwork", "the shortest round trips of c are slow; at most 50ms is recommended"},
 		{"CPULimit", nil, "CPULimit", "c has too low a CPU limit"},
 		{"Overloaded", nil, "Overloaded", "c has more requests than its CPU can handle"},
 		{"LeaderChanges", []delays{{Elections: 5}, {Elections: 9}}, "",
-			"b has seen 9 changes of the leader in about a quarter of an hour; fewer than 5 are normal"},
+			"b has seen 9 leader changes in about 15 minutes; fewer than 5 are normal"},
 	} {
 		s := healthy()
 		s.delay(tc.delays...)

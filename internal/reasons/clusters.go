@@ -147,6 +147,8 @@ var clusters = []Reason{
 	{WithholdingClients, "A slow member is removed from the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
 	{FreeingClients, "A slow or stuck member is restarted, so that its clients connect to the others.",
 		"Look for the cause that the message names."},
+	{RemedyFailed, "A remediation, such as a leadership transfer or a compaction, had no effect or caused an OOM kill.",
+		"See `status.remedies`. The operator retries after a change of limits, quota, members or data."},
 	{ReturningClients, "A member is in the client Service again.", ""},
 
 	// Members are replaced.

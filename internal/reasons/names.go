@@ -254,6 +254,7 @@ const (
 	RehearsalPassed              = "RehearsalPassed"
 	Rehearsing                   = "Rehearsing"
 	RelievingLeader              = "RelievingLeader"
+	RemedyFailed                 = "RemedyFailed"
 	RemovalRefused               = "RemovalRefused"
 	RemovedFromEtcd              = "RemovedFromEtcd"
 	RemovingMember               = "RemovingMember"

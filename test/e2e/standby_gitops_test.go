@@ -227,7 +227,7 @@ func changeEverything(primary, standby *site, keys string) {
 	primary.awaitReady(3)
 	standby.awaitFor(archiveLimit, "the standby names the differences", func() {
 		standby.Expect(standby.get().Status.Standby.Comparison.Differences).To(gomega.ContainElements(
-			gomega.ContainSubstring("set spec.version to 3.7.4"), gomega.ContainSubstring("user app has another password"),
+			gomega.ContainSubstring("set spec.version to 3.7.4"), gomega.ContainSubstring("user app has a password that differs"),
 			gomega.ContainSubstring("user gone is declared"), gomega.ContainSubstring("clients need the CA")))
 	})
 	standby.commit(func() { standby.spec.Version = "3.7.4" })

@@ -207,7 +207,7 @@ func TestVerifyComparesTheHashesOfTheMembers(t *testing.T) {
 		code   int
 	}{
 		"equal":       {nil, "3 of 3 voters hold the same data", cli.ExitHealthy},
-		"one differs": {map[string]uint32{one: 7}, "these members hold other data", cli.ExitDegraded},
+		"one differs": {map[string]uint32{one: 7}, "these members hold different data", cli.ExitDegraded},
 		"all differ":  {map[string]uint32{one: 7, other: 8}, "a majority needs 2", cli.ExitError},
 	} {
 		out, err := testEnv{state: s, dialer: stateDialer{State: s, hashes: tc.hashes}}.run(t, "verify", "demo")

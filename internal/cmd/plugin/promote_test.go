@@ -59,7 +59,7 @@ func TestPromoteNeedsProofOrForce(t *testing.T) {
 			"or replace the password by promoting with --overwrite root",
 	}
 	differing := v1alpha2.StandbyComparison{Differences: []string{
-		"clients need the CA in ConfigMap demo-connection", "on the primary, user app has another password than its Secret",
+		"clients need the CA in ConfigMap demo-connection", "on the primary, user app has a password that differs from its Secret",
 	}}
 	for name, c := range map[string]struct {
 		status   v1alpha2.StandbyStatus

@@ -41,7 +41,8 @@ func promotedWorld(t *testing.T) (w *world, present *v1alpha2.AuthSpec) {
 func TestAnOlderSpecChangesNothingAfterAPromotion(t *testing.T) {
 	w, _ := promotedWorld(t)
 	w.advance()
-	w.expectReady(v1alpha2.ReasonAccessKept, "role probe has other permissions", "user app has another password", "user gone is declared")
+	w.expectReady(v1alpha2.ReasonAccessKept, "role probe has permissions that differ", "user app has a password that differs",
+		"user gone is declared")
 	if w.changedEtcd() {
 		t.Errorf("etcd was changed: %v", w.writes.Log)
 	}
@@ -56,7 +57,7 @@ func TestTheSpecCountsAgainOnceItChanges(t *testing.T) {
 	w, present := promotedWorld(t)
 	w.changeSpec(func(s *v1alpha2.EtcdClusterSpec) { s.Auth = present })
 	w.advance()
-	w.expectReady(v1alpha2.ReasonAccessKept, "kept: user app has another password than its Secret;")
+	w.expectReady(v1alpha2.ReasonAccessKept, "kept: user app has a password that differs from its Secret;")
 	w.putSecret("app", "present-secret")
 	w.advance()
 	w.expectReady(v1alpha2.ReasonAsDesired)
@@ -79,7 +80,7 @@ func TestAHoldOutlastsTheLossOfSecrets(t *testing.T) {
 	w.mayBeDenied = true
 	kubetest.Must(t, w.store.Delete(t.Context(), w.secret()))
 	w.advance()
-	w.expectReady(v1alpha2.ReasonAccessKept, "user app has another password")
+	w.expectReady(v1alpha2.ReasonAccessKept, "user app has a password that differs")
 	w.expectLogin("app", "present-secret", nil)
 }
 

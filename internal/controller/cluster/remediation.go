@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
-	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
 // recordAndApply records a remediation before its step, so that a crash cannot hide an attempt. It adds the record to observed.
@@ -46,7 +46,7 @@ func (r *Reconciler) recordRemediationEvents(before *v1alpha2.EtcdCluster, obser
 	for _, a := range observed.Remediations {
 		isSame := func(o v1alpha2.RemedyRecord) bool { return o.Step == string(a.Step) && o.Outcome == string(a.Outcome) }
 		if a.HasFailed() && !slices.ContainsFunc(before.Status.Remedies, isSame) {
-			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, doctor.RemedyFailed, string(a.Step), "%s", a.Report())
+			r.Recorder.Eventf(before, nil, corev1.EventTypeWarning, reasons.RemedyFailed, string(a.Step), "%s", a.Report())
 		}
 	}
 }

@@ -164,7 +164,7 @@ func TestDefragsOfAClusterRunOneAfterTheOther(t *testing.T) {
 		kubetest.Must(t, w.store.Get(t.Context(), client.ObjectKeyFromObject(member), member))
 		return states + member.Annotations[v1alpha2.AnnotationDefrag]
 	}
-	const begun = "Running 0 of 1 members defragmented, which freed 0 MiB so far\nPending waiting for the end of EtcdDefrag first\nfirst/first"
+	const begun = "Running 0 of 1 members defragmented, which freed 0 MiB so far\nPending waiting for EtcdDefrag first to finish\nfirst/first"
 	if got := reconcileBoth(); got != begun {
 		t.Errorf("got %s", got)
 	}

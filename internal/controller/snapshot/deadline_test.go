@@ -61,7 +61,7 @@ func TestALateFirstAttemptGetsTheFullDeadline(t *testing.T) {
 	w.advance(time.Hour)
 	w.expectStatus(v1alpha2.SnapshotStarted, "Saving")
 	w.advance(10 * time.Minute)
-	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "Job now-1 does not end")
+	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "Job now-1 does not terminate")
 }
 
 func workingAgent() corev1.PodStatus {
@@ -145,12 +145,12 @@ func TestTheDeadlineDoesNotHideTheCause(t *testing.T) {
 		w.settle()
 	}
 	for cause, play := range map[string]func(w *world){
-		"attempt 1 failed: it waited until its deadline: Kubernetes rejects its Pod: exceeded quota": func(w *world) {
+		"attempt 1 failed: it was still pending at its deadline: Kubernetes rejects its Pod: exceeded quota": func(w *world) {
 			w.rejectPods(apierrors.NewBadRequest("exceeded quota"))
 			w.settle()
 			timeout(w, "now-1")
 		},
-		"attempt 1 failed: it waited until its deadline: 0/3 nodes are available": func(w *world) {
+		"attempt 1 failed: it was still pending at its deadline: 0/3 nodes are available": func(w *world) {
 			w.settle()
 			w.pod("now-1", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{
 				Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes are available",

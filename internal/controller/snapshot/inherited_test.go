@@ -61,7 +61,7 @@ func TestARunningSnapshotOfVersion05IsTakenAgain(t *testing.T) {
 	w.inheritedJob()
 	w.pod("now-snapshot", corev1.PodStatus{Phase: corev1.PodRunning})
 	w.settle()
-	w.expectStatus(v1alpha2.SnapshotStarted, "Saving", "the end of Job now-snapshot")
+	w.expectStatus(v1alpha2.SnapshotStarted, "Saving", "waiting for Job now-snapshot")
 	w.expectJobs("now-snapshot")
 	w.endJob("now-snapshot", batchv1.JobComplete, "")
 	w.advance(2 * time.Second)

@@ -144,7 +144,7 @@ func TestJobThatNeverEndsCountsAsFailed(t *testing.T) {
 	w.settle()
 	w.clock.Step(2 * time.Hour)
 	w.settle()
-	if s := w.snapshot(); s.Status.Phase != v1alpha2.SnapshotFailed || !strings.Contains(readyCondition(s).Message, "does not end") {
+	if s := w.snapshot(); s.Status.Phase != v1alpha2.SnapshotFailed || !strings.Contains(readyCondition(s).Message, "does not terminate") {
 		t.Errorf("phase %q: %+v", s.Status.Phase, readyCondition(s))
 	}
 }

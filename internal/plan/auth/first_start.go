@@ -5,15 +5,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// FirstStart says what the initial members of a new cluster have in their first data.
+// FirstStart is the auth state that the initial members of a new cluster start with.
 type FirstStart struct {
 	Enabled  bool // authentication is on
 	Password bool // root has the password that the operator has recorded
-	Standby  bool // no member has started yet, however long the cluster exists
+	Standby  bool // no member starts before the promotion
 }
 
-// Prepare returns the next step before a new cluster has formed. It changes only the record, from which members take root's password.
-// A recorded password stays even if its Secret changes, so that all members get the same. That of a standby follows.
+// Prepare returns the next step before a new cluster has formed. It changes only the Record, from which members take root's password.
+// The recorded password ignores later changes of its Secret, so that all members get the same one. Only a standby follows the Secret.
 func Prepare(a State, first FirstStart) Decision {
 	var d Decision
 	switch known := a.hasFirstPassword(first); {

@@ -10,19 +10,20 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A standby waits for months, so its spec and Secrets may be older than the users that it gets from its primary. After the promotion, the
-// operator therefore holds each declaration that differs from etcd, and applies it only once it changes:
+// A standby may wait for months, so its spec and Secrets may be older than the users that it replicates from its primary. Applying them
+// after a failover would lock clients out. So each declaration that differs from etcd is "held": it is not applied until it changes.
+// For example, with three successive passwords of the user app:
 //
 //	primary   Secret of the standby   etcd after the promotion
 //	app-2     app-1                   app-2; "password app" is held with app-1
 //	          app-2                   app-2; the hold ends, and nothing is left to do
 //	          app-3                   app-3
 
-// Difference is a declared user, password or role that etcd does not have in that form.
+// Difference is a declared user, password or role that is missing or different in etcd.
 type Difference struct {
 	Item     string // such as "role app"
 	Declared string // as in the spec; for a password, its fingerprint
-	Text     string // for people
+	Text     string // for messages
 }
 
 func roleItem(name string) string     { return "role " + name }
@@ -39,7 +40,7 @@ func Differences(want Want, have Observed, refuses func(User) bool) (all []Diffe
 		if present, exists := have.role(r.Name); !exists {
 			differs(roleItem(r.Name), declared, "role %s is declared, but does not exist", r.Name)
 		} else if permissionsText(present.Permissions) != declared {
-			differs(roleItem(r.Name), declared, "role %s has other permissions than declared", r.Name)
+			differs(roleItem(r.Name), declared, "role %s has permissions that differ from spec.auth", r.Name)
 		}
 	}
 	for _, u := range want.Users {
@@ -50,10 +51,10 @@ func Differences(want Want, have Observed, refuses func(User) bool) (all []Diffe
 			continue
 		}
 		if setText(present.Roles) != declared {
-			differs(userItem(u.Name), declared, "user %s has other roles than declared", u.Name)
+			differs(userItem(u.Name), declared, "user %s has roles that differ from spec.auth", u.Name)
 		}
 		if u.Password != "" && !u.ByCertificate && refuses(u) {
-			differs(passwordItem(u.Name), u.Password, "user %s has another password than its Secret", u.Name)
+			differs(passwordItem(u.Name), u.Password, "user %s has a password that differs from its Secret", u.Name)
 		}
 	}
 	return all
@@ -71,7 +72,8 @@ func permissionsText(permissions []Permission) string {
 	return setText(all)
 }
 
-// differences names the key of each fingerprint, because those of two keys cannot be compared.
+// differences compares the spec with etcd. It prefixes each password fingerprint with KeyID, because fingerprints that were computed
+// with different keys cannot be compared.
 func (a State) differences() []Difference {
 	all := Differences(a.Want, a.Observed, func(u User) bool {
 		present, _ := a.Observed.user(u.Name)
@@ -102,7 +104,7 @@ func (a State) isInheriting() bool {
 	return a.KeepsAccess && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
 }
 
-// holdDifferences comes before all rules that change etcd.
+// holdDifferences places and releases holds. It must run before all rules that change etcd.
 func holdDifferences(a State) (Decision, bool) {
 	if len(a.Record.Held) == 0 && !a.isInheriting() {
 		return Decision{}, false
@@ -115,13 +117,13 @@ func holdDifferences(a State) (Decision, bool) {
 	}
 	for _, d := range differences {
 		if a.isInheriting() && !a.holds(d.Item) {
-			return takeStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the access of the former primary: %s", d.Text)
+			return takeStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the former primary's users and roles: %s", d.Text)
 		}
 	}
 	return Decision{}, false
 }
 
-// reviewHold ends a hold only if its declaration is known to have changed.
+// reviewHold releases a hold only if its declaration is known to have changed.
 func (a State) reviewHold(item string, differences []Difference) (Decision, bool) {
 	held := a.Record.Held[item]
 	i := slices.IndexFunc(differences, func(d Difference) bool { return d.Item == item })
@@ -130,12 +132,12 @@ func (a State) reviewHold(item string, differences []Difference) (Decision, bool
 	case a.lacksSecret(item), i >= 0 && differences[i].Declared == held:
 		return Decision{}, false
 	case i >= 0 && isPassword(item) && !strings.HasPrefix(held, a.KeyID+"/"):
-		return takeStep(Hold{item, differences[i].Declared}, reasons.KeepingUsers, "recording the %s with a new key", item)
+		return takeStep(Hold{item, differences[i].Declared}, reasons.KeepingUsers, "recording the %s with a new fingerprint key", item)
 	}
-	return takeStep(Release{item}, reasons.KeepingUsers, "recording that spec.auth counts again for the %s", item)
+	return takeStep(Release{item}, reasons.KeepingUsers, "recording that spec.auth applies again to the %s", item)
 }
 
-// reportHeld counts as ready, because all logins work as they did before the promotion.
+// reportHeld lists the holds. The status is Ready, because clients can authenticate as they did before the promotion.
 func reportHeld(a State) (Decision, bool) {
 	var texts []string
 	for _, d := range a.differences() {
@@ -146,7 +148,9 @@ func reportHeld(a State) (Decision, bool) {
 	if len(texts) == 0 {
 		return Decision{}, false
 	}
-	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.AccessKept, RequeueAfter: progress.IdleDelay, Message: fmt.Sprintf(
-		"the access of the former primary is kept: %s; update spec.auth and its Secrets, or apply them as they are with: kubectl annotate "+
-			"--overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s", progress.JoinNames(texts), a.Name, a.Namespace, a.UID)}, true
+	message := fmt.Sprintf("the former primary's users and roles are kept: %s; update spec.auth and its Secrets, or apply them as they are "+
+		"with: kubectl annotate --overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s",
+		progress.JoinNames(texts), a.Name, a.Namespace, a.UID)
+	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.AccessKept, Message: message,
+		RequeueAfter: progress.IdleDelay}, true
 }

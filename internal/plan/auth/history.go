@@ -14,7 +14,7 @@ const maxRemovedNames = 500
 // recovery, whose data may contain the removed ones.
 type History struct {
 	Users, Roles []string // removed ones first, in the order of their removal
-	DataReplaced bool     // the cluster has formed again, and the operator has not finished checking the new data
+	DataReplaced bool     // the cluster was rebuilt, and the operator has not finished checking the new data
 }
 
 // deleteResurrected deletes the users and roles that restored data has brought back.
@@ -48,8 +48,8 @@ func (a State) NextHistory() History {
 	}
 }
 
-// nextNames returns the removed names, followed by the managed ones. A removed name that exists again without a restore belongs to
-// others, and is forgotten.
+// nextNames returns the removed names, followed by the managed ones. If a removed name reappears without a restore, someone else
+// created it, and it is forgotten.
 func (h History) nextNames(known, managed []string, exists func(string) bool) []string {
 	removed := slices.DeleteFunc(slices.Clone(known), func(name string) bool {
 		return slices.Contains(managed, name) || (!h.DataReplaced && exists(name))

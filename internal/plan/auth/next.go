@@ -24,7 +24,7 @@ type State struct {
 	WasOn        bool   // authentication was on when etcd was last observed
 	Promoted     bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
 	KeepsAccess  bool   // the spec at the promotion may be older than the data: see held.go
-	Overwrites   bool   // a person has asked to apply the spec anyway
+	Overwrites   bool   // the user has asked to apply the spec anyway
 	KeyID        string // changes with the key of the fingerprints
 	Want         Want
 	Record       Record
@@ -32,13 +32,13 @@ type State struct {
 	Observed     Observed
 }
 
-// Want is what the spec declares. The Pod of a standby reads it as JSON, so the names of its fields must stay.
+// Want is what the spec declares. A standby's Pod reads it as JSON, so the names of its fields must stay.
 type Want struct {
 	Enabled bool
 	Root    string // password in root's Secret
 	Roles   []Role
 	Users   []User
-	// RootByCertificate means that the spec names no password for root. Root is then one that only the operator knows.
+	// RootByCertificate means that the spec names no password for root. The field Root is then a password that only the operator knows.
 	RootByCertificate bool
 }
 
@@ -61,11 +61,11 @@ type Observed struct {
 	Password      string // the password from State.Passwords that etcd accepts for root; known only while authentication is on
 	Users         []User // all users in etcd; their roles are known only if NeedsUser is true
 	Roles         []Role // all roles in etcd; their permissions are known only if NeedsRole is true
-	// RootHasNoPassword means that root was created without a password. It is known only after an attempt to log in.
+	// RootHasNoPassword means that root was created without a password. It is known only after an attempt to authenticate.
 	RootHasNoPassword bool
 }
 
-// User is a user. Password is the declared one. In Observed, it is NextPassword if etcd accepts that, and otherwise empty.
+// User is an etcd user. Password is the declared one. In Observed, it is NextPassword if etcd accepts that, and otherwise empty.
 type User struct {
 	Name       string
 	Roles      []string
@@ -75,7 +75,7 @@ type User struct {
 	ByCertificate bool
 }
 
-// Role is a role.
+// Role is an etcd role.
 type Role struct {
 	Name        string
 	Permissions []Permission
@@ -103,7 +103,7 @@ type Decision struct {
 	Rule         string // the rule that decided
 	Status       progress.Status
 	Reason       string        // one CamelCase word
-	Message      string        // for people; contains neither passwords nor fingerprints
+	Message      string        // contains neither passwords nor fingerprints
 	RequeueAfter time.Duration // time until the next reconcile if nothing changes
 }
 
@@ -138,7 +138,8 @@ func Next(a State) Decision {
 	for _, r := range authRules {
 		if d, ok := r.decide(a); ok {
 			if a.PlainClients && sendsPassword(d.Step) {
-				d, _ = waitFor(progress.Waiting, reasons.AwaitingTLS, "waiting for all members to serve clients over TLS: no password is sent in plain text")
+				d, _ = waitFor(progress.Waiting, reasons.AwaitingTLS,
+					"waiting for all members to serve clients over TLS: no password is sent in plain text")
 			}
 			d.Rule = r.name
 			return d
@@ -189,7 +190,8 @@ func (a State) NeedsRole(name string) bool {
 }
 
 func takeStep(s Step, reason, format string, args ...any) (Decision, bool) {
-	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...), RequeueAfter: progress.Immediately}, true
+	return Decision{Step: s, Status: progress.Progressing, Reason: reason, Message: fmt.Sprintf(format, args...),
+		RequeueAfter: progress.Immediately}, true
 }
 
 func waitFor(o progress.Status, reason, message string) (Decision, bool) {
@@ -206,8 +208,9 @@ func awaitAccess(a State) (Decision, bool) {
 	case a.PlainClients:
 		return waitFor(progress.Stalled, reasons.AwaitingTLS, plainTextMessage+"set spec.tls.client")
 	case a.Observed.RootHasNoPassword, a.Want.RootByCertificate:
-		return waitFor(progress.Stalled, reasons.RootRefused, "authentication is on, and root can log in only with a certificate: let spec.tls.client "+
-			"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
+		return waitFor(progress.Stalled, reasons.RootRefused,
+			"authentication is on, and root can authenticate only with a certificate: make spec.tls.client "+
+				"require client certificates, with the common name root for the operator (auto: {clientAuthentication: Required} does both)")
 	case n == 0:
 		return waitFor(progress.Stalled, reasons.AuthRequiredNotConfigured,
 			"authentication is on, but no credentials are configured: name a Secret with root's password in spec.auth.rootCredentialsSecretRef")
@@ -221,7 +224,7 @@ func awaitAccess(a State) (Decision, bool) {
 // adviseAccess says how to regain access if root's password is lost. A restore in place needs a cluster that has formed.
 func adviseAccess(a State) string {
 	if a.Forming {
-		return "; if the password is lost, let spec.tls.client require client certificates, and the operator logs in with one"
+		return "; if the password is lost, make spec.tls.client require client certificates, so that the operator can authenticate with one"
 	}
 	return "; if the password is lost, kubectl etcd restore --in-place --from present sets it again"
 }
@@ -238,12 +241,13 @@ func disableAuth(a State) (Decision, bool) {
 	}
 }
 
-// enableAuth enables authentication once root is ready, every declared user can log in, and all members are healthy: a member that starts
-// later would need a login before it answers. If others have disabled authentication that the operator keeps on, it is enabled again
-// without waiting for the declared users.
+// enableAuth enables authentication once root is ready, every declared user can authenticate, and all members are healthy: a member that
+// starts later could not be probed without credentials. If someone else has disabled authentication that the operator keeps on, it is
+// enabled again without waiting for the declared users.
 func enableAuth(a State) (Decision, bool) {
+	awaitsUsers := !a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0
 	switch {
-	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || (!a.Record.Enabled && len(a.missing())+len(a.conflicts()) > 0):
+	case !a.Want.Enabled || a.Observed.Enabled || !a.isRootReady() || awaitsUsers:
 		return Decision{}, false
 	case !a.AllHealthy:
 		return waitFor(progress.Waiting, reasons.AwaitingWholeCluster, "waiting for all members to be healthy before authentication is enabled")
@@ -258,7 +262,7 @@ func enableAuth(a State) (Decision, bool) {
 // then, those that the spec declares count as the operator's own, not as a conflict: a restored cluster keeps its users.
 func (a State) isAdopting() bool { return a.Restored && !a.Record.Adopted }
 
-// finishAdoption records that the state of isAdopting is over. From then on, a user or role that is not on record belongs to others.
+// finishAdoption records that the adoption is complete. From then on, a user or role that is not in the Record is unmanaged.
 func finishAdoption(a State) (Decision, bool) {
 	if !a.isAdopting() {
 		return Decision{}, false
@@ -301,7 +305,7 @@ func reportUnresolved(a State) (Decision, bool) {
 	return Decision{}, false
 }
 
-// conflicts returns the declared users and roles whose names belong to others or to etcd.
+// conflicts returns the declared users and roles whose names are taken by unmanaged ones, or reserved by etcd.
 func (a State) conflicts() (names []string) {
 	for _, r := range a.Want.Roles {
 		if a.isForeignRole(r.Name) {

@@ -48,7 +48,8 @@ func TestNextAuth(t *testing.T) {
 		message string
 	}{
 		{"nothing to do", func(*State) {}, Nothing{}, progress.Ready, "AsDesired", "authentication is on; declared users: 1, declared roles: 1"},
-		{"authentication enabled by others stays on", func(a *State) { a.Want.Enabled, a.Record.Enabled = false, false }, Nothing{}, progress.Ready,
+		{"authentication enabled by others stays on", func(a *State) { a.Want.Enabled, a.Record.Enabled = false, false }, Nothing{},
+			progress.Ready,
 			"AsDesired", "on, but not enabled by this operator"},
 		{"missing credentials are reported", func(a *State) {
 			a.Observed.Authenticated, a.Observed.Password, a.Want, a.Record = false, "", Want{}, Record{}
@@ -88,7 +89,8 @@ func TestNextAuth(t *testing.T) {
 			"KeepingRoles", `granting role r write access to keys from "b" up to "c"`},
 		{"an undeclared permission is revoked", withPermissions([]Permission{permOne, permMany,
 			{Key: "z", RangeEnd: "\x00", Access: AccessRead}}),
-			RevokePermission{"r", Permission{"z", "\x00", AccessRead}}, progress.Progressing, "KeepingRoles", `keys from "z" on: spec.auth does not`},
+			RevokePermission{"r",
+				Permission{"z", "\x00", AccessRead}}, progress.Progressing, "KeepingRoles", `keys from "z" on: spec.auth does not`},
 		// A role that changes from write to read access gets readwrite first, and is then limited to read.
 		{"another kind of access is granted beside the old one", withPermissions([]Permission{key(AccessWrite)}, key(AccessRead)),
 			GrantPermission{"r", key(AccessReadWrite)}, progress.Progressing, "KeepingRoles", `granting role r readwrite access to key "a"`},

@@ -67,7 +67,7 @@ func (r Record) forgetPassword(user string) {
 }
 
 // Acknowledged returns the password to record once etcd has acknowledged a step, and false if there is none. While authentication
-// is on, root's new password is recorded only after a login with it.
+// is on, root's new password is recorded only after the operator has authenticated with it.
 func (s Observed) Acknowledged(step Step) (RecordPassword, bool) {
 	user := ""
 	password := ""

@@ -26,13 +26,13 @@ func ensureRoot(a State) (Decision, bool) {
 		return a.changeRootPassword()
 	case a.Record.Enabled && a.WasOn:
 		return takeStep(RenewRoot{cmp.Or(a.desiredRootPassword(), a.Record.Next)}, reasons.PreparingRoot,
-			"authentication was disabled without the operator, so user root may have changed: recording that its password is unknown")
+			"authentication was disabled outside the operator, so user root may have changed: recording that its password is unknown")
 	default:
 		return a.prepareRootUser()
 	}
 }
 
-// desiredRootPassword returns the password in root's Secret. If that Secret is gone and others have disabled authentication, it
+// desiredRootPassword returns the password in root's Secret. If that Secret is gone and someone else has disabled authentication, it
 // returns the recorded one, so that authentication can be enabled again without it.
 func (a State) desiredRootPassword() string {
 	if a.Want.Root == "" && a.Record.Enabled && !a.Observed.Enabled {
@@ -41,9 +41,9 @@ func (a State) desiredRootPassword() string {
 	return a.Want.Root
 }
 
-// recordRootPassword applies while the spec does not enable authentication. If others have enabled it, the password that etcd accepts for
-// root is recorded, so that the operator keeps its access. While authentication is off, others can change that password, so it is dropped
-// from the record.
+// recordRootPassword applies while the spec does not enable authentication. If someone else has enabled it, the password that etcd accepts
+// for root is recorded, so that the operator keeps its access. While authentication is off, others can change that password, so it is
+// dropped from the record.
 func recordRootPassword(a State) (Decision, bool) {
 	known := a.Record.Users[rootName]
 	accepted := a.Observed.Password
@@ -59,7 +59,7 @@ func recordRootPassword(a State) (Decision, bool) {
 	return Decision{}, false
 }
 
-// changeRootPassword changes root's password while authentication is on. In that state, a login shows which password root has.
+// changeRootPassword changes root's password while authentication is on. In that state, authenticating shows which password root has.
 func (a State) changeRootPassword() (Decision, bool) {
 	known := a.Record.Users[rootName]
 	next := a.Record.Next
@@ -77,7 +77,7 @@ func (a State) changeRootPassword() (Decision, bool) {
 	return a.keepOn()
 }
 
-// keepOn takes over authentication that others have enabled.
+// keepOn takes over authentication that someone else has enabled.
 func (a State) keepOn() (Decision, bool) {
 	if a.Record.Enabled {
 		return Decision{}, false
@@ -85,8 +85,8 @@ func (a State) keepOn() (Decision, bool) {
 	return takeStep(RecordAuth{true}, reasons.EnablingAuth, "authentication is on already: recording that the operator keeps it on")
 }
 
-// acceptPasswordlessRoot works with a root that others have created without a password. While authentication is on, etcd neither deletes
-// that user nor gives it a password, and each attempt would end the logins of clients.
+// acceptPasswordlessRoot works with a root that someone else has created without a password. While authentication is on, etcd neither
+// deletes that user nor gives it a password, and each attempt would revoke the clients' auth tokens.
 func (a State) acceptPasswordlessRoot() (Decision, bool) {
 	if a.Record.Users[rootName] != "" || a.Record.Next != "" {
 		return takeStep(RenewRoot{}, reasons.KeepingAccess, "recording that root has no password")
@@ -94,7 +94,8 @@ func (a State) acceptPasswordlessRoot() (Decision, bool) {
 	return a.keepOn()
 }
 
-// reportPasswordlessRoot reports that root cannot get the password of the spec. Only a person may decide to open etcd for that.
+// reportPasswordlessRoot reports that root cannot get the password of the spec. The fix disables authentication for a moment, so only the
+// user may decide on it.
 func reportPasswordlessRoot(a State) (Decision, bool) {
 	if !a.Want.Enabled || a.Want.RootByCertificate || !a.Observed.RootHasNoPassword {
 		return Decision{}, false
@@ -102,9 +103,10 @@ func reportPasswordlessRoot(a State) (Decision, bool) {
 	patch := func(field string) string {
 		return fmt.Sprintf(`kubectl patch etcdcluster %s -n %s --type=merge -p '{"spec":{"auth":{%s}}}'`, a.Name, a.Namespace, field)
 	}
-	d, ok := waitFor(progress.Stalled, reasons.RootWithoutPassword, "root was created without a password, and etcd adds none while authentication "+
-		"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
-		", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
+	d, ok := waitFor(progress.Stalled, reasons.RootWithoutPassword,
+		"root was created without a password, and etcd adds none while authentication "+
+			"is on; to keep root as it is, run "+patch(`"rootCredentialsSecretRef":null`)+"; to set the password, run "+patch(`"enabled":false`)+
+			", wait for AuthReady, and set enabled to true again: meanwhile, every client that can connect has full access")
 	d.RequeueAfter = progress.IdleDelay
 	return d, ok
 }
@@ -139,7 +141,7 @@ func (a State) prepareRootUser() (Decision, bool) {
 	return Decision{}, false
 }
 
-// isRootReady reports whether root could log in, with the wanted password and full access.
+// isRootReady reports whether root could authenticate, with the desired password and full access.
 func (a State) isRootReady() bool {
 	u, exists := a.Observed.user(rootName)
 	known := a.Record.Users[rootName]

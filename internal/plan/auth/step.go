@@ -4,7 +4,7 @@ package auth
 // and passwords. Steps are comparable.
 //
 // etcd never shows passwords. A password that AddUser or SetPassword has set is therefore recorded in the same reconcile, as by
-// RecordPassword. The exception is root's password while authentication is on: it is recorded after a login with it.
+// RecordPassword. The exception is root's password while authentication is on: it is recorded after authenticating with it.
 //
 //sumtype:decl
 type Step interface{ authStep() }
@@ -16,11 +16,11 @@ type (
 	// change from then on.
 	RecordAuth struct{ Enabled bool }
 	// RecordAdopted records that the operator has taken over the declared users and roles that came with a snapshot. From then on, a user or
-	// role that is not on record belongs to others.
+	// role that is not in the Record is unmanaged.
 	RecordAdopted struct{}
-	// Hold records that a declaration is not applied while it stays as it is.
+	// Hold records that a declaration is not applied until it changes: see held.go.
 	Hold struct{ Item, Declared string }
-	// Release ends that.
+	// Release removes a Hold.
 	Release struct{ Item string }
 	// RecordRole records that the operator manages a role, before the role is created.
 	RecordRole struct{ Role string }
@@ -62,9 +62,9 @@ type (
 	GrantRole struct{ User, Role string }
 	// RevokeRole revokes a role from a user.
 	RevokeRole struct{ User, Role string }
-	// EnableAuth makes etcd require a login.
+	// EnableAuth makes etcd require authentication.
 	EnableAuth struct{}
-	// DisableAuth makes etcd serve clients without a login.
+	// DisableAuth makes etcd serve clients without authentication.
 	DisableAuth struct{}
 )
 

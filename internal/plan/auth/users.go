@@ -121,7 +121,7 @@ func countPermissions(permissions []Permission, is func(Permission) bool) (n int
 	return n
 }
 
-// keys describes the keys of p in messages.
+// keys describes the keys of p. Do not reword it: the text is also stored in status.auth.held, and compared later.
 func (p Permission) keys() string {
 	switch p.RangeEnd {
 	case "":
@@ -163,7 +163,7 @@ func ensureUsers(a State) (Decision, bool) {
 // and a revert of the Secret, the record would match the Secret although etcd has another password.
 //
 // etcd never gives a password to a user that was created without one. While authentication is off, the operator cannot detect such a user,
-// and no client needs to log in. So a user with an unknown password is then deleted and created again.
+// and no client needs to authenticate. So a user with an unknown password is then deleted and created again.
 func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	known, ours := a.Record.Users[want.Name]
 	switch {
@@ -184,7 +184,7 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 	}
 }
 
-// ensurePassword sets a password unless the user has it. Setting the same one would end the logins of all clients with signed tokens.
+// ensurePassword sets a password unless the user has it. Setting the same one would revoke the JWTs of all clients.
 func (a State) ensurePassword(want, have User) (Decision, bool) {
 	mayHaveNewer := want.ByCertificate && a.isInheriting()
 	if have.Password == want.Password || mayHaveNewer {
@@ -232,9 +232,10 @@ func revokeUndeclared(a State) (Decision, bool) {
 func deleteUndeclared(a State) (Decision, bool) {
 	for _, name := range slices.Sorted(maps.Keys(a.Record.Users)) {
 		declared := slices.ContainsFunc(a.Want.Users, func(u User) bool { return u.Name == name })
-		if _, exists := a.Observed.user(name); name == rootName || declared {
+		if name == rootName || declared {
 			continue
-		} else if exists {
+		}
+		if a.Observed.hasUser(name) {
 			return takeStep(DeleteUser{name}, reasons.KeepingUsers, "deleting user %s: spec.auth no longer declares it", name)
 		}
 		return takeStep(ForgetUser{name}, reasons.KeepingUsers, "recording that user %s is gone", name)

@@ -11,72 +11,72 @@ import (
 )
 
 const (
-	// unreachableTimeout is how long an archiver may give no answer before a second one starts.
+	// unreachableTimeout is how long an archiver may be unreachable before a second one starts.
 	unreachableTimeout = 10 * time.Second
-	// lagAllowance is the lag beyond the period that is no problem. It covers an election and the restart of a member.
+	// lagAllowance is the lag beyond the period that is tolerated. It covers an election and a member restart.
 	lagAllowance = 20 * time.Second
-	// baseInterval is the least time between two snapshots for the archive, so that recurring gaps or failures do not load etcd.
+	// baseInterval is the minimum time between two base snapshots, so that recurring gaps or failures do not load etcd.
 	baseInterval = time.Minute
-	// baseRepeat applies instead while a fitting snapshot exists, but the archiver does not find it.
+	// baseRepeat replaces baseInterval while a suitable snapshot exists, but the archiver does not find it.
 	baseRepeat = 15 * time.Minute
 	// maxArchivers limits the Pods that pile up if settings change often while the store is down.
 	maxArchivers = 4
 )
 
 // Archive is the state of the continuous backup of a schedule in one reconcile. A timeline is the history of one cluster ID, and a base is
-// a snapshot with which a restore from the archive can begin.
+// a snapshot on which a restore replays the archived changes.
 type Archive struct {
 	Schedule
 	Period  time.Duration
 	Serves  bool     // the cluster has a quorum
 	Stopped bool     // the cluster is paused, and no member runs
-	Sync    string   // the occasion for which archivers have to store the present data, empty if there is none
+	Sync    string   // identifies a request to flush all changes to the store; empty if there is none
 	Access  Obstacle // why a new archiver could not connect to the members
 	// Downgrading means that the members still run a newer minor than the spec asks for, so no new snapshot would be readable.
 	Downgrading bool
-	NoBucket    bool // the destination is none any more, so nothing can be pruned
+	NoBucket    bool // the destination is no longer a bucket, so nothing can be pruned
 
 	Archivers           []Archiver // the oldest first
 	Volumes             []Volume   // of the members; set only while Stopped
-	StaleInspectionPods []string   // Pods that read volumes for an earlier pause
+	StaleInspectionPods []string   // inspection Pods left from an earlier pause
 	Pruner              *Pruner    // nil if there is none
 	Recorded            ArchiveRecord
-	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its words.
+	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its error messages.
 	RefusedSteps map[ArchiveStep]string
 	// NamespaceTerminating means that no Pod can be created any more.
 	NamespaceTerminating bool
 }
 
-// Archiver is a Pod that stores changes.
+// Archiver is a Pod that watches etcd, and uploads the changes.
 type Archiver struct {
 	Name, Timeline string
 	Key            string // the public key that it encrypts for
 	Age            time.Duration
 	Outdated       bool // a new Pod would have other settings
 	Running        bool
-	Failed         bool // the Pod has ended, for example by an eviction
+	Failed         bool // the Pod has terminated, for example by an eviction
 	Deleting       bool
 	Problem        string // why it does not run
 	Orders         Orders
-	StaleConfig    bool // it lacks the present members or the present key
+	StaleConfig    bool // it lacks the current member list or encryption key
 
-	UnreachableFor     time.Duration // since its last answer, if a later question got none
-	Reported           bool          // the following fields have its last answer
-	ReportPredatesSeal bool          // it gave that answer before it could know of the last order for an end record
+	UnreachableFor     time.Duration // since its last report, if a later query failed
+	Reported           bool          // ArchiverReport is set
+	ReportPredatesSeal bool          // it reported before it could know of the last order to seal the archive
 	ArchiverReport
 }
 
 // ArchiverReport is what an archiver reports about itself.
 type ArchiverReport struct {
-	Stored        int64
-	Lag           time.Duration // at the answer, or as of now if the archiver is silent
-	SafeUntil     time.Time     // the store has all writes that were acknowledged before
+	Stored        int64         // the last revision in the store
+	Lag           time.Duration // at the time of the report, or as of now if the archiver is unreachable
+	SafeUntil     time.Time     // the store has all writes that were acknowledged before this time
 	CaughtUp      bool
-	Spooling      bool // it holds changes that the store does not have yet
-	NeedsSnapshot int64
+	Spooling      bool  // it holds changes that the store does not have yet
+	NeedsSnapshot int64 // the minimum revision of a missing base; 0 if none is missing
 	Gaps          []Gap
-	Synced        string
-	Ended         bool
+	Synced        string // the last Orders.Sync that it has completed
+	Ended         bool   // it has written the end record
 	Obstacle      Obstacle
 
 	// StoreListed means that Gaps and the following fields come from the store.
@@ -88,11 +88,11 @@ type ArchiverReport struct {
 	AheadUntil  time.Time // the time of the last segment, if that is in the future
 }
 
-// Orders are what the operator asks of an archiver, and what it notes on the Pod for the cluster's controller.
+// Orders are the operator's instructions to an archiver (Sync, EndAt), and its notes on the Pod for the cluster controller.
 type Orders struct {
 	Sync   string
 	EndAt  int64  // the last revision of the paused cluster, once its volumes have proven it
-	Synced string // the archiver has met this Sync
+	Synced string // the archiver has completed this Sync
 	Sealed bool   // the archive may have an end record
 }
 
@@ -100,7 +100,7 @@ func (p Archiver) isUnreachable() bool { return p.UnreachableFor >= unreachableT
 func (p Archiver) responds() bool      { return p.Reported && !p.isUnreachable() }
 func (p Archiver) isSealed() bool      { return p.responds() && p.Ended && p.Obstacle.Reason == "" }
 
-// isUnknown reports whether the first answer of a running archiver is still to come, as after a restart of the operator.
+// isUnknown reports whether a running archiver has not reported yet, as after a restart of the operator.
 func (p Archiver) isUnknown() bool { return p.Running && !p.Reported && !p.isUnreachable() }
 
 // mayHoldChanges reports whether changes could be lost with the Pod.
@@ -111,26 +111,31 @@ func (a Archive) follows(p Archiver) bool {
 	return p.isSealed() || (p.responds() && p.CaughtUp && p.Lag <= a.Period+lagAllowance)
 }
 
-// isEnabled reports whether the schedule asks for an archiver.
+// isEnabled reports whether the schedule needs an archiver.
 func (a Archive) isEnabled() bool { return a.Continuous && a.mayWrite() && !a.Deleting }
 
 // hasTimeline reports whether there is a cluster to archive.
 func (a Archive) hasTimeline() bool { return !a.ClusterMissing && a.ClusterID != "" }
 
-// activeArchivers returns the archivers of the present timeline that are not being deleted.
+// activeArchivers returns the archivers of the current timeline that are not being deleted.
 func (a Archive) activeArchivers() []Archiver {
 	return slices.DeleteFunc(slices.Clone(a.Archivers), func(p Archiver) bool {
 		return p.Deleting || p.Timeline != a.ClusterID || !a.hasTimeline() || !a.isEnabled()
 	})
 }
 
-// best returns the archiver that says the most about the archive. Its name is empty if there is none.
+// best returns the active archiver whose report is the most reliable. Its name is empty if there is none.
 func (a Archive) best() Archiver {
 	all := a.activeArchivers()
-	for _, is := range []func(Archiver) bool{
-		func(p Archiver) bool { return a.follows(p) && !p.Outdated }, a.follows, Archiver.isUnknown,
-		func(p Archiver) bool { return p.responds() && p.CaughtUp }, Archiver.responds, func(Archiver) bool { return true },
-	} {
+	preferences := []func(Archiver) bool{
+		func(p Archiver) bool { return a.follows(p) && !p.Outdated },
+		a.follows,
+		Archiver.isUnknown,
+		func(p Archiver) bool { return p.responds() && p.CaughtUp },
+		Archiver.responds,
+		func(Archiver) bool { return true },
+	}
+	for _, is := range preferences {
 		if i := slices.IndexFunc(all, is); i >= 0 {
 			return all[i]
 		}
@@ -144,22 +149,22 @@ func (a Archive) best() Archiver {
 type ArchiveStep interface{ archiveStep() }
 
 type (
-	// StartArchiver creates the Pod of an archiver.
+	// StartArchiver creates an archiver Pod.
 	StartArchiver struct{ Orders Orders }
-	// GiveOrders changes the orders of an archiver, and names the present members and key to it.
+	// GiveOrders updates an archiver's orders, member list and encryption key.
 	GiveOrders struct {
 		Pod    string
 		Orders Orders
 	}
-	// DeletePod deletes a Pod of the archive.
+	// DeletePod deletes an archiver, pruner or inspection Pod.
 	DeletePod struct{ Pod string }
-	// TakeBase creates an EtcdSnapshot outside the times of the schedule.
+	// TakeBase creates an unscheduled EtcdSnapshot.
 	TakeBase struct{}
-	// ReadVolume creates the Pod that finds the last revision on the volume of a paused member.
+	// ReadVolume creates the inspection Pod that finds the last revision on the volume of a paused member.
 	ReadVolume struct{ Member string }
-	// StartPruner creates the Pod that deletes the changes before a time. With Erase, it deletes all that no snapshot is left for.
+	// StartPruner creates the Pod that deletes the changes before KeepSince. With Erase, it deletes all changes that have no base.
 	StartPruner struct {
-		For       string
+		For       string // identifies this pruning, so that it runs only once
 		KeepSince time.Time
 		Erase     bool
 	}
@@ -193,7 +198,7 @@ func NextArchive(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: Nothing{}, RequeueAfter: a.requeueDelay()}
 }
 
-// requeueDelay returns the time until the next reconcile. A changed answer of an archiver causes one too.
+// requeueDelay returns the time until the next reconcile. A changed archiver report triggers one too.
 func (a Archive) requeueDelay() time.Duration {
 	switch all, best := a.activeArchivers(), a.best(); {
 	case slices.ContainsFunc(all, a.expectsReport):
@@ -204,8 +209,12 @@ func (a Archive) requeueDelay() time.Duration {
 	return progress.IdleDelay
 }
 
+// expectsReport reports whether a decision waits for the next report of p.
 func (a Archive) expectsReport(p Archiver) bool {
-	return (!p.isUnreachable() && p.UnreachableFor > 0) || (p.responds() && ((a.Serves && p.Orders.Synced != a.Sync) || (p.Orders.Sealed && !a.Stopped)))
+	missedQuery := !p.isUnreachable() && p.UnreachableFor > 0
+	isFlushing := a.Serves && p.Orders.Synced != a.Sync
+	isUnsealing := p.Orders.Sealed && !a.Stopped
+	return missedQuery || (p.responds() && (isFlushing || isUnsealing))
 }
 
 func (a Archive) ordersFor(p Archiver) Orders {
@@ -213,14 +222,15 @@ func (a Archive) ordersFor(p Archiver) Orders {
 	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
 		orders.Synced = a.Sync
 	}
-	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || (p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal))
+	mayStillBeSealed := p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal)
+	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || mayStillBeSealed
 	return orders
 }
 
 func giveOrders(a Archive) ArchiveDecision {
 	for _, p := range a.activeArchivers() {
 		if orders := a.ordersFor(p); !p.Failed && (orders != p.Orders || p.StaleConfig) {
-			return ArchiveDecision{Step: GiveOrders{p.Name, orders}, Message: "giving new orders to " + p.Name}
+			return ArchiveDecision{Step: GiveOrders{p.Name, orders}, Message: "updating the configuration of " + p.Name}
 		}
 	}
 	return ArchiveDecision{}
@@ -237,7 +247,7 @@ func startArchiver(a Archive) ArchiveDecision {
 	case len(current) == 0:
 		d.Message = "starting an archiver with new settings"
 	case len(current) == 1 && current[0].isUnreachable():
-		d.Message = fmt.Sprintf("starting a second archiver: %s has not answered for %s", current[0].Name, unreachableTimeout)
+		d.Message = fmt.Sprintf("starting a second archiver: %s has been unreachable for %s", current[0].Name, unreachableTimeout)
 	default:
 		return ArchiveDecision{}
 	}
@@ -245,7 +255,7 @@ func startArchiver(a Archive) ArchiveDecision {
 }
 
 func stopArchiver(a Archive) ArchiveDecision {
-	for _, p := range slices.Backward(a.Archivers) { // the oldest holds the most
+	for _, p := range slices.Backward(a.Archivers) { // newest first: the oldest has buffered the most changes
 		if why := a.whyStop(p); why != "" && !p.Deleting {
 			return ArchiveDecision{Step: DeletePod{p.Name}, Reason: reasons.ArchiverStopped, Message: fmt.Sprintf("stopping %s: %s", p.Name, why)}
 		}
@@ -259,9 +269,9 @@ func (a Archive) whyStop(p Archiver) string {
 	case !a.isEnabled() && a.mustRecordEnd():
 		return ""
 	case !a.isEnabled():
-		return "the schedule does not ask for continuous backup now"
+		return "continuous backup is off or suspended"
 	case p.Failed && p.Age >= unreachableTimeout: // a node may reject each new Pod at once
-		return cmp.Or(p.Problem, "it has ended")
+		return cmp.Or(p.Problem, "the Pod has terminated")
 	case a.hasTimeline() && p.Timeline == a.ClusterID:
 		return a.whyReplaced(p)
 	case p.mayHoldChanges(): // it has the only copy
@@ -270,7 +280,8 @@ func (a Archive) whyStop(p Archiver) string {
 	return "its timeline has ended"
 }
 
-// mustRecordEnd reports whether the status has yet to record how far the archive reaches. Only an archiver knows that, and a recovery needs it.
+// mustRecordEnd reports whether the status has yet to record how far the archive reaches. Only an archiver knows that, and a recovery needs
+// it.
 func (a Archive) mustRecordEnd() bool {
 	return !a.Deleting && a.Recorded.End.Revision == 0 && a.NextRecord().End.Revision != 0
 }
@@ -282,27 +293,27 @@ func (p Archiver) mayFillGap(of Archiver) bool {
 
 func (a Archive) whyReplaced(p Archiver) string {
 	best := a.best()
-	isRelieved := best.Name != p.Name && !best.Outdated && a.follows(best) && !p.mayFillGap(best)
+	isSuperseded := best.Name != p.Name && !best.Outdated && a.follows(best) && !p.mayFillGap(best)
 	switch {
-	case isRelieved:
+	case isSuperseded:
 		return best.Name + " has caught up"
 	case !p.Outdated:
 		return ""
 	case len(a.activeArchivers()) > maxArchivers:
-		return "too many archivers have earlier settings"
+		return "too many archivers have an outdated configuration"
 	case a.follows(p), p.mayHoldChanges():
 		return ""
 	case p.isUnreachable() && !a.hasReplacement(): // perhaps only the operator cannot reach it
 		return ""
 	}
-	return "it has earlier settings, and does not follow the cluster"
+	return "its configuration is outdated, and it is not keeping up with the cluster"
 }
 
 func (a Archive) hasReplacement() bool {
 	return slices.ContainsFunc(a.activeArchivers(), func(p Archiver) bool { return !p.Outdated && p.Running })
 }
 
-// takeBase takes a snapshot when the newest changes have none to build on. One from before the archiver's start would not do.
+// takeBase takes a snapshot when the newest changes have no base. A snapshot from before the archiver's start cannot be their base.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
 	canTake := a.Serves && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
@@ -313,16 +324,17 @@ func takeBase(a Archive) ArchiveDecision {
 	if _, exists := a.firstBase(needed); exists {
 		interval = baseRepeat
 	}
-	if slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool {
+	isRecentBase := func(o ScheduledSnapshot) bool {
 		return o.Base && (o.Failed || o.ClusterID == a.ClusterID) && a.Now.Sub(o.EndedAt).Abs() < interval
-	}) {
+	}
+	if slices.ContainsFunc(a.Snapshots, isRecentBase) {
 		return ArchiveDecision{}
 	}
 	return ArchiveDecision{Step: TakeBase{}, Reason: reasons.SnapshotCreated,
 		Message: "taking a snapshot: the newest changes in the archive cannot be restored without one"}
 }
 
-// neededBase returns the least revision of a snapshot that the archive lacks, or 0.
+// neededBase returns the minimum revision of the base that the archive lacks, or 0.
 func (a Archive) neededBase() int64 {
 	best := a.best()
 	if !best.responds() {
@@ -334,7 +346,7 @@ func (a Archive) neededBase() int64 {
 	return best.NeedsSnapshot
 }
 
-// firstBase returns the oldest good base of the present timeline that has at least this revision.
+// firstBase returns the oldest good base of the current timeline that has at least this revision.
 func (a Archive) firstBase(revision int64) (ScheduledSnapshot, bool) {
 	for _, o := range a.Completed() {
 		if o.isGoodBase() && o.ClusterID == a.ClusterID && o.Revision >= revision {

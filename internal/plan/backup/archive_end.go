@@ -8,20 +8,20 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// This file seals the archive of a paused cluster with an end record, which promises a standby every acknowledged write. No answer of
-// etcd can prove that, because a client may write after it. The volumes of the stopped members can.
+// This file seals the archive of a paused cluster with an end record, which tells a standby that the archive has every acknowledged write.
+// A running etcd cannot prove that, because a client may write after its response. The volumes of the stopped members can.
 
 // Volume is the volume of a paused member.
 type Volume struct {
 	Member        string
 	Voter         bool   // the member certainly votes
-	InspectionPod string // the Pod that reads it, empty if there is none
-	Inspected     bool   // that Pod has ended
+	InspectionPod string // empty if there is none
+	Inspected     bool   // the inspection Pod has finished
 	Revision      int64  // the volume has no later revision; 0 if that is unknown
 	Problem       string
 }
 
-// orderedEnd returns the end that an archiver was given for the present pause, or 0.
+// orderedEnd returns the end revision that an archiver was given for the current pause, or 0.
 func (a Archive) orderedEnd() int64 {
 	for _, p := range a.Archivers {
 		if p.Timeline == a.ClusterID && p.Orders.Sync == a.Sync && p.Orders.EndAt != 0 {
@@ -46,7 +46,11 @@ func (a Archive) endRevision() int64 {
 	return end
 }
 
-// provenEnd leaves out as many volumes as the voters tolerate, the unknown and the newest ones. Each acknowledged write is on more.
+// provenEnd returns an upper bound of the last acknowledged revision, or 0 if too few volumes were read. An acknowledged write is on a
+// quorum, so a minority of the volumes can be ignored: the unread ones, then the newest ones. For three voters:
+//
+//	revisions 7, 8, 9    8, because 9 never reached a quorum
+//	revisions 7, 9, ?    9, because the third volume may have it too
 func provenEnd(volumes []Volume) int64 {
 	var known []int64
 	voters := 0
@@ -74,7 +78,8 @@ func inspectVolumes(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: ReadVolume{a.Volumes[i].Member}, Message: "reading the last revision of " + a.Volumes[i].Member}
 }
 
-// deleteInspectionPods frees the volumes. If the end is not proven, the Pods stay as the record of that until the pause ends.
+// deleteInspectionPods frees the volumes. If the end is not proven, the Pods are kept as the record of the attempt until the cluster
+// resumes.
 func deleteInspectionPods(a Archive) ArchiveDecision {
 	pods := slices.Clone(a.StaleInspectionPods)
 	for _, v := range a.Volumes {
@@ -88,16 +93,17 @@ func deleteInspectionPods(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: DeletePod{pods[0]}, Message: "deleting " + pods[0] + ", whose result is not needed any more"}
 }
 
-// isSealed reports whether the archive has the end record of the present pause.
+// isSealed reports whether the archive has the end record of the current pause.
 func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
 
 // pausedCondition describes the archive of a paused cluster.
 func (a Archive) pausedCondition() progress.Condition {
 	const unsealed = "the cluster is paused, and the archive has no end record"
+	expected := []string{"", reasons.NoHealthyMember, reasons.Interrupted} // while no member runs
 	switch obstacle := a.best().Obstacle; {
 	case a.isSealed():
 		return progress.Ready.Because(reasons.Sealed, "the cluster is paused, and the archive has all its changes")
-	case a.orderedEnd() != 0 && !slices.Contains([]string{"", reasons.NoHealthyMember, reasons.Interrupted}, obstacle.Reason): // these are expected
+	case a.orderedEnd() != 0 && !slices.Contains(expected, obstacle.Reason):
 		return progress.Waiting.Because(obstacle.Reason, unsealed+": "+obstacle.Message)
 	}
 	for _, v := range a.Volumes {

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// pruneRetry is the time between two attempts to prune. The failed Pod stays meanwhile, with its log.
+	// pruneRetry is the time between two attempts to prune. The failed Pod stays meanwhile, for its container log.
 	pruneRetry = 5 * time.Minute
-	// erased is the work of the pruner that deletes what is left after the last snapshot of an archive.
+	// erased is StartPruner.For of the final pruning, which deletes the rest of an archive after its last snapshot is gone.
 	erased = "all"
 )
 
@@ -21,7 +21,7 @@ type Pruner struct {
 	Problem                 string // why it has failed or does not start
 }
 
-// isPhasingOut reports whether the archive goes with its last snapshot.
+// isPhasingOut reports whether the archive is to be deleted once its last snapshot is gone.
 func (a Archive) isPhasingOut() bool {
 	if a.Deleting {
 		return a.Cascades
@@ -31,14 +31,15 @@ func (a Archive) isPhasingOut() bool {
 
 func (a Archive) canPrune() bool { return !a.NoBucket && a.PrefixConflict == "" }
 
-// IsOver reports whether there is nothing more to do or to say about the archive.
+// IsOver reports whether the archive needs no further step and no status.
 func (a Archive) IsOver() bool {
 	hasPods := a.Pruner != nil || len(a.Archivers) > 0
 	hasWork := a.HasArchive && a.Recorded.PrunedFor != erased && a.canPrune()
 	return a.isPhasingOut() && (a.NamespaceTerminating || (!hasPods && !hasWork))
 }
 
-// pruning returns the work of the next pruner, or nothing. That work changes only when a base is gone, and not with each new one.
+// pruning returns the step that would start the next pruner, or the zero value. Its For changes when a base is deleted, and not with
+// each new base.
 func (a Archive) pruning() StartPruner {
 	if !a.canPrune() {
 		return StartPruner{}
@@ -53,12 +54,14 @@ func (a Archive) pruning() StartPruner {
 	return a.window()
 }
 
-// window returns the pruning that keeps the whole window restorable, and all since the oldest base of the newest timeline.
+// window returns the pruning that keeps the retention window restorable, and all changes since the oldest base of the newest timeline.
 func (a Archive) window() StartPruner {
 	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
-	last, counted := len(bases), 0 // keepLast keeps the bases from last on
+	last := len(bases) // keepLast keeps bases[last:]
+	counted := 0
 	for last > 0 && counted < a.Retention.KeepLast {
-		if last--; bases[last].countsForKeepLast() {
+		last--
+		if bases[last].countsForKeepLast() {
 			counted++
 		}
 	}
@@ -87,7 +90,7 @@ func pruneArchive(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: step, Message: "deleting the changes that no kept snapshot needs"}
 }
 
-// blocksPruning is also true for an unreadable base, which needs its segments again when its key or version returns.
+// blocksPruning reports whether pruning must wait for o. An unreadable base needs its segments again when its key or etcd version returns.
 func (a Archive) blocksPruning(o ScheduledSnapshot) bool {
 	mayReturn := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
 	isLeaving := o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
@@ -100,9 +103,9 @@ func (a Archive) deletePruner(p Pruner) ArchiveDecision {
 	case p.Done && p.For == a.Recorded.PrunedFor:
 		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is pruned"}
 	case p.For == erased && !a.isPhasingOut():
-		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "the archive is wanted again"}
+		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "continuous backup was enabled again"}
 	case !p.Done && !p.Running && p.Age >= pruneRetry:
-		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "pruning the archive again"}
+		return ArchiveDecision{Step: DeletePod{p.Name}, Message: "retrying to prune the archive"}
 	}
 	return ArchiveDecision{}
 }

@@ -48,7 +48,7 @@ type KeyUse struct {
 	Until         time.Time // zero while an archiver has the key
 }
 
-// Proof is the comparison of the archive with a snapshot.
+// Proof is the result of verifying the archive: replaying it must reproduce a later snapshot.
 type Proof struct {
 	Outcome VerificationOutcome
 	At      time.Time
@@ -84,24 +84,24 @@ func (a Archive) NextRecord() ArchiveRecord {
 	return r
 }
 
-// restorable returns from when the timeline can be restored, and its gaps. The archiver knows that from the store. Without its answer, the
-// last one holds, as far as the snapshots still bear it out.
+// restorable returns the earliest restorable time of the timeline, and its gaps. The archiver reads both from the store. Without its
+// report, the recorded values apply, corrected by the snapshots that still exist.
 func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
 	best := a.best()
 	oldest, hasBase := a.firstBase(0)
-	if a.isNewestBaseUnreadable() { // only a survey shows whether segments lead from an older one to the end
+	if a.isNewestBaseUnreadable() { // only a store listing shows whether segments connect an older base to the end
 		oldest = ScheduledSnapshot{}
 		hasBase = false
 	}
-	isOlderVersion := best.responds() && best.CaughtUp && !best.StoreListed
+	isOldArchiver := best.responds() && best.CaughtUp && !best.StoreListed
 	hasExpired := !last.Since.IsZero() && last.Since.Before(oldest.Created)
-	hasReturned := last.Since.IsZero() && !a.isEnabled() // as when a key is back, and no archiver will look
+	hasReturned := last.Since.IsZero() && !a.isEnabled() // for example, a key is back, but no archiver will list the store
 	switch {
 	case a.hasStoreListing():
 		return best.Since, best.Gaps
 	case best.isUnknown():
 		return last.Since, last.Gaps
-	case isOlderVersion, !hasBase, hasExpired, hasReturned:
+	case isOldArchiver, !hasBase, hasExpired, hasReturned:
 		last.Since = oldest.EndedAt
 	}
 	return last.Since, a.mergeGaps(last.Gaps, oldest.Revision)
@@ -116,13 +116,14 @@ func (a Archive) isNewestBaseUnreadable() bool {
 	return false
 }
 
-// hasStoreListing reports whether an archiver has listed the present destination.
+// hasStoreListing reports whether an archiver has listed the current destination.
 func (a Archive) hasStoreListing() bool {
 	best := a.best()
 	return best.responds() && best.StoreListed && !best.Outdated
 }
 
-// endReporter returns the archiver that knows how far the timeline reaches. After archiving is turned off, that is one that has yet to stop.
+// endReporter returns the archiver that knows how far the timeline reaches. After archiving is turned off, it is an archiver that has not
+// stopped yet.
 func (a Archive) endReporter() Archiver {
 	for _, p := range a.Archivers {
 		if !a.isEnabled() && p.Timeline == a.ClusterID && p.responds() {
@@ -146,13 +147,13 @@ func (a Archive) prunedFor() string {
 // mergeGaps adds the gaps that the archiver reports to the recorded ones, and leaves out those before the revision of the oldest base.
 func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
 	best := a.best()
-	isWhole := a.follows(best) && best.NeedsSnapshot == 0
+	isGapless := a.follows(best) && best.NeedsSnapshot == 0
 	for _, g := range slices.Concat(recorded, best.Gaps) {
 		if base, exists := a.firstBase(g.ResumedAt); exists && g.ClosedAt.IsZero() {
 			g.ClosedAt = base.EndedAt
 		}
 		isSame := func(o Gap) bool { return o.ResumedAt == g.ResumedAt }
-		isFilled := g.ClosedAt.IsZero() && isWhole && !slices.ContainsFunc(best.Gaps, isSame) // another archiver had these changes
+		isFilled := g.ClosedAt.IsZero() && isGapless && !slices.ContainsFunc(best.Gaps, isSame) // another archiver had these changes
 		if g.ResumedAt > oldest && !isFilled && !slices.ContainsFunc(gaps, isSame) {
 			gaps = append(gaps, g)
 		}
@@ -181,7 +182,8 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 	return r.End
 }
 
-// usedKeys keeps a key while an archiver has it, and then while a base from before that time is kept, or the store has need of it.
+// usedKeys returns the encryption keys that the archive needs. A key is needed while an archiver uses it, then while a base from before
+// the end of its use is kept, or while the store has data for it.
 func (a Archive) usedKeys() (keys []KeyUse) {
 	for _, p := range a.Archivers {
 		if use := (KeyUse{Key: p.Key, Timeline: p.Timeline}); p.Key != "" && !slices.Contains(keys, use) {
@@ -205,8 +207,8 @@ func (use KeyUse) isSame(other KeyUse) bool {
 	return use.Key == other.Key && use.Timeline == other.Timeline
 }
 
-// storeNeeds also covers the snapshots that an earlier life of the cluster has left in the bucket. They have no EtcdSnapshots, so without
-// a survey their keys stay.
+// storeNeeds reports whether data in the store needs a key. That includes snapshots of a deleted predecessor of the cluster. They have no
+// EtcdSnapshots, so their keys are kept until a store listing shows that they are gone.
 func (a Archive) storeNeeds(use KeyUse) bool {
 	if a.hasStoreListing() {
 		return slices.ContainsFunc(a.best().Keys, use.isSame)
@@ -245,14 +247,14 @@ func (a Archive) Lag(failingSince time.Time) (time.Duration, bool) {
 	if best.CaughtUp || failingSince.IsZero() {
 		return best.Lag, true
 	}
-	return max(best.Lag, a.Now.Sub(failingSince)), true // an archiver that restarts again and again knows only its own age
+	return max(best.Lag, a.Now.Sub(failingSince)), true // a crash-looping archiver knows only its own age
 }
 
 // isAtRest reports whether the cluster is paused, and no changes wait for the store.
 func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
 
 // Archiving returns whether the newest changes can be restored, and otherwise the most important problem. The reason is empty while that
-// is unknown. Messages contain nothing that changes by itself.
+// is unknown. Messages contain no ages or counters, which would rewrite the status in each reconcile.
 func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
 	switch best := a.best(); {
 	case !a.isEnabled() || !a.hasTimeline():
@@ -290,7 +292,7 @@ func (a Archive) disabledCondition() progress.Condition {
 // startObstacle returns why no new archiver starts, or nothing.
 func (a Archive) startObstacle() Obstacle {
 	if why := a.RefusedSteps[StartArchiver{a.ordersFor(Archiver{})}]; why != "" {
-		return Obstacle{Reason: reasons.ArchiverRefused, Message: "the Pod of an archiver cannot be created: " + why}
+		return Obstacle{Reason: reasons.ArchiverRefused, Message: "the archiver Pod cannot be created: " + why}
 	}
 	return cmp.Or(a.Obstacle, a.Access)
 }
@@ -300,9 +302,9 @@ func (a Archive) noArchiverCondition(p Archiver) progress.Condition {
 	case obstacle.Reason != "":
 		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
 	case p.isUnreachable():
-		return progress.Waiting.Because(reasons.ArchiverSilent, p.Name+" does not answer the operator on port 8080")
+		return progress.Waiting.Because(reasons.ArchiverSilent, p.Name+" is unreachable for the operator on port 8080")
 	case p.Problem != "":
-		return progress.Waiting.Because(reasons.ArchiverFailing, p.Name+" does not run: "+p.Problem)
+		return progress.Waiting.Because(reasons.ArchiverFailing, p.Name+" is not running: "+p.Problem)
 	}
 	return progress.Progressing.Because(reasons.ArchiverStarting, "the archiver is starting")
 }
@@ -330,23 +332,26 @@ func (a Archive) unrestorableCondition(r ArchiveRecord) progress.Condition {
 	case a.LacksBase() && a.Obstacle.Reason != "":
 		return progress.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
 	case a.LacksBase() && a.best().Unlisted != "":
-		return progress.Waiting.Because(reasons.SnapshotNotListed, fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
-			"restored: look for a rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
+		return progress.Waiting.Because(reasons.SnapshotNotListed,
+			fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
+				"restored: check for a lifecycle rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
 	case isOpen && !r.Since.IsZero():
-		return progress.Waiting.Because(reasons.GapOpen, fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
-			"restored %s", gap.After.Revision, gap.ResumedAt, until))
+		return progress.Waiting.Because(reasons.GapOpen,
+			fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
+				"restored %s", gap.After.Revision, gap.ResumedAt, until))
 	case a.LacksBase():
 		return progress.Progressing.Because(reasons.SnapshotNeeded, "changes are archived, but cannot be restored "+until)
 	case r.Proof.Outcome == VerificationFailed:
-		return progress.Waiting.Because(reasons.ProofFailed, "the archive does not lead to the snapshot "+r.Proof.Message)
+		return progress.Waiting.Because(reasons.ProofFailed,
+			"archive verification failed: replaying it does not reproduce snapshot "+r.Proof.Message)
 	}
 	return progress.Condition{}
 }
 
-// LacksBase reports whether the newest changes have no snapshot to build on, after a gap or in a new timeline.
+// LacksBase reports whether the newest changes have no base, after a gap or in a new timeline.
 func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 
-// followingCondition also names problems that do not keep changes from being restored yet.
+// followingCondition describes a working archive, with any problem that does not affect restores yet.
 func (a Archive) followingCondition() progress.Condition {
 	const following = "every change is archived"
 	if obstacle := a.startObstacle(); obstacle.Reason != "" {
@@ -354,7 +359,7 @@ func (a Archive) followingCondition() progress.Condition {
 	}
 	for _, p := range a.activeArchivers() {
 		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
-			return progress.Ready.Because(reasons.ArchiverFailing, following+" with the earlier settings, because "+p.Name+" fails: "+why)
+			return progress.Ready.Because(reasons.ArchiverFailing, following+" with the previous configuration, because "+p.Name+" fails: "+why)
 		}
 	}
 	switch best, why := a.best(), a.pruneProblem(); {
@@ -362,8 +367,9 @@ func (a Archive) followingCondition() progress.Condition {
 		return progress.Ready.Because(reasons.PrefixShared, following+", but another cluster writes to the same prefix: "+best.OtherWriter+
 			"; give one of the schedules another prefix")
 	case !best.AheadUntil.IsZero():
-		return progress.Ready.Because(reasons.ClockAhead, following+", but a clock was wrong: restore by revision, because times are unreliable until "+
-			best.AheadUntil.UTC().Format(time.RFC3339))
+		return progress.Ready.Because(reasons.ClockAhead,
+			following+", but a clock was wrong: restore by revision, because times are unreliable until "+
+				best.AheadUntil.UTC().Format(time.RFC3339))
 	case why != "":
 		return progress.Ready.Because(reasons.PruningFailed, following+", but old ones cannot be deleted: "+why)
 	}

@@ -18,9 +18,9 @@ type Retention struct {
 }
 
 const (
-	// keptFailures is how many failed snapshots are kept, so that people can read why they failed.
+	// keptFailures is how many failed snapshots are kept, so that users can read why they failed.
 	keptFailures = 3
-	// deletionTimeout is how long a deletion may take before it is reported, and before runs and verifications go on without it.
+	// deletionTimeout is how long a deletion may take before it is reported, and before runs and verifications continue without it.
 	deletionTimeout = 5 * time.Minute
 	// verificationRetry is the time before an inconclusive verification is repeated.
 	verificationRetry = 10 * time.Minute
@@ -70,7 +70,7 @@ const (
 
 // PVCSize returns two sizes in bytes for the PersistentVolumeClaim that stores the snapshots of a database of the given size. minimum
 // holds the snapshots that retention keeps, plus one. target is at least twice that, in whole GiB. The controller creates a new PVC with
-// the target size, and enlarges an existing claim to it once that claim is below the minimum.
+// the target size, and enlarges an existing PVC to it once that PVC is below the minimum.
 func (s Schedule) PVCSize(database int64) (target, minimum int64) {
 	young := int64(0)
 	if s.Retention.KeepFor > 0 && s.Next != nil {
@@ -87,7 +87,7 @@ func (s Schedule) PVCSize(database int64) (target, minimum int64) {
 	return max(gib, (wanted+gib-1)/gib*gib), database * (kept + 1)
 }
 
-// Expired returns the complete snapshots that no rule keeps, the oldest first. Only some count for keepLast.
+// Expired returns the complete snapshots that no rule keeps, the oldest first.
 func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	if s.Retention == (Retention{}) {
 		return nil
@@ -113,8 +113,8 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	return expired
 }
 
-// countsForKeepLast reports whether a snapshot counts for keepLast. An extra base does not: each restore causes one, so the search for the right point
-// would delete that point.
+// countsForKeepLast excludes unrestorable snapshots and extra bases. Each restore causes an extra base, so a user who tries several
+// restore points would otherwise expire the right one.
 func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Extra }
 
 func (s ScheduledSnapshot) isRestorable() bool {
@@ -124,9 +124,10 @@ func (s ScheduledSnapshot) isRestorable() bool {
 func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.Finding != VerificationFailed }
 
 // surplusBases returns the extra bases that keepLast does not keep, because recurring gaps can cause one each minute. Each timeline keeps
-// its first snapshot, and as many of the newest extra ones as a status has gaps.
+// its first snapshot, and its newest maxGaps extra bases.
 func surplusBases(complete []ScheduledSnapshot) map[string]bool {
-	surplus, extras := map[string]bool{}, map[string]int{} // extras are by cluster ID
+	surplus := map[string]bool{}
+	extras := map[string]int{} // by cluster ID
 	for i, snapshot := range slices.Backward(complete) {
 		isFirst := i == 0 || complete[i-1].ClusterID != snapshot.ClusterID
 		if snapshot.Extra && snapshot.isRestorable() && !isFirst {
@@ -146,7 +147,7 @@ func newestRestorable(complete []ScheduledSnapshot) string {
 	return ""
 }
 
-// windowBase returns the name of the newest fitting base before the window of keepFor. The archive needs it for the window's beginning.
+// windowBase returns the name of the newest matching base that is older than keepFor. Restores to the start of that window need it.
 func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSnapshot) bool) string {
 	for _, snapshot := range slices.Backward(complete) {
 		if s.Continuous && s.Retention.KeepFor > 0 && fits(snapshot) && !s.isYoung(snapshot) {
@@ -160,12 +161,17 @@ func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSn
 // cluster ID the newest one whose verification has not failed. The last kind protects users who delete a cluster by accident, create it
 // again empty, perhaps more than once, and notice the loss late.
 func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
-	always, intact, verified := map[string]bool{}, map[string]bool{}, false // intact is by cluster ID
+	always := map[string]bool{}
+	intact := map[string]bool{} // by cluster ID
+	verified := false
 	for _, snapshot := range slices.Backward(complete) {
-		whole := snapshot.Finding != VerificationFailed
+		isIntact := snapshot.Finding != VerificationFailed
 		passed := snapshot.Finding == VerificationPassed
-		always[snapshot.Name] = len(always) == 0 || (whole && !intact[snapshot.ClusterID]) || (passed && !verified)
-		intact[snapshot.ClusterID] = intact[snapshot.ClusterID] || whole
+		isNewest := len(always) == 0
+		isNewestIntact := isIntact && !intact[snapshot.ClusterID]
+		isNewestVerified := passed && !verified
+		always[snapshot.Name] = isNewest || isNewestIntact || isNewestVerified
+		intact[snapshot.ClusterID] = intact[snapshot.ClusterID] || isIntact
 		verified = verified || passed
 	}
 	return always
@@ -204,7 +210,7 @@ func (s Schedule) isYoung(snapshot ScheduledSnapshot) bool {
 
 // Completed returns the complete snapshots that are not being deleted, the oldest first. Snapshots of one cluster are in the
 // order of etcd's revision, which is independent of clocks and names. Equal revisions, and different clusters, are in the order
-// of the recorded times. The snapshots of the present cluster come last, whatever their times are.
+// of the recorded times. The snapshots of the current cluster come last, whatever their times are.
 func (s Schedule) Completed() (complete []ScheduledSnapshot) {
 	ended := map[string]time.Time{} // by cluster ID, when its last snapshot was complete
 	for _, snapshot := range s.Snapshots {
@@ -264,7 +270,7 @@ func verifyNewest(s Schedule) (ScheduleDecision, bool) {
 }
 
 // verifyInNewStore verifies the snapshots that are older than their PVC, one at a time. The PVC may be empty, or be bound to the old
-// volume again. Those that fail count no more.
+// volume again. Snapshots that fail no longer count for retention.
 func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
 	isPending := func(o ScheduledSnapshot) bool { return o.Verification.Pending }
 	if s.Obstacle.Reason != "" || s.StoreCreated.IsZero() || slices.ContainsFunc(s.Snapshots, isPending) {
@@ -274,7 +280,7 @@ func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
 		isOlder := o.EndedAt.Before(s.StoreCreated) && o.Created.Before(s.StoreCreated)
 		if o.InStore && isOlder && o.Verification.StartedAt.Before(s.StoreCreated) && !s.isFuture(s.StoreCreated) {
 			return ScheduleDecision{Step: RequestVerification{o.Name}, Reason: reasons.DrillRequested,
-				Message: "requesting the verification of " + o.Name + ": its PersistentVolumeClaim was created again"}, true
+				Message: "requesting the verification of " + o.Name + ": its PersistentVolumeClaim was recreated"}, true
 		}
 	}
 	return ScheduleDecision{}, false

@@ -18,7 +18,7 @@ const (
 	OverlapReplace Overlap = "Replace"
 )
 
-// Schedule is the state of an EtcdSnapshotSchedule in one reconcile. A run is a time at which the schedule asks for a snapshot.
+// Schedule is the state of an EtcdSnapshotSchedule in one reconcile. A run is a time at which a snapshot is due.
 type Schedule struct {
 	Now          time.Time
 	Created      time.Time
@@ -33,10 +33,10 @@ type Schedule struct {
 	ClusterMissing bool // the cluster does not exist or is being deleted
 	ClusterPaused  bool // the cluster is paused
 	ClusterStandby bool // the cluster only follows an archive
-	Disabled       bool // an annotation stops the operator for the cluster: backups go on, but none expires
+	Disabled       bool // an annotation stops the operator for the cluster: backups continue, but none expires
 	ClusterID      string
-	Obstacle       Obstacle // something that people have to provide before a snapshot can be stored
-	// PrefixConflict says that the schedule is a copy with the prefix of its original, and what to do. Nothing is written or deleted there.
+	Obstacle       Obstacle // something that the user has to provide before a snapshot can be stored
+	// PrefixConflict is a message if the schedule is a copy that still has its original's prefix. Nothing is written or deleted there.
 	PrefixConflict string
 	// LacksPVC means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksPVC bool
@@ -51,8 +51,8 @@ type Schedule struct {
 	VerificationPeriod time.Duration // time between verifications; 0 means none
 	Snapshots          []ScheduledSnapshot
 
-	Continuous bool // the spec asks for an archive of all changes
-	HasArchive bool // the status describes one
+	Continuous bool // the spec enables continuous backup
+	HasArchive bool // the status describes an archive
 
 	Deleting     bool // the schedule is being deleted
 	HasFinalizer bool // the deletion of the schedule waits for its snapshots
@@ -72,15 +72,15 @@ type ScheduledSnapshot struct {
 	ClusterID string
 	Revision  int64
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
-	InStore   bool   // it lies at the present destination
-	Base      bool   // it belongs to the archive at the present destination
+	InStore   bool   // it is stored at the current destination
+	Base      bool   // it belongs to the archive at the current destination
 	Copied    bool   // a backup tool has created it again, so Created says nothing about its age
-	Extra     bool   // it was taken for the archive, outside the times of the schedule
+	Extra     bool   // it is an unscheduled base for the archive
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
 	Unreadable bool
-	LostKey    string // its key, if the Secret that it names itself lacks that
-	OldAccess  bool   // it is at the present destination, but names earlier credentials or settings
-	Proof      Proof  // of the archive, by its last verification
+	LostKey    string // its public key, if its own encryption Secret lacks the private key
+	OldAccess  bool   // it is at the current destination, but names earlier credentials or settings
+	Proof      Proof  // the result for the archive in its last verification
 
 	DeletesData   bool      // deleting it also deletes its data
 	DeletingSince time.Time // since when it is being deleted, zero if it is not
@@ -102,7 +102,7 @@ type Verification struct {
 // VerificationOutcome is the result of a verification.
 type VerificationOutcome string
 
-// Outcomes, named as in the API. They are also the reasons of the condition Verified.
+// Outcomes, named as in the API.
 const (
 	VerificationPassed       VerificationOutcome = reasons.Verified
 	VerificationFailed       VerificationOutcome = reasons.Failed
@@ -113,7 +113,7 @@ func (s ScheduledSnapshot) isDeleting() bool { return !s.DeletingSince.IsZero() 
 func (s ScheduledSnapshot) isActive() bool   { return !s.Complete && !s.Failed }
 
 // isDeletionOverdue reports whether the deletion of a snapshot takes too long: its data cannot be deleted, or its node does not
-// answer.
+// respond.
 func (s Schedule) isDeletionOverdue(o ScheduledSnapshot) bool {
 	return o.isDeleting() && s.Now.Sub(o.DeletingSince) >= deletionTimeout
 }
@@ -130,7 +130,7 @@ type (
 	TakeSnapshot struct{ Due time.Time }
 	// SkipRun records that no snapshot is taken for this run and those before it.
 	SkipRun struct{ Due time.Time }
-	// ResetRuns makes the schedule continue from the present time, after the clock was set back.
+	// ResetRuns makes the schedule continue from the current time, after the clock was set back.
 	ResetRuns struct{}
 	// MarkForDeletion makes the later deletion of an EtcdSnapshot delete its data too.
 	MarkForDeletion struct{ Snapshot string }
@@ -138,7 +138,7 @@ type (
 	DeleteSnapshot struct{ Snapshot string }
 	// RequestVerification requests the verification of a snapshot.
 	RequestVerification struct{ Snapshot string }
-	// UpdateAccess gives an EtcdSnapshot the schedule's present access to the store.
+	// UpdateAccess copies the schedule's current store credentials and settings to an EtcdSnapshot.
 	UpdateAccess struct{ Snapshot string }
 	// AddFinalizer makes the deletion of the schedule wait for its snapshots.
 	AddFinalizer struct{}
@@ -204,7 +204,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 	}
 	if s.Cascades {
 		for _, snapshot := range s.Snapshots {
-			if !snapshot.isDeleting() && !snapshot.Needed { // one that is being deleted already may keep its data, if people decided so
+			if !snapshot.isDeleting() && !snapshot.Needed { // one that is being deleted already may keep its data, if the user decided so
 				return deleteWithData(snapshot, "the EtcdSnapshotSchedule is being deleted, and its deletionPolicy is Delete"), true
 			}
 		}
@@ -239,14 +239,15 @@ func ensurePVC(s Schedule) (ScheduleDecision, bool) {
 	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.Refused != "" {
 		return ScheduleDecision{}, false
 	}
-	return ScheduleDecision{Step: ProvidePVC{}, Reason: reasons.ClaimCreated, Message: "creating a PersistentVolumeClaim for the snapshots"}, true
+	return ScheduleDecision{Step: ProvidePVC{}, Reason: reasons.ClaimCreated,
+		Message: "creating a PersistentVolumeClaim for the snapshots"}, true
 }
 
 // updateAccess lets older snapshots outlive the Secrets that they were taken with. Without it they could neither be restored nor expire.
 func updateAccess(s Schedule) (ScheduleDecision, bool) {
 	for _, o := range s.Snapshots {
 		if o.OldAccess && s.Obstacle.Reason == "" {
-			return ScheduleDecision{Step: UpdateAccess{o.Name}, Message: o.Name + " gets the present access to the store"}, true
+			return ScheduleDecision{Step: UpdateAccess{o.Name}, Message: "updating the store credentials and settings of " + o.Name}, true
 		}
 	}
 	return ScheduleDecision{}, false

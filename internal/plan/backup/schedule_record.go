@@ -96,8 +96,8 @@ func (s Schedule) laterUnlessFuture(known, t time.Time) time.Time {
 	return known
 }
 
-// laterMilestone returns now, the milestone among the existing snapshots. It returns the recorded one, before, only if the snapshot of
-// before is gone, was complete later than that of now, and its time is not in the future.
+// laterMilestone chooses between the recorded milestone (before) and that of the existing snapshots (now). The recorded one wins only
+// if its snapshot was deleted, is newer, and has no future timestamp.
 func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 	present := slices.ContainsFunc(s.Snapshots, func(o ScheduledSnapshot) bool { return o.Name == before.Snapshot && !o.isDeleting() })
 	if !present && before.At.After(now.At) && !s.isFuture(before.At) {

@@ -12,9 +12,9 @@ import (
 
 // Condition returns whether snapshots are taken as declared, and otherwise the most important problem.
 func (s Schedule) Condition(record ScheduleRecord) progress.Condition {
-	switch trouble, found := s.worstProblem(record); {
+	switch problem, found := s.worstProblem(record); {
 	case found:
-		return trouble
+		return problem
 	case s.Suspended:
 		return progress.Ready.Because(reasons.Suspended, "no snapshots are taken: spec.suspend is true")
 	case s.ClusterPaused:
@@ -27,7 +27,7 @@ func (s Schedule) Condition(record ScheduleRecord) progress.Condition {
 	return progress.Ready.Because(reasons.SnapshotComplete, "the last snapshot is complete: "+record.Success.Snapshot)
 }
 
-// worstProblem returns the problem that people should know first.
+// worstProblem returns the most important problem.
 func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool) {
 	failing := func() (progress.Condition, bool) {
 		return progress.Waiting.Because(reasons.SnapshotFailed, fmt.Sprintf("failed snapshots since the last success: %d; the last one: %s",
@@ -39,8 +39,8 @@ func (s Schedule) worstProblem(record ScheduleRecord) (progress.Condition, bool)
 			due.UTC().Format(time.RFC3339))), !due.IsZero() && s.Now.Sub(due) > s.SnapshotTimeout+hangTimeout
 	}
 	for _, check := range []func() (progress.Condition, bool){
-		s.deletionCondition, s.obstacleCondition, s.missingKeyCondition, failing, overdue, s.damageCondition, s.refusalCondition, s.stuckDeletionCondition,
-		s.unverifiedCondition,
+		s.deletionCondition, s.obstacleCondition, s.missingKeyCondition, failing, overdue, s.damageCondition, s.refusalCondition,
+		s.stuckDeletionCondition, s.unverifiedCondition,
 	} {
 		if condition, found := check(); found {
 			return condition, true
@@ -74,7 +74,8 @@ func (s Schedule) obstacleCondition() (progress.Condition, bool) {
 	case s.PrefixConflict != "" && !s.Suspended:
 		return progress.Stalled.Because(reasons.PrefixOfOriginal, s.PrefixConflict), true
 	case s.ClusterMissing:
-		return progress.Waiting.Because(reasons.ClusterMissing, "no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
+		return progress.Waiting.Because(reasons.ClusterMissing,
+			"no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.Refused != "":
 		return progress.Waiting.Because(reasons.SnapshotRefused, s.Refused), true
 	case !s.Suspended && s.Obstacle.Reason != "":
@@ -83,19 +84,20 @@ func (s Schedule) obstacleCondition() (progress.Condition, bool) {
 	return progress.Condition{}, false
 }
 
-// WithoutKey returns the kept snapshots whose key has left the Secret.
+// WithoutKey returns the kept snapshots whose private key is missing from the encryption Secret.
 func (s Schedule) WithoutKey() []ScheduledSnapshot {
 	return slices.DeleteFunc(s.Completed(), func(o ScheduledSnapshot) bool { return o.LostKey == "" })
 }
 
-// missingKeyCondition reports the first of them. Right after the change, somebody may still have the key.
+// missingKeyCondition reports the first snapshot of WithoutKey. It is reported early, while somebody may still have the key.
 func (s Schedule) missingKeyCondition() (progress.Condition, bool) {
 	all := s.WithoutKey()
 	if len(all) == 0 {
 		return progress.Condition{}, false
 	}
-	return progress.Waiting.Because(reasons.KeyMissing, fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
-		"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
+	return progress.Waiting.Because(reasons.KeyMissing,
+		fmt.Sprintf("%s cannot be restored: the Secret in encryptionSecretRef lacks the private key "+
+			"of %s; add it to keys.txt, or delete the snapshots that need it", all[0].Name, all[0].LostKey)), true
 }
 
 // damageCondition reports that the newest snapshot with a conclusive verification has failed that verification.

@@ -69,11 +69,11 @@ type Attempt struct {
 	Outdated, Late bool
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool
-	// OnlySidecars means that its agent has ended, but other containers of its Pod still run. Works means that its agent runs.
+	// OnlySidecars means that its agent has exited, but other containers of its Pod still run.
 	OnlySidecars, AgentRunning bool
 	// UnstartedFor is the age of a running attempt while none of its containers has started, and otherwise 0.
 	UnstartedFor time.Duration
-	// LacksCapacity means that it gets no Pod, or that no node takes its Pod.
+	// LacksCapacity means that its Pod cannot be created or scheduled.
 	LacksCapacity bool
 	// EndsBy is when Kubernetes stops it.
 	EndsBy time.Time
@@ -118,7 +118,7 @@ type Snapshot struct {
 	Record                 SnapshotRecord
 	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
 	Saves, Deletes, Verifications []Attempt
-	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent works.
+	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent is running.
 	Inherited      []Attempt
 	Cluster, Store Obstacle // why the cluster cannot be read, and why the store cannot be used
 	Refused        string   // why Kubernetes rejected the last Job
@@ -163,7 +163,7 @@ type SnapshotDecision struct {
 	Rule   string         // the rule that decided
 	Record SnapshotRecord // the record after the step
 	Status progress.Status
-	// Reason and Message are for people. Without a reason the previous ones stay.
+	// Reason and Message go into the conditions. Without a reason the previous ones stay.
 	Reason, Message string
 	Failed          *Attempt // the attempt that was found to have failed in this reconcile
 	Basis           *Attempt // the attempt that the decision is based on

@@ -29,7 +29,7 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 }
 
 // stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
-// Job to end, because its node may never answer.
+// Job to terminate, because its node may never respond.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
 	endless := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
 	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), endless), reasons.DeletionStopped,
@@ -47,7 +47,7 @@ func (s Snapshot) stopFirstRunning(attempts []Attempt, reason, message string) (
 	case !t.JobDeleting:
 		d.Step = DeleteJob{t.Job}
 	case s.Now.Sub(t.JobDeletingSince) > hangTimeout:
-		d.Message += "; the Job does not end: if its node is gone permanently, delete the Node or the Pod; " + keepDataHint
+		d.Message += "; the Job does not terminate: if its node is gone permanently, delete the Node or the Pod; " + keepDataHint
 	}
 	return d, true
 }
@@ -74,7 +74,7 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	return s.deleteAfter(t), true
 }
 
-// canGiveUpDeletion reports whether the EtcdSnapshot may go although its data could not be deleted. That requires that no attempt
+// canGiveUpDeletion reports whether the EtcdSnapshot may be deleted although its data could not be deleted. That requires that no attempt
 // has reported that it stored anything, and that deleting has failed permanently or for long enough.
 func (s Snapshot) canGiveUpDeletion(t *Attempt) bool {
 	stored := func(save Attempt) bool { return save.State == AttemptSucceeded } // perhaps not recorded yet
@@ -104,7 +104,7 @@ func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 		return s.reportDeleting(t)
 	case t.State == AttemptSucceeded, t.Foreign:
 		return s.removeFinalizer(t)
-	case len(s.Deletes) > 1 && !s.Deletes[0].JobDeleting: // only the last attempt is kept, for its log
+	case len(s.Deletes) > 1 && !s.Deletes[0].JobDeleting: // only the last attempt is kept, for its container log
 		return s.take(DeleteJob{s.Deletes[0].Job})
 	}
 	message := fmt.Sprintf("the stored data could not be deleted: %s; %s", t.Message, keepDataHint)
@@ -141,7 +141,7 @@ func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 		d.Reason = reasons.Deleting
 		d.Message = fmt.Sprintf("deleting the stored data in Job %s", t.Job)
 		if t.Message != "" {
-			d.Message += ", which waits: " + t.Message
+			d.Message += ", which is pending: " + t.Message
 		}
 	}
 	if t.Outdated && !t.JobDeleting {
@@ -166,7 +166,7 @@ func (s Snapshot) waitAfter(t *Attempt, pause time.Duration) time.Duration {
 	return t.Ended.Add(pause).Sub(s.Now)
 }
 
-// failedLogTime is how long a failed Job on a PVC is kept for its log.
+// failedLogTime is how long a failed Job on a PVC is kept for its container log.
 const failedLogTime = 5 * time.Minute
 
 // releasePVC deletes the finished Jobs of a snapshot on a PVC, whose results are recorded by now. Kubernetes keeps a deleted PVC while

@@ -16,7 +16,7 @@ func awaitInherited(s Snapshot) (SnapshotDecision, bool) {
 	}
 	t := s.Inherited[0]
 	d := s.report(progress.Progressing, reasons.Saving,
-		fmt.Sprintf("waiting for the end of Job %s, which version 0.5 of the operator has created; then attempt 1 begins", t.Job), AgentRequeue)
+		fmt.Sprintf("waiting for Job %s, created by version 0.5 of the operator, to finish; then attempt 1 begins", t.Job), AgentRequeue)
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
 	}
@@ -28,8 +28,8 @@ func (s Snapshot) hasInheritedAgent() bool {
 	return slices.ContainsFunc(s.Inherited, func(t Attempt) bool { return t.State == AttemptRunning || t.PodRemains || t.JobDeleting })
 }
 
-// wasStartedByLegacyOperator reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator followed. Version 0.5
-// recorded the phase, but counted no attempts.
+// wasStartedByLegacyOperator reports whether version 0.5 of the operator began to take the snapshot, and no attempt of this operator
+// followed. Version 0.5 recorded the phase, but counted no attempts.
 func (s Snapshot) wasStartedByLegacyOperator() bool {
 	return s.Record.Attempts == 0 && (s.Record.Phase == SnapshotStarted || s.Record.Phase == SnapshotComplete)
 }

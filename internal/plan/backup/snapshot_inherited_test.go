@@ -16,16 +16,16 @@ func TestNoAttemptBeginsWhileAJobOfOperator05Runs(t *testing.T) {
 		phase     SnapshotPhase
 		message   string
 	}{
-		"a running old Job is waited for": {Attempt{}, 60, Nothing{}, SnapshotStarted, "the end of Job s-snapshot"},
+		"a running old Job is waited for": {Attempt{}, 60, Nothing{}, SnapshotStarted, "waiting for Job s-snapshot"},
 		"a stuck old Job is deleted":      {Attempt{Outdated: true}, 60, DeleteJob{Job: "s-snapshot"}, SnapshotStarted, ""},
 		"a deleted old Job is waited for": {Attempt{Outdated: true, JobDeleting: true}, 60, Nothing{}, SnapshotStarted,
-			"the end of Job s-snapshot"},
+			"waiting for Job s-snapshot"},
 		"a failed old Job's Pod is awaited": {Attempt{State: AttemptFailed, PodRemains: true}, 60, Nothing{}, SnapshotStarted,
-			"the end of Job s-snapshot"},
+			"waiting for Job s-snapshot"},
 		"attempt 1 follows a failed old Job": {Attempt{State: AttemptFailed}, 60, first, SnapshotStarted, "attempt 1"},
 		"attempt 1 also follows a success":   {Attempt{State: AttemptSucceeded}, 60, first, SnapshotStarted, "attempt 1"},
 		"the snapshot fails if the old Job outlasts the deadline": {Attempt{JobDeleting: true}, 3600, Nothing{}, SnapshotFailed,
-			"Job s-snapshot of version 0.5 of the operator did not end"},
+			"Job s-snapshot of version 0.5 of the operator did not finish"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.inherited.Job = "s-snapshot"

@@ -34,15 +34,15 @@ func (s Snapshot) explainTimeout() Snapshot {
 	*attempts = slices.Clone(*attempts)
 	t = lastAttempt(*attempts)
 	if s.Problem.Job == t.Job {
-		t.Message = "it waited until its deadline: " + s.Problem.Message
+		t.Message = "it was still pending at its deadline: " + s.Problem.Message
 	} else {
 		t.Message += fmt.Sprintf("; Job %s had failed before: %s", s.Problem.Job, s.Problem.Message)
 	}
 	return s
 }
 
-// nextProblem returns the problem to remember. Every new Pod waits for a moment, so such a wait replaces the failure of an earlier attempt
-// only once the Pod is late.
+// nextProblem returns the problem to remember. Every new Pod is pending for a moment, so a pending Pod replaces the failure of an earlier
+// attempt only once it is Late.
 func (s Snapshot) nextProblem() Problem {
 	t := lastAttempt(*s.lastTask())
 	switch {
@@ -52,7 +52,7 @@ func (s Snapshot) nextProblem() Problem {
 		return Problem{t.Job, t.failure()}
 	case t.State == AttemptSucceeded:
 		return Problem{}
-	case t.Message == "" && s.Problem.Job == t.Job: // it works now
+	case t.Message == "" && s.Problem.Job == t.Job: // the Pod has started
 		return Problem{}
 	case t.Message != "" && (t.Late || s.Problem.Message == "" || s.Problem.Job == t.Job):
 		return Problem{t.Job, t.Message}
@@ -68,8 +68,8 @@ func (t *Attempt) failure() string {
 	return t.Reason + ": " + t.Message
 }
 
-// stopSidecars deletes a Job whose own container has ended, but whose Pod keeps running because of injected sidecars. It does so only after
-// the result of the attempt is recorded.
+// stopSidecars deletes a Job whose own container has exited, but whose Pod keeps running because of injected sidecars. It does so only
+// after the result of the attempt is recorded.
 func stopSidecars(s Snapshot) (SnapshotDecision, bool) {
 	if s.Deleting {
 		return SnapshotDecision{}, false

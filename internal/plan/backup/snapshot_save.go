@@ -8,8 +8,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its log. This file has the rules of NextSnapshot
-// for saving a snapshot. Each attempt is one Job, and failed attempts are repeated until the deadline of the snapshot.
+// This file has the rules of NextSnapshot for saving a snapshot. Each attempt is one Job, and failed attempts are retried until the
+// snapshot's deadline.
+
+// deleteOldSaves deletes the Jobs of failed attempts except the last, which is kept for its container log.
 func deleteOldSaves(s Snapshot) (SnapshotDecision, bool) {
 	var failed []Attempt
 	for _, t := range s.Saves {
@@ -33,7 +35,7 @@ func reportEnd(s Snapshot) (SnapshotDecision, bool) {
 }
 
 // currentSave returns the last attempt to save, nil if there is none or its Job is gone. An attempt that hangs counts as failed,
-// because its node may never answer.
+// because its node may never respond.
 func (s Snapshot) currentSave() *Attempt {
 	last := lastAttempt(s.Saves)
 	switch {
@@ -43,7 +45,7 @@ func (s Snapshot) currentSave() *Attempt {
 		failed := *last
 		failed.State = AttemptFailed
 		failed.Reason = reasons.Interrupted
-		failed.Message = "Job " + last.Job + " does not end"
+		failed.Message = "Job " + last.Job + " does not terminate"
 		failed.Ended = s.Now
 		return &failed
 	}
@@ -70,10 +72,11 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
-	d := s.report(progress.Progressing, reasons.Saving, fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job), AgentRequeue)
+	d := s.report(progress.Progressing, reasons.Saving, fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job),
+		AgentRequeue)
 	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
 	if t.Message != "" {
-		d.Message = fmt.Sprintf("%s: attempt %d waits in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
+		d.Message = fmt.Sprintf("%s: attempt %d is pending in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
@@ -164,7 +167,7 @@ func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
 	case s.countAttempts() > 0:
 		why = fmt.Sprintf("%d attempts failed", s.countAttempts())
 	case s.hasInheritedAgent():
-		why = "Job " + s.Inherited[0].Job + " of version 0.5 of the operator did not end"
+		why = "Job " + s.Inherited[0].Job + " of version 0.5 of the operator did not finish"
 	case s.Cluster.Reason != "":
 		why = s.Cluster.Message
 	case s.Store.Reason != "":

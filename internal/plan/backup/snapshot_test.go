@@ -139,7 +139,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		}), Nothing{}, "s-1"},
 		{"if the Job does not end, the message says what to do", with(func(s *Snapshot) {
 			s.Now, s.Saves = after(600), []Attempt{{Job: "s-1", Number: 1, JobDeleting: true, JobDeletingSince: noon}}
-		}), Nothing{}, "does not end: if its node is gone permanently"},
+		}), Nothing{}, "does not terminate: if its node is gone permanently"},
 		{"a running deletion is waited for", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptRunning) }), Nothing{},
 			"s-delete-1"},
 		{"after the deletion the EtcdSnapshot goes", with(func(s *Snapshot) { s.Deletes = deleteAttempt(AttemptSucceeded) }),
@@ -246,7 +246,7 @@ func TestVerificationReportsItsProgress(t *testing.T) {
 		{"begins", nil, Verifying{Message: verifying}},
 		{"runs", []Attempt{{Job: "d", Number: 1, Request: "r"}}, Verifying{Message: verifying}},
 		{"waits", []Attempt{{Job: "d", Number: 1, Request: "r", Message: "no node has room"}},
-			Verifying{Waits: true, Message: "verification attempt 1 waits in Job d: no node has room"}},
+			Verifying{Waits: true, Message: "verification attempt 1 is pending in Job d: no node has room"}},
 		{"is retried", []Attempt{{Job: "d", Number: 1, Request: "r", State: AttemptFailed, Message: "no store", Ended: after(58)}},
 			Verifying{Message: "verification attempt 1 was inconclusive: no store; the next one begins 5s later"}},
 		{"is over", []Attempt{{Job: "d", Number: 1, Request: "r", State: AttemptSucceeded}}, Verifying{}},

@@ -39,7 +39,7 @@ func (s Snapshot) reportVerifying(t *Attempt) SnapshotDecision {
 	d.Verifying = Verifying{Message: fmt.Sprintf(verifyingFormat, t.Number)}
 	if t.Message != "" {
 		why := cmp.Or(s.Store.Message, t.Message)
-		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("verification attempt %d waits in Job %s: %s", t.Number, t.Job, why)}
+		d.Verifying = Verifying{Waits: true, Message: fmt.Sprintf("verification attempt %d is pending in Job %s: %s", t.Number, t.Job, why)}
 	}
 	if t.Outdated && !t.JobDeleting {
 		d.Step = DeleteJob{t.Job}
@@ -84,7 +84,7 @@ func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) Snaps
 	return d
 }
 
-// deleteOldVerifications deletes the Jobs of verifications except the last, which is kept for its log.
+// deleteOldVerifications deletes the Jobs of verifications except the last, which is kept for its container log.
 func deleteOldVerifications(s Snapshot) (SnapshotDecision, bool) {
 	if len(s.Verifications) < 2 || s.Verifications[0].JobDeleting {
 		return SnapshotDecision{}, false

@@ -6,23 +6,27 @@ import (
 	"time"
 )
 
-// RemediationRevisions is by how many revisions the operator compacts for a member that lacks a hash.
+// etcd's leader periodically queries all members for the hash of the last compaction. Members keep that hash only in memory. A restarted
+// member therefore hashes its whole database for every query, which stalls its commits. This file detects such members.
+
+// RemediationRevisions is how many more revisions the operator compacts to stop that: see docs/design/compaction.md.
 const RemediationRevisions = 2
 
-// recentStart is how long after the start of a member a new tracker expects the leader to ask. Later, it waits for a full hash as proof.
+// recentStart is how long after a member's start a new Tracker assumes that the leader's check is still pending. After that time, only
+// an observed full hash counts.
 const recentStart = 5 * time.Minute
 
-// hashCheck follows one leader's check of one compaction. The leader asks until all members have had the hash at once.
-// No metric shows when that was.
+// hashCheck follows one leader's hash check of one compaction. The leader repeats the check until all members return the hash in the
+// same round. No metric shows when that happened, so it is inferred.
 type hashCheck struct {
 	leader        string
 	revision      int64
 	completeSince time.Time // all members have had the hash since then
 	hasPassed     bool
 	metrics       map[string]Metrics // the last ones of each member
-	rehashes      string
+	rehashes      string             // a member that has hashed its whole database for this check
 
-	lackedAt int64 // the last compaction whose hash a member has lacked
+	lackedAt int64 // the revision of the last compaction whose hash a member has lacked
 }
 
 // isRemediation reports whether the operator has compacted to this revision for a member that lacked a hash.
@@ -30,14 +34,14 @@ func (c *hashCheck) isRemediation(revision int64) bool {
 	return c.lackedAt > 0 && revision > c.lackedAt && revision <= c.lackedAt+RemediationRevisions
 }
 
-// follow takes a round with the metrics of the leader. It returns a member that will be asked for a hash that it lacks.
+// follow processes a round, which must have the leader's metrics. It returns a member that will be queried for a hash that it lacks.
 func (c *hashCheck) follow(r Round) (lacking string) {
 	leader := r.leader()
 	if revision := leader.Metrics.CompactRevision; leader.Name != c.leader || revision != c.revision {
 		isLongAgo := c.leader == "" && !slices.ContainsFunc(r.Members, func(m Member) bool { return m.UpFor < recentStart })
 		*c = hashCheck{leader: leader.Name, revision: revision, hasPassed: isLongAgo || c.isRemediation(revision), lackedAt: c.lackedAt}
 	}
-	if leader.Metrics.CompactionsBegun == 0 { // it has no hash to ask for
+	if leader.Metrics.CompactionsBegun == 0 { // the leader has no hash to compare
 		c.rehashes = ""
 		return ""
 	}

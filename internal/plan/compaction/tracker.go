@@ -13,9 +13,9 @@ const KeptHistory = 30 * time.Second
 const (
 	routineInterval = time.Minute     // between two readings of the metrics
 	plannedInterval = 5 * time.Second // while an early compaction is planned
-	// clientCompactionWindow is how long the next compaction of a client is expected. It covers an hourly job.
+	// clientCompactionWindow is how long after a client's compaction another one is expected. It covers an hourly job.
 	clientCompactionWindow = 2 * time.Hour
-	// putsPerOldValue is from how many puts on a single old value among them is not worth a compaction.
+	// putsPerOldValue is a threshold: a compaction is not worthwhile if at most one in this many puts overwrites a value.
 	putsPerOldValue = 20
 )
 
@@ -48,8 +48,8 @@ type Round struct {
 	InUse           int64 // bytes in the fullest database
 	PlannedRevision int64 // revision of the compaction that the operator has planned or done; 0 if there is none
 
-	CheckTime      time.Duration // between two checks of the hashes of compactions
-	HasFullHashing bool          // the spec asks for periodic hashes of all data
+	CheckTime      time.Duration // between two of etcd's compact hash checks
+	HasFullHashing bool          // the spec enables etcd's periodic corruption check, which hashes all data
 }
 
 func (r Round) leader() Member {
@@ -59,7 +59,7 @@ func (r Round) leader() Member {
 	return Member{}
 }
 
-// Findings are what decisions need. They are empty while nothing is known.
+// Findings are the Tracker's results. They are empty while nothing is known.
 type Findings struct {
 	CompactRevision, Keys int64
 
@@ -67,22 +67,22 @@ type Findings struct {
 	Growth       int64 // of the space in use since then, in bytes per second
 
 	NewKeysUpTo    int64 // up to this revision, the history has hardly any old values or deleted keys
-	ClientCompacts bool
-	SendsSnapshot  bool
+	ClientCompacts bool  // a client, such as kube-apiserver, has compacted recently
+	SendsSnapshot  bool  // a member is sending a Raft snapshot
 
-	LacksHash string // a member without the hash of the last compaction, for which the leader will probably ask
-	Rehashes  string // a member that has read its whole database for that
+	LacksHash string // a member without the hash of the last compaction, which the leader will probably query
+	Rehashes  string // a member that has hashed its whole database for such a query
 }
 
 // Tracker has what earlier rounds have shown. The zero value knows nothing.
 type Tracker struct {
 	Findings
 
-	read          Round   // the last one in which metrics were due
-	leader        Metrics // the last ones of a leader
-	older, newer  point
-	newKeys       revisions
-	clientCompact time.Time
+	read          Round     // the last round in which metrics were due
+	leader        Metrics   // the leader's last metrics
+	older, newer  point     // two samples, at least KeptHistory apart
+	newKeys       revisions // a range in which nearly all puts added a key
+	clientCompact time.Time // when a client last compacted
 	check         hashCheck
 }
 
@@ -93,7 +93,7 @@ type point struct {
 
 type revisions struct{ after, upTo int64 }
 
-// NeedsMetrics reports whether the members of r have to get their metrics before Next.
+// NeedsMetrics reports whether the caller must fill in the members' metrics before Next.
 func (t Tracker) NeedsMetrics(r Round) bool {
 	since := r.Time.Sub(t.read.Time)
 	isSame := func(before, m Member) bool {
@@ -142,7 +142,7 @@ func (t *Tracker) noteGrowth(r Round) {
 	}
 }
 
-// noteCompaction takes each compaction for that of a client, unless the operator is known to have planned it.
+// noteCompaction attributes each compaction to a client, unless the operator is known to have planned it.
 func (t *Tracker) noteCompaction(r Round, now Metrics) {
 	revision := now.CompactRevision
 	isOwn := revision == r.PlannedRevision || revision == t.read.PlannedRevision || t.check.isRemediation(revision)
@@ -155,10 +155,11 @@ func (t *Tracker) noteCompaction(r Round, now Metrics) {
 	}
 }
 
-// noteNewKeys compares puts and keys: each put that has not added a key has left an old value. The counters of another process do not
-// add up, so the revisions in between count as worth a compaction.
+// noteNewKeys compares puts and keys: each put that has not added a key has left an old value. After a restart or a leader change, the
+// counters are not comparable, so the revisions in between count as worth a compaction.
 func (t *Tracker) noteNewKeys(now Metrics) {
-	before, oldest := t.leader, max(now.CompactRevision, 1)
+	before := t.leader
+	oldest := max(now.CompactRevision, 1)
 	puts := now.Puts - before.Puts
 	oldValues := puts - (now.Keys - before.Keys)
 	uncounted := now.Revision - max(before.Revision, 1) - puts

@@ -19,10 +19,10 @@ const (
 	Unclear  Agreement = "Unclear"
 )
 
-// Hash is the answer of a listed voter to a request for the hash of its data.
+// Hash is a voter's response to a request for the hash of its data.
 type Hash struct {
 	ID       uint64
-	Missing  string // why there is no answer; empty if there is one
+	Missing  string // why there is no response; empty if there is one
 	Hash     uint32
 	Revision int64 // last revision in the hash; 0 if the voter does not have the requested one
 	Compact  int64 // first revision in the hash
@@ -42,7 +42,8 @@ type Result struct {
 }
 
 // Compare compares the hashes of all listed voters. Only hashes over the same revisions are comparable.
-// A majority counts only if it also outvotes the other voters when each copy counts with its origin.
+// A member that copied another member's database is no independent evidence. So a majority counts only if it still outvotes the other
+// voters when members with a common origin share one vote.
 func Compare(hashes []Hash, origins Origins) Result {
 	responses := slices.DeleteFunc(slices.Clone(hashes), func(h Hash) bool { return h.Missing != "" })
 	hashed := slices.DeleteFunc(slices.Clone(responses), func(h Hash) bool { return h.Revision == 0 })
@@ -59,15 +60,15 @@ func Compare(hashes []Hash, origins Origins) Result {
 	case n == 0 || len(same) < need:
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; a majority needs %d", len(same), n, c.Revision, need)
 	case origins.votes(hashIDs(same)) <= origins.votes(others):
-		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d, but are no majority, because a copy counts with its origin",
-			len(same), n, c.Revision)
+		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d, but are no independent majority: "+
+			"some copied their data from each other", len(same), n, c.Revision)
 	case len(same) == len(group):
 		c.Agreement = Agreed
 		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d", len(same), n, c.Revision)
 	default:
 		c.Agreement = Diverged
 		c.Diverged = hashIDs(slices.DeleteFunc(slices.Clone(group), func(h Hash) bool { return h.Hash == same[0].Hash }))
-		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; these members hold other data: %x",
+		c.Message = fmt.Sprintf("%d of %d voters hold the same data at revision %d; these members hold different data: %x",
 			len(same), n, c.Revision, c.Diverged)
 	}
 	if c.Agreement == Unclear && len(same) < len(group) {
@@ -75,7 +76,8 @@ func Compare(hashes []Hash, origins Origins) Result {
 		c.Message += fmt.Sprintf("; these groups of members hold different data: %x", c.Groups)
 	}
 	if len(responses) > len(group) {
-		c.Message += fmt.Sprintf("; the hashes of %d cover a different range of revisions, and were not compared", len(responses)-len(group))
+		c.Message += fmt.Sprintf("; hashes not compared, because they cover a different range of revisions: %d",
+			len(responses)-len(group))
 	}
 	for _, h := range hashes {
 		if h.Missing != "" {
@@ -118,7 +120,7 @@ func hashIDs(hashes []Hash) []uint64 {
 	return all
 }
 
-// WithEarlier adds the members whose data differed in earlier comparisons, unless c has compared them again. A member that does not answer
+// WithEarlier adds the members whose data differed in earlier comparisons, unless c has compared them again. A member that does not respond
 // now still has its wrong data. Such members turn the result Agreed into Diverged, but Unclear stays Unclear.
 func (c Result) WithEarlier(diverged []uint64) Result {
 	missed := slices.DeleteFunc(slices.Clone(diverged), func(id uint64) bool { return slices.Contains(c.Compared, id) })
@@ -129,7 +131,7 @@ func (c Result) WithEarlier(diverged []uint64) Result {
 		c.Agreement = Diverged
 	}
 	c.Diverged = slices.Sorted(slices.Values(slices.Concat(c.Diverged, missed)))
-	c.Message += fmt.Sprintf("; these members held other data when they were last compared: %x", missed)
+	c.Message += fmt.Sprintf("; these members held different data when they were last compared: %x", missed)
 	return c
 }
 
@@ -184,7 +186,7 @@ type Comparisons struct {
 	// Awaited means that a comparison is needed soon: a change of the minor version or the deletion of an empty volume waits for one, or a
 	// member with diverged data has left.
 	Awaited bool
-	// Requested means that a planned replacement waits for a comparison, or that a diverged member has a successor.
+	// Requested means that a planned replacement waits for a comparison, or that a diverged member has a replacement.
 	// That needs only one comparison, so there is no long pause.
 	Requested bool
 }

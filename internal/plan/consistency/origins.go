@@ -2,11 +2,11 @@ package consistency
 
 import "slices"
 
-// Origins has the members that were copied and not compared since, each with the members that its data may come from.
+// Origins maps each member that has copied a database, and was not compared since, to the members that the data may come from.
 // A learner gets the leader's database, with any damage in it. So does a voter that lags far behind.
 type Origins map[uint64][]uint64
 
-// of returns the origins of a member. One that is no copy is its own origin.
+// of returns the origins of a member. A member that copied nothing is its own origin.
 func (o Origins) of(id uint64) []uint64 {
 	if from := o[id]; len(from) > 0 {
 		return from
@@ -14,14 +14,15 @@ func (o Origins) of(id uint64) []uint64 {
 	return []uint64{id}
 }
 
-// Record notes that a learner follows a leader. Earlier leaders stay: nothing shows which one has sent the database.
+// Record notes that a learner follows a leader. Earlier leaders remain origins: nothing shows which one has sent the database.
 func (o Origins) Record(learner, leader uint64) {
 	all := slices.Concat(o[learner], o.of(leader))
 	slices.Sort(all)
 	o[learner] = slices.Compact(all)
 }
 
-// RecordSnapshot notes that a voter has received a raft snapshot. The time is unknown, so its own copies may have that data too.
+// RecordSnapshot notes that a voter has received a Raft snapshot. The time is unknown, so members that copied the voter may have the
+// sender's data too.
 func (o Origins) RecordSnapshot(voter, sender uint64) {
 	from := o.of(voter)
 	o[voter] = from
@@ -48,7 +49,7 @@ func (o Origins) GroupOf(id uint64, groups [][]uint64) int {
 	return i
 }
 
-// votes counts those of the members that share no origin.
+// votes counts the independent members: members that share an origin count once. If b copied a, then {a, b, c} has two votes.
 func (o Origins) votes(members []uint64) (votes int) {
 	var counted []uint64
 	byOrigins := func(a, b uint64) int { return len(o.of(a)) - len(o.of(b)) }

@@ -8,23 +8,23 @@ import (
 )
 
 const (
-	// pageBytes is the size that pages should have.
+	// pageBytes is the target size of a page.
 	pageBytes = 1 << 20
-	// maxPageKeys and maxPageBytes protect a member where large values follow small ones: etcd loads a whole page before it answers.
+	// maxPageKeys and maxPageBytes protect a member where large values follow small ones: etcd loads a whole page before it responds.
 	maxPageKeys  = 64
 	maxPageBytes = 96 << 20
-	// maxCounted is how many keys a range should have. For each page, etcd counts all of them under a lock that writes need.
+	// maxCounted is the target number of keys in a range. For each page, etcd counts the whole range under a lock that blocks writes.
 	maxCounted = 4096
 )
 
-// Page asks for the first keys of a range. It has the fields of etcd.Page.
+// Page is a request for the first keys of a range. It has the fields of etcd.Page.
 type Page struct {
 	From, To string
 	Limit    int64
 	Revision int64
 }
 
-// PageHash is a voter's answer for a Page. It has the fields of etcd.PageHash.
+// PageHash is a voter's response to a Page. It has the fields of etcd.PageHash.
 type PageHash struct {
 	Hash  uint32
 	Bytes int64
@@ -35,7 +35,7 @@ type PageHash struct {
 // Scan walks through all keys in pages, and sums up a hash for each voter. All voters get the same requests.
 // So the revision may change between two pages, and a compaction does not undo the work.
 type Scan struct {
-	Page Page // the next one
+	Page Page // the next request
 	Done bool
 
 	hashes  map[uint64]Hash
@@ -63,7 +63,8 @@ func (s *Scan) HashOf(id uint64) Hash {
 // Drop leaves a voter out of the result.
 func (s *Scan) Drop(id uint64, why string) { s.hashes[id] = Hash{ID: id, Missing: why} }
 
-// Add takes the answers of all remaining voters for s.Page, and moves on.
+// Add takes the responses of all remaining voters to s.Page, and computes the next page. To keep ranges small, each covers one key
+// prefix. The prefix grows by a byte while the range has more than maxCounted keys, and shrinks when the range is exhausted.
 func (s *Scan) Add(responses map[uint64]PageHash) {
 	var next []string
 	var bytes, left int64

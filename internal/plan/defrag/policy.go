@@ -15,17 +15,16 @@ type Policy struct {
 	Window       time.Duration                   // how long after a scheduled time an EtcdDefrag may be created
 	LastFailed   bool                            // the last EtcdDefrag has failed
 	Suspended    bool
-	Unfinished   string // the name of an EtcdDefrag that has not ended
-	MayOverlap   bool   // with a schedule, the next EtcdDefrag may be created before that one has ended
+	Unfinished   string // the name of an EtcdDefrag that has not finished
+	MayOverlap   bool   // with a schedule, the next EtcdDefrag may be created before that one has finished
 }
 
 const (
 	// minInterval is the time between two EtcdDefrags of a policy without a schedule.
 	minInterval = time.Hour
-	// RetryAfterFailure replaces minInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt keeps a member
-	// from answering.
+	// RetryAfterFailure replaces minInterval after a failure. The next EtcdDefrag may fail in the same way, and each attempt blocks a member.
 	RetryAfterFailure = 24 * time.Hour
-	// PolicyRequeue is how often a policy looks at the databases.
+	// PolicyRequeue is how often a policy checks the database sizes.
 	PolicyRequeue = 5 * time.Minute
 )
 
@@ -63,7 +62,7 @@ func (p Policy) WhyNotNow(due time.Time) (progress.Condition, bool) {
 	case p.Suspended:
 		return progress.Ready.Because(reasons.Suspended, "spec.suspend is true"), true
 	case p.Unfinished != "" && (p.Next == nil || !p.MayOverlap):
-		return progress.Ready.Because(reasons.Defragmenting, "waiting until EtcdDefrag "+p.Unfinished+" has ended"), true
+		return progress.Ready.Because(reasons.Defragmenting, "waiting until EtcdDefrag "+p.Unfinished+" has finished"), true
 	case due.IsZero() && p.Next == nil:
 		return progress.Ready.Because(reasons.OutsideWindow, "the last EtcdDefrag is too recent: without a schedule, the policy waits an hour "+
 			"for the next one, or a day after a failure"), true
@@ -88,8 +87,8 @@ func (p Policy) UntilNextWindow() time.Duration {
 	return min(next.Sub(p.Now), PolicyRequeue)
 }
 
-// Lifetime returns how long an ended EtcdDefrag with this time to live stays. A failed one of a policy is the policy's only record of
-// the failure, and without it the policy would try again too soon.
+// Lifetime returns how long a finished EtcdDefrag with this TTL is kept. A failed EtcdDefrag is its policy's only record of the failure,
+// so it is kept longer: otherwise the policy would retry too soon.
 func Lifetime(ttl time.Duration, failedForPolicy bool) time.Duration {
 	if failedForPolicy {
 		return max(ttl, RetryAfterFailure)

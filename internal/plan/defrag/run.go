@@ -1,5 +1,5 @@
-// Package defrag decides when a policy creates an EtcdDefrag, and whose turn it is in an EtcdDefrag. Package plan selects the members, and
-// decides when each may go silent.
+// Package defrag decides when a policy creates an EtcdDefrag, and which member an EtcdDefrag defragments next. Package plan selects the
+// members, and decides when it is safe to block each one.
 package defrag
 
 import (
@@ -20,12 +20,12 @@ type Run struct {
 	Deadline   time.Time // no member begins after it; zero if there is none
 	Rule       plan.DefragRule
 	Unfinished []Ref       // all unfinished EtcdDefrags of the cluster
-	MemberRuns []MemberRun // as recorded; empty until it has started
+	MemberRuns []MemberRun // as recorded; empty until the EtcdDefrag has started
 
 	ClusterName string
 	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
 
-	// These are read once it has started.
+	// These are read once the EtcdDefrag has started.
 	Members     map[string]Progress // the members that are not leaving, by name
 	Unready     string              // reason of the cluster's condition Ready, unless that is true
 	RestartWait string              // why the restart of a member waits, from the message of that condition
@@ -38,7 +38,7 @@ type Ref struct {
 	Created time.Time
 }
 
-// Outcome says how the turn of a member has ended.
+// Outcome is the result for one member.
 type Outcome string
 
 // The outcomes, with the same values as in package v1alpha2.
@@ -52,19 +52,19 @@ const (
 // MemberRun is the entry of one member in the status of an EtcdDefrag.
 type MemberRun struct {
 	Member  string
-	Leader  bool // it led when the EtcdDefrag started
+	Leader  bool // it was the leader when the EtcdDefrag started
 	Outcome Outcome
 	Result
 }
 
-// Result has the details of a turn.
+// Result has the details of a member's defragmentation.
 type Result struct {
 	Reason, Message       string    // why the database is unchanged
 	SizeBefore, SizeAfter int64     // bytes; 0 if unknown
-	Finished              time.Time // zero until then
+	Finished              time.Time // zero while it is pending
 }
 
-// Reclaimed returns how many bytes the turn has freed.
+// Reclaimed returns how many bytes the defragmentation has freed.
 func (r Result) Reclaimed() int64 {
 	if r.SizeAfter == 0 {
 		return 0
@@ -72,7 +72,7 @@ func (r Result) Reclaimed() int64 {
 	return max(r.SizeBefore-r.SizeAfter, 0)
 }
 
-// Progress is what an EtcdMember records about its turn in this EtcdDefrag.
+// Progress is what an EtcdMember records about its part in this EtcdDefrag.
 type Progress struct {
 	Begun bool
 	Result
@@ -82,13 +82,13 @@ type Progress struct {
 type Decision struct {
 	progress.Condition
 	MemberRuns []MemberRun
-	Request    string // the member whose turn it is; empty if there is none
+	Request    string // the member to defragment now; empty if there is none
 }
 
 // RunRequeue is the time between two reconciles of an EtcdDefrag if no watch reports a change.
 const RunRequeue = 10 * time.Second
 
-// NothingToReclaim is the standing of an EtcdDefrag or a policy whose rule selects no member.
+// NothingToReclaim is the condition of an EtcdDefrag or a policy whose rule selects no member.
 var NothingToReclaim = progress.Ready.Because(reasons.NothingToReclaim,
 	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
 
@@ -109,14 +109,15 @@ func (r Run) earlierRun() string {
 	return ""
 }
 
-// Next decides how an EtcdDefrag goes on. It waits for earlier ones, selects the members once, and gives them their turns in order.
+// Next returns the next status of an EtcdDefrag. It waits for earlier ones, selects the members once, and defragments them in order.
 func Next(r Run) Decision {
 	d := Decision{MemberRuns: r.MemberRuns}
 	switch {
 	case !r.HasStarted() && r.isTooLate():
-		d.Condition = progress.Stalled.Because(reasons.DeadlineExceeded, "the defragmentation could not begin within spec.startingDeadlineSeconds")
+		d.Condition = progress.Stalled.Because(reasons.DeadlineExceeded,
+			"the defragmentation could not begin within spec.startingDeadlineSeconds")
 	case r.earlierRun() != "":
-		d.Condition = progress.Waiting.Because(reasons.AwaitingDefrag, "waiting for the end of EtcdDefrag "+r.earlierRun())
+		d.Condition = progress.Waiting.Because(reasons.AwaitingDefrag, "waiting for EtcdDefrag "+r.earlierRun()+" to finish")
 	case r.HasStarted():
 		return r.advance()
 	case r.Cluster == nil:
@@ -151,7 +152,7 @@ func (r Run) selectMembers() Decision {
 	return Decision{Condition: summarize(runs), MemberRuns: runs}
 }
 
-// advance ends the turns that are over, up to the first one that is not.
+// advance records the outcomes of the finished members, and requests the first member that is still pending.
 func (r Run) advance() Decision {
 	d := Decision{MemberRuns: slices.Clone(r.MemberRuns)}
 	for i, t := range d.MemberRuns {
@@ -167,7 +168,7 @@ func (r Run) advance() Decision {
 	case r.Unready != "" && r.Unready != reasons.Defragmenting:
 		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
 	case r.Activities.SnapshotRunning == plan.Yes:
-		d.Message += "; the next member waits for the end of EtcdSnapshot " + r.Activities.Snapshot
+		d.Message += "; the next member waits for EtcdSnapshot " + r.Activities.Snapshot + " to finish"
 	case r.RestartWait != "":
 		d.Message += plan.RestartWaitPrefix + r.RestartWait
 	}

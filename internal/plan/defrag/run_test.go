@@ -35,8 +35,8 @@ func TestWhenAnEtcdDefragStarts(t *testing.T) {
 	}
 	for want, change := range map[string]func(*Run){
 		"working Defragmenting b=Pending a=Pending next=:": other("a-later-one", time.Second),
-		"waiting for the end of EtcdDefrag z-older":        other("z-older", -time.Second),
-		"waiting for the end of EtcdDefrag a-twin":         other("a-twin", 0),
+		"waiting for EtcdDefrag z-older to finish":         other("z-older", -time.Second),
+		"waiting for EtcdDefrag a-twin to finish":          other("a-twin", 0),
 		"stuck DeadlineExceeded next=:":                    func(r *Run) { r.Deadline = r.Now.Add(-1) },
 		"waiting ClusterMissing next=:":                    func(r *Run) { r.Cluster = nil },
 		"waiting ClusterNotReady next=:":                   func(r *Run) { r.Cluster.Members[1].Health = plan.Silent },
@@ -70,7 +70,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 		"a=Defragmented b=Failed next=:":  {Members: members{"a": done, "b": {}}, Deadline: past},
 		"the restart of a waits":          {Members: members{"a": {}}, RestartWait: "a waits"},
 		"has the reason QuorumLost":       {Members: members{"a": {}}, Unready: "QuorumLost"},
-		"the end of EtcdSnapshot nightly": {Members: members{"a": {}}, Unready: "Defragmenting", Activities: saving},
+		"EtcdSnapshot nightly to finish":  {Members: members{"a": {}}, Unready: "Defragmenting", Activities: saving},
 	} {
 		r.Now = testNow
 		for _, name := range []string{"a", "b"} {

@@ -6,7 +6,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Why a member waits for CPU. etcd counts that wait into its syncs and round trips. No step follows: the load would move with the clients.
+// A member that waits for CPU reports high fsync and round-trip latencies, although its disk and network are fine. This file tells the
+// cases apart.
+
+// The causes of CPU starvation. The operator only reports them: if it moved the clients, the load would move with them.
 const (
 	CPULimit   Cause = reasons.CPULimit
 	Overloaded Cause = reasons.Overloaded
@@ -16,17 +19,18 @@ const (
 func (c Cause) IsCPUStarvation() bool { return c == CPULimit || c == Overloaded }
 
 const (
-	// NearLimit is the share of its CPU limit from which throttling explains the delays of a member: its bursts reach the limit.
+	// NearLimit is the share of the CPU limit above which throttling explains a member's latencies, because its bursts reach the limit.
 	NearLimit = 0.7
-	// atLimit is the share from which a member counts as slow without another sign.
+	// atLimit is the share above which a member counts as slow without any other symptom.
 	atLimit = 0.9
-	// A busy member uses at least busyCores, and farBusier times as much as another voter. On a full node, it gets less than one core.
-	busyCores, farBusier = 0.25, 3
-	// enoughSyncs is how many syncs in a row are not slow by chance.
+	// A busy member uses at least busyCores, and farBusier times as much as another voter. On a saturated node, it gets less than a core.
+	busyCores = 0.25
+	farBusier = 3
+	// enoughSyncs is how many consecutive slow fsyncs rule out chance.
 	enoughSyncs = 20
 )
 
-// cpuShortage returns why v may have waited for CPU, or "". The round before counts too: such a member sends its metrics seconds late.
+// cpuShortage returns why v may have waited for CPU, or "". The previous round counts too: a starved member sends its metrics seconds late.
 func (r round) cpuShortage(v reading) Cause {
 	cores := max(v.cores, v.coresBefore)
 	isNear := func(limit float64) bool { return limit > 0 && cores >= NearLimit*limit }
@@ -59,19 +63,19 @@ func (r round) whyStarved(v reading) Cause {
 	return ""
 }
 
-// hasStalledSyncs reports whether more than one sync in ten was slow. A disk that is only a little above its limit has no such syncs.
+// hasStalledSyncs reports whether more than one fsync in ten was slow. A disk that is only a little above its limit has no such syncs.
 func (v reading) hasStalledSyncs() bool {
 	fast := v.Sample.FastSyncs - v.before.FastSyncs
 	return v.syncs().significantMean() >= v.Recommended().LogSync && 10*fast < 9*v.syncs().count
 }
 
-// hasDelays reports whether a figure of this round is above what is recommended.
+// hasDelays reports whether a latency in this round is higher than recommended.
 func (v reading) hasDelays() bool {
 	limits := v.Recommended()
 	return v.syncs().significantMean() >= limits.LogSync || v.commits().significantMean() >= limits.Commit || v.roundTrip() >= limits.RoundTrip
 }
 
-// mayWaitForCPU also holds while the verdict lasts, because etcd's average of the round trips needs as long to fall.
+// mayWaitForCPU reports whether v is starved, or still has that verdict: etcd's round-trip average takes as long to recover.
 func (r round) mayWaitForCPU(v reading) bool {
 	return v.wasStarved || r.whyStarved(v) != ""
 }
@@ -81,12 +85,12 @@ func (r round) hasReliableTrips(v reading) bool {
 	return !r.mayWaitForCPU(v) && r.countOthers(v, r.mayWaitForCPU) < len(r.voters)-1
 }
 
-// hasOnlySlowSyncs tells a slow disk from a lack of CPU, which delays some syncs for long and others not at all.
+// hasOnlySlowSyncs tells a slow disk from a lack of CPU, which delays some fsyncs a lot, and others not at all.
 func (v reading) hasOnlySlowSyncs() bool {
 	return v.hasSlowSyncs() && v.Sample.FastSyncs == v.before.FastSyncs
 }
 
-// slowSyncs are those since the last round with a fast one.
+// slowSyncs counts the WAL fsyncs since the last round that had a fast one.
 type slowSyncs struct {
 	count uint64
 	span  time.Duration
@@ -102,7 +106,7 @@ func (s slowSyncs) next(r round, v reading) slowSyncs {
 	return slowSyncs{}
 }
 
-// hasSlowDiskAnyway reports whether no lack of CPU explains the syncs of the member.
+// hasSlowDiskAnyway reports whether the member's fsyncs are too consistently slow for CPU starvation to explain.
 func (t *memberHistory) hasSlowDiskAnyway() bool {
 	if t.Slow == SlowDisk {
 		return t.slowSyncs.count > 0
@@ -110,7 +114,7 @@ func (t *memberHistory) hasSlowDiskAnyway() bool {
 	return t.slowSyncs.count >= enoughSyncs && t.slowSyncs.span >= SlowAfter
 }
 
-// mayRespondLate reports whether the next metrics of v are worth a longer wait. Those of a member that hangs are not.
+// mayRespondLate reports whether the next scrape of v's metrics deserves a longer timeout. A hung member gets none.
 func (r round) mayRespondLate(v reading) bool {
 	mayBeThrottled := v.before == nil && v.CPULimit > 0
 	return !r.isUnheard(v) && (mayBeThrottled || r.mayWaitForCPU(v))

@@ -5,18 +5,21 @@ import (
 	"time"
 )
 
-// Delays are the averages of the last minutes that exceed what is recommended. All others are 0.
+// Delays are a member's moving averages over the last minutes. A field is 0 unless it is higher than recommended.
 type Delays struct {
-	LogSync   time.Duration // of a write to the log
-	Commit    time.Duration // of a write to the database
+	LogSync   time.Duration // WAL fsync latency
+	Commit    time.Duration // backend commit latency
 	RoundTrip time.Duration // to the nearest voter and back
-	Elections int           // changes of the leader in about a quarter of an hour
+	Elections int           // leader changes in about 15 minutes
 }
 
-// The times in which the past loses about two thirds of its weight.
-const delayMemory, electionMemory = time.Minute, 15 * time.Minute
+// Time constants of the exponential moving averages.
+const (
+	delayMemory    = time.Minute
+	electionMemory = 15 * time.Minute
+)
 
-// average is what lies behind one figure of Delays.
+// average is the moving average behind one field of Delays.
 type average struct {
 	value    float64
 	belowFor time.Duration // for how long it has been below its limit
@@ -31,7 +34,7 @@ func averagesFrom(d Delays) averages {
 	}
 }
 
-// noteDelays adds a round to the averages. It drops those that include a wait for CPU.
+// noteDelays adds a round to the averages. It resets the averages that CPU starvation distorts.
 func (t *memberHistory) noteDelays(r round, v reading) {
 	limits := v.Recommended()
 	if v.before != nil {
@@ -57,8 +60,8 @@ func (t *memberHistory) noteDelays(r round, v reading) {
 
 func decay(span, memory time.Duration) float64 { return math.Exp(-span.Seconds() / memory.Seconds()) }
 
-// reportedValue returns the figure to show. It appears at the limit, and changes only by half or more, so that the status is rarely
-// rewritten. It goes after recoveredAfter below the limit, or at once below half of it.
+// reportedValue applies hysteresis, so that the status is rarely rewritten. A value appears when it reaches the limit, and changes only
+// by a factor of 1.5 or more. It disappears after recoveredAfter below the limit, or immediately below half of the limit.
 func reportedValue[T int | time.Duration](a *average, span time.Duration, shown, value, limit T) T {
 	a.belowFor += span
 	if value >= limit {

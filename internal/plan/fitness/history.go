@@ -1,4 +1,4 @@
-// Package fitness judges from measurements whether a voter is slow, or runs without serving. Package plan decides what follows.
+// Package fitness detects gray failures: a voter that is slow, or stuck (running, but not serving). Package plan decides what to do.
 //
 // A round has one Probe of each voter. History.Next compares it with the round before:
 //
@@ -7,7 +7,7 @@
 //	b's leader  a      none   none   none   none
 //	verdict     -      -      -      -      stuck: NoLeader
 //
-// No single round leads to a verdict, and none does unless the member's own metrics, or its kubelet and the leader, confirm the trouble.
+// A verdict needs several rounds. It also needs confirmation, from the member's own metrics or from both its kubelet and the leader.
 package fitness
 
 import (
@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// Interval is the time between two rounds while a verdict is open.
+	// Interval is the time between two rounds while a verdict is pending.
 	Interval = 5 * time.Second
 	// shortestInterval leaves the members time to do some work between two rounds.
 	shortestInterval = 4 * time.Second
 	// idleInterval is the time between two rounds while nothing is suspect. A round costs more than all the rest of a reconcile.
 	idleInterval = 5 * time.Minute
-	// slowRead is the duration of a linearizable read that prompts a round.
+	// slowRead is the duration of a linearizable read that triggers a round.
 	slowRead = 100 * time.Millisecond
 )
 
-// Sample is what a member has counted since it started. etcd.Sample has the same fields, and explains them.
+// Sample has a member's metrics, counted since its start. etcd.Sample has the same fields, and explains them.
 type Sample struct {
 	Started   time.Time
 	HasLeader bool
@@ -51,7 +51,7 @@ type Sample struct {
 	Snapshots map[uint64]int64
 }
 
-// restrictedTo returns s without the counters for others than these voters. etcd keeps those of every member that it ever had.
+// restrictedTo returns s with only the per-peer counters of these voters. etcd keeps counters for every peer that it ever had.
 func (s *Sample) restrictedTo(voters []Probe) *Sample {
 	if s == nil {
 		return nil
@@ -74,7 +74,7 @@ func (s *Sample) continues(before *Sample) bool {
 	return s != nil && before != nil && s.Started.Equal(before.Started) && s.Syncs >= before.Syncs && s.Elections >= before.Elections
 }
 
-// Probe is how one voter has answered in a round.
+// Probe is the result of probing one voter in a round.
 type Probe struct {
 	Name string
 	ID   uint64
@@ -82,7 +82,7 @@ type Probe struct {
 
 	Serves, Leads bool
 	ReadTook      time.Duration // if it serves
-	Responds      bool          // its etcd has answered a request, if only by asking for a login
+	Responds      bool          // etcd has responded, if only with an authentication error
 	Unready       bool          // its kubelet reports that etcd runs, and is not ready
 	WasReady      bool          // this process has been ready before
 
@@ -95,7 +95,7 @@ func (p Probe) isSuspect() bool { return !p.Serves && (p.Responds || (p.Unready 
 // Cause says why a member is stuck or slow. Its values appear in the status.
 type Cause string
 
-// Verdict is how a member has done lately.
+// Verdict is the assessment of a member after the recent rounds.
 type Verdict struct {
 	Stuck    Cause // why it runs without serving; it stays across a restart, until the member has served for a while
 	StuckNow bool  // the last round confirms that
@@ -109,12 +109,12 @@ type Verdict struct {
 	Delays Delays
 }
 
-// memberHistory is what the rounds so far say about one member.
+// memberHistory is the accumulated evidence about one member.
 type memberHistory struct {
 	Verdict
-	last   *Sample // the last one that was read
+	last   *Sample // the last sample that was read
 	lastAt time.Time
-	cores  float64 // the CPU that it used up to then
+	cores  float64 // its CPU usage in that round
 
 	respondsLate                           bool
 	slowSyncs                              slowSyncs
@@ -125,14 +125,14 @@ type memberHistory struct {
 	averages                               averages
 }
 
-// History is what the rounds so far say about the voters of a cluster. Its methods leave it unchanged.
+// History is the accumulated evidence about the voters of a cluster. Its methods leave it unchanged.
 type History struct {
 	at        time.Time // of the last round
 	members   map[string]memberHistory
-	needsMore bool // the last round followed a slow read, and the one before is too old to tell what has changed
+	needsMore bool // the last round followed a slow read, and the previous one is too old to compare with
 }
 
-// Resume returns a History that goes on from earlier verdicts, by the names of the members. No step follows from these alone.
+// Resume returns a History that continues from recorded verdicts, by member name. They cause no step until new rounds confirm them.
 func Resume(verdicts map[string]Verdict) History {
 	h := History{members: map[string]memberHistory{}}
 	for name, v := range verdicts {
@@ -193,8 +193,8 @@ func hasSlowRead(probes []Probe) bool {
 	return slices.ContainsFunc(probes, func(p Probe) bool { return p.Serves && p.ReadTook >= slowRead })
 }
 
-// WithoutQuorum returns h for a cluster in which no quorum serves. No member is to blame then, so all evidence for a step begins
-// again. The evidence of slowness stays: with only slow members, the operator's reads fail now and then.
+// WithoutQuorum returns h for a cluster without a serving quorum. No single member is at fault then, so all evidence that could cause a
+// step is reset. The evidence of slowness is kept: if all members are slow, the operator's reads fail now and then.
 func (h History) WithoutQuorum() History {
 	next := History{members: map[string]memberHistory{}}
 	for name, t := range h.members {
@@ -230,16 +230,16 @@ func (h History) Next(now time.Time, probes []Probe) History {
 	return next
 }
 
-// round is what all voters have done since the round before.
+// round has the readings of all voters. span is the time since the previous round.
 type round struct {
 	span   time.Duration
 	voters []reading
 }
 
-// weight is for how long one read speaks, however long ago the last one was.
+// weight is how much time one read counts for as evidence. It is capped, however long ago the previous round was.
 func (r round) weight() time.Duration { return min(r.span, Interval) }
 
-// averageWeight is the same for an average over the whole span. A slow leader doubles the span, because the operator's reads wait too.
+// averageWeight is like weight, for an average over the whole span. A slow leader doubles the span, because the operator's reads wait too.
 func (r round) averageWeight() time.Duration { return min(r.span, 2*Interval) }
 
 // countOthers counts the voters other than v that pass a test.

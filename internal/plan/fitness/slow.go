@@ -21,14 +21,14 @@ const (
 	SlowAfter = 20 * time.Second
 	// StaysSlow is how long a member has to be far slower than the others before that counts as lasting.
 	StaysSlow = time.Minute
-	// recoveredAfter is how long it has to be fast again until the verdict ends.
+	// recoveredAfter is how long a member has to be fast again before the verdict is cleared.
 	recoveredAfter = 2 * time.Minute
 
-	// slowSync is five times what etcd recommends for the slowest writes to the log.
+	// slowSync is five times etcd's recommended limit for the WAL fsync latency.
 	slowSync = 50 * time.Millisecond
 	// farSlower is the factor between an outlier and a majority of the voters.
 	farSlower = 5
-	// aboutAsSlow is the factor within which members count as alike. The gap to farSlower keeps clients from going back and forth.
+	// aboutAsSlow is the factor within which members count as alike. The gap to farSlower keeps clients from flapping.
 	aboutAsSlow = 2
 )
 
@@ -39,13 +39,13 @@ type operations struct {
 }
 
 func (w operations) mean() time.Duration {
-	if w.count == 0 || w.count > math.MaxInt32 { // no member does that much: its counter has gone back
+	if w.count == 0 || w.count > math.MaxInt32 { // the counter was reset, and the difference underflowed
 		return 0
 	}
 	return w.took / time.Duration(w.count)
 }
 
-// significantMean is the mean, or 0 if it rests on too few operations to be shown.
+// significantMean is the mean, or 0 if there were too few operations.
 func (w operations) significantMean() time.Duration {
 	const few = 10
 	if w.count < few && w.took < time.Second {
@@ -54,7 +54,7 @@ func (w operations) significantMean() time.Duration {
 	return w.mean()
 }
 
-// hasSlowSyncs needs no more than one sync, because a verdict takes several such rounds in a row.
+// hasSlowSyncs is satisfied by a single fsync, because a verdict takes several such rounds in a row.
 func (v reading) hasSlowSyncs() bool { return v.syncs().mean() >= slowSync }
 
 func (v reading) syncs() operations {
@@ -65,7 +65,7 @@ func (v reading) commits() operations {
 	return operations{v.Sample.Commits - v.before.Commits, v.Sample.CommitTime - v.before.CommitTime}
 }
 
-// roundTrip is the time to the nearest voter and back. Only a member whose own network is slow has no near one.
+// roundTrip is the round-trip time to the nearest voter. The minimum is high only if the member's own network is slow.
 func (v reading) roundTrip() time.Duration {
 	if len(v.trips) == 0 {
 		return 0
@@ -73,7 +73,7 @@ func (v reading) roundTrip() time.Duration {
 	return slices.Min(slices.Collect(maps.Values(v.trips)))
 }
 
-// hasSlowTrips also needs a slow read, which takes one round trip. etcd's average stays high for minutes after a cut has ended.
+// hasSlowTrips also needs a slow read, which takes one round trip. etcd's average stays high for minutes after a partition has healed.
 func (v reading) hasSlowTrips() bool {
 	return v.roundTrip() >= v.slowTrip() && v.readsSlowly()
 }
@@ -113,12 +113,12 @@ func (t *memberHistory) compare(r round, v reading, cause Cause) {
 	isOutlier, isLikeMajority := r.rank(v, cause)
 	t.OutlierFor = 0
 	switch {
-	case cause.IsCPUStarvation(): // if the disk proves slow too, no time is lost
+	case cause.IsCPUStarvation(): // keep this time, in case the disk proves slow too
 		t.outlierFor = min(t.slowSyncs.span, SlowAfter)
 	case isOutlier:
 		t.outlierFor = min(t.outlierFor+r.averageWeight(), StaysSlow)
 		t.OutlierFor = t.provenOutlierFor()
-	default: // a round that misses a sample must not undo all before it
+	default: // a round that misses a sample must not reset the evidence
 		t.outlierFor = max(t.outlierFor-r.averageWeight(), 0)
 	}
 	if isLikeMajority {
@@ -129,7 +129,7 @@ func (t *memberHistory) compare(r round, v reading, cause Cause) {
 	t.LikeMajority = isLikeMajority && t.likeMajorityFor >= StaysSlow
 }
 
-// provenOutlierFor counts at most SlowAfter for a leader: the lead itself may make it slow.
+// provenOutlierFor counts at most SlowAfter for a leader: leadership itself may make it slow.
 func (t *memberHistory) provenOutlierFor() time.Duration {
 	if t.leads {
 		return min(t.outlierFor, SlowAfter)
@@ -137,7 +137,7 @@ func (t *memberHistory) provenOutlierFor() time.Duration {
 	return t.outlierFor
 }
 
-// noteLeadership lets a former leader go on with what was proven.
+// noteLeadership keeps the cap of provenOutlierFor on the time that a former leader has accumulated.
 func (t *memberHistory) noteLeadership(v reading) {
 	if !v.Leads {
 		t.outlierFor = t.provenOutlierFor()

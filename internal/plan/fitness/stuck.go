@@ -16,14 +16,14 @@ const (
 	Hangs        Cause = "Hangs"
 )
 
-// Explain returns the cause in words, for a sentence about its member.
+// Explain describes the cause: as a clause for a stuck member, and as the object of "has" for a slow one.
 func (c Cause) Explain() string {
 	return map[Cause]string{
 		NoLeader:     "it has no leader, so it is cut off from the others",
-		Unheard:      "the leader does not hear from it, so its disk hangs or its messages are lost",
-		LogStands:    "it stores no new entries, so its disk hangs or messages to it are lost",
+		Unheard:      "the leader receives no messages from it, so its disk hangs or its messages are lost",
+		LogStands:    "its Raft log is not advancing, so its disk hangs or messages to it are lost",
 		LosesPackets: "the leader does not confirm its reads in time, so messages are lost or its disk stalls",
-		Hangs:        "it answers neither the operator nor the leader",
+		Hangs:        "it responds to neither the operator nor the leader",
 		SlowDisk:     "a slow disk",
 		SlowNetwork:  "a slow network",
 		CPULimit:     "too low a CPU limit",
@@ -31,7 +31,7 @@ func (c Cause) Explain() string {
 	}[c]
 }
 
-// Advice returns what a person can do about a cause for which the operator takes no step, or "".
+// Advice returns what the user can do about a cause for which the operator takes no step, or "".
 func (c Cause) Advice() string {
 	return map[Cause]string{
 		CPULimit:   "raise spec.resources.limits.cpu, or find the busy client with kubectl etcd top CLUSTER --clients",
@@ -40,15 +40,16 @@ func (c Cause) Advice() string {
 }
 
 const (
-	// stuckAfter is by how much the rounds that accuse a member have to outweigh the others. An election takes two seconds.
+	// stuckAfter is how much more time of failing rounds than of good rounds makes a member stuck. An election takes two seconds.
 	stuckAfter = 20 * time.Second
-	// maxStuckFor limits that balance. So a member that loses packets stays stuck after a lucky round, and one that recovers does not.
+	// maxStuckFor caps that balance. A member that loses packets stays stuck after one lucky round, and a recovered one is cleared soon.
 	maxStuckFor = 30 * time.Second
-	// promptRead is how fast a majority has to answer before one member is blamed for being late. Otherwise the cluster is only busy.
+	// promptRead is how fast a majority has to respond before one member is blamed for being late. Otherwise the cluster is only busy.
 	promptRead = 200 * time.Millisecond
 )
 
-// judgeService weighs a round for or against v. A round in which its process is down, or cannot be measured, counts neither way.
+// judgeService adds a failing round to stuckFor, and subtracts a good one. A round in which the process is down, or cannot be
+// measured, is neither.
 func (t *memberHistory) judgeService(r round, v reading) {
 	var cause Cause
 	if t.isInDoubt(v) {
@@ -79,7 +80,7 @@ func (t *memberHistory) isInDoubt(v reading) bool {
 
 // whyStuck returns what keeps v from serving, or "" if it may only be busy.
 //
-// A member whose database is blocked, by a hash or a large transaction, still takes part in raft: none of the causes applies to it.
+// A member whose database is blocked, by a hash or a large transaction, still takes part in Raft: none of the causes applies to it.
 func (r round) whyStuck(v reading) Cause {
 	leader, isKnown := r.leader()
 	isUnheard := r.isUnheard(v)
@@ -104,7 +105,7 @@ func (r round) isUnheard(v reading) bool {
 	return isKnown && !v.Leads && leader.Sample.Received[v.ID] == leader.before.Received[v.ID]
 }
 
-// isOnlyBusy reports whether v lacks CPU, and still answers the leader. Such a member is stuck only after an unbroken silence.
+// isOnlyBusy reports whether v lacks CPU, and still responds to the leader. Such a round resets the evidence that v is stuck.
 func (r round) isOnlyBusy(v reading) bool { return r.cpuShortage(v) != "" && !r.isUnheard(v) }
 
 // whyLate returns why v fails although it is in touch with the leader, or "" if it catches up or the cluster is busy.
@@ -115,13 +116,13 @@ func (r round) whyLate(v, leader reading) Cause {
 		return ""
 	case v.Sample.Logged == v.before.Logged && v.Sample.Logged < leader.before.Logged:
 		return LogStands
-	case v.Sample.LateReads > v.before.LateReads && !v.hasSlowSyncs(): // a slow disk has its own remedy
+	case v.Sample.LateReads > v.before.LateReads && !v.hasSlowSyncs(): // a slow disk has its own remediation
 		return LosesPackets
 	}
 	return ""
 }
 
-// catchesUpWith reports whether v is more than a round behind the leader, and has come closer: in its log or in its database.
+// catchesUpWith reports whether v is more than a round behind the leader, and is closing the gap in its Raft log or its applied index.
 func (v reading) catchesUpWith(leader reading) bool {
 	gains := func(index func(*Sample) uint64) bool {
 		isBehind := index(v.Sample) < index(leader.before)
@@ -130,7 +131,7 @@ func (v reading) catchesUpWith(leader reading) bool {
 	return gains(func(s *Sample) uint64 { return s.Logged }) || gains(func(s *Sample) uint64 { return s.Applied })
 }
 
-// leader returns the reading of the leader, if that serves and has two samples.
+// leader returns the reading of the leader, if the leader serves and has two samples.
 func (r round) leader() (reading, bool) {
 	i := slices.IndexFunc(r.voters, func(v reading) bool { return v.Leads && v.before != nil })
 	if i < 0 {

@@ -1,11 +1,12 @@
 // Package ownership decides which installation of the operator, called a shard, acts on a cluster.
 //
 // Only the owner in the cluster's status acts, and each change of the owner fails if the cluster has changed since it was read. An owner
-// releases a cluster after its last reconcile has ended. If the owner has stopped, another shard first records a PVC, and then reads the
-// owner's Lease again. An owner that starts first takes its Lease, and then reads the cluster. So at least one of them notices the other.
+// releases a cluster after its last reconcile has finished. If the owner has stopped, another shard first records a claim, and then reads
+// the owner's Lease again. An owner that starts first takes its Lease, and then reads the cluster. So at least one of them notices the
+// other.
 package ownership
 
-// Owner says whom the status of a cluster names.
+// Owner says which shard the cluster's status names.
 type Owner int
 
 // The owners.
@@ -13,7 +14,7 @@ const (
 	Nobody Owner = iota
 	ThisShard
 	RunningShard // another shard that may still act
-	StoppedShard // another shard whose Lease had run out after the cluster was read
+	StoppedShard // another shard whose Lease had expired after the cluster was read
 )
 
 // Facts are what one shard knows about a cluster.
@@ -22,9 +23,9 @@ type Facts struct {
 	Claimed  bool // a shard has announced that it takes the cluster over
 	Selected bool // the selector of this shard matches
 
-	Open     bool // this shard lets passes begin
-	Replaced bool // since it did, the cluster was created or deleted
-	Busy     bool // passes of this shard are running
+	Open     bool // this shard admits reconciles of the cluster
+	Replaced bool // the cluster was created or deleted since this shard began to admit them
+	Busy     bool // reconciles of this shard are running
 }
 
 // Step is what a shard does next.
@@ -33,12 +34,12 @@ type Step int
 // The steps.
 const (
 	Nothing    Step = iota
-	Open            // let passes begin
-	Close           // let no more passes begin
-	Drain           // wait until the running passes have ended
+	Open            // admit reconciles
+	Close           // stop admitting reconciles
+	Drain           // wait until the running reconciles have finished
 	Release         // record that the cluster has no owner
 	AwaitOwner      // wait until another shard releases the cluster, or stops
-	Claim           // record the wish to take over from a stopped shard
+	Claim           // record the intent to take over from a stopped shard
 	Take            // record this shard as the owner, and remove any claim
 )
 

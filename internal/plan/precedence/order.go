@@ -1,4 +1,4 @@
-// Package precedence decides who goes first when more clusters have heavy work than a limit allows.
+// Package precedence orders the queue for concurrency slots: fairly between namespaces, and then by priority.
 package precedence
 
 import (
@@ -13,7 +13,7 @@ type Priority struct {
 	Since time.Time
 }
 
-// Ticket is the PVC of one object.
+// Ticket is one object in the queue.
 type Ticket struct {
 	Namespace, Name string
 	Priority
@@ -24,8 +24,10 @@ func (t Ticket) isBefore(o Ticket) bool {
 		cmp.Compare(t.Namespace, o.Namespace), cmp.Compare(t.Name, o.Name)) < 0
 }
 
-// CountAhead returns how many of the other tickets get a place before t. Each place goes to the namespace that has the fewest by then,
-// and among equals to the most urgent claim. held has the places of each namespace now.
+// CountAhead returns how many of the other tickets get a slot before t. held has the slots that each namespace uses now.
+//
+// Each free slot goes to the namespace that has the fewest by then, and among equals to the most urgent ticket. For example, if t's
+// namespace holds two slots and another one holds none, two tickets of the other go first, and a third if it is more urgent than t.
 func CountAhead(t Ticket, others iter.Seq[Ticket], held map[string]int) (ahead int) {
 	type queue struct{ length, moreUrgent int }
 	queues := map[string]queue{}
@@ -37,9 +39,9 @@ func CountAhead(t Ticket, others iter.Seq[Ticket], held map[string]int) (ahead i
 		}
 		queues[o.Namespace] = q
 	}
-	share := held[t.Namespace] + queues[t.Namespace].moreUrgent // the places of t's namespace when t is its next ticket
+	share := held[t.Namespace] + queues[t.Namespace].moreUrgent // the slots of t's namespace when t is its next ticket
 	for namespace, q := range queues {
-		due := share - held[namespace] // with these, the namespace draws level
+		due := share - held[namespace] // the slots that this namespace needs to catch up
 		if q.moreUrgent > due {
 			due++
 		}

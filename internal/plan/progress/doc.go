@@ -1,5 +1,5 @@
-// Package progress has what all planners say about a pass: how far an object is from its spec, and when the next pass is due.
+// Package progress has what all planners report: how far an object is from its spec, and when to requeue it.
 //
-// A reconcile is one reconciliation: it observes, decides, and takes at most one step. To record something means to write it to the status
+// A reconcile observes, decides, and takes at most one step. To record something means to write it to the status
 // of an object, so that later reconciles know it.
 package progress

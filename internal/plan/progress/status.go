@@ -16,7 +16,7 @@ const (
 	Progressing
 	// Waiting: something outside the operator has to happen first, and probably will.
 	Waiting
-	// Stalled: a person has to act first.
+	// Stalled: manual action is needed.
 	Stalled
 )
 

@@ -16,5 +16,5 @@ func expandPVC(p Objects, r Decision) Decision {
 	if r.Step != Nothing || r.Failure != "" || !p.Wanted || p.Disabled || p.RemovalConfirmed || !p.Volume.canGrow() {
 		return r
 	}
-	return Decision{Step: ExpandVolume, Message: "the volume is smaller than wanted", RequeueAfter: expandRetry}
+	return Decision{Step: ExpandVolume, Message: "the volume is smaller than the desired size", RequeueAfter: expandRetry}
 }

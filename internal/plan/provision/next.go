@@ -25,11 +25,11 @@ const (
 	TakeOverVolume   Step = "TakeOverVolume" // mark the volume of an earlier member as this one's
 	DeletePod        Step = "DeletePod"
 	RestartPod       Step = "RestartPod"     // delete a working Pod, if the others can do without it and Kubernetes accepts the next one
-	AbandonPod       Step = "AbandonPod"     // delete the Pod without waiting for its dead node, unless etcd still answers
+	AbandonPod       Step = "AbandonPod"     // delete the Pod without waiting for its dead node, unless etcd still responds
 	ForceDeletePod   Step = "ForceDeletePod" // delete the Pod without waiting for its node
 	SetVolumeAside   Step = "SetVolumeAside"
 	DeleteVolume     Step = "DeleteVolume"
-	ExpandVolume     Step = "ExpandVolume" // request the wanted size in its PVC
+	ExpandVolume     Step = "ExpandVolume" // request the desired size in the PVC
 )
 
 // Decision is the next step for one member.
@@ -46,7 +46,7 @@ type Decision struct {
 }
 
 // shortGrace is the grace period when all members stop, and for a member that etcd has removed. etcd would wait seven seconds or more for
-// requests that can get no quorum, and for a new leader. Killing it loses nothing: every acknowledged write is in the logs.
+// requests that can get no quorum, and for a new leader. Killing it loses nothing: every acknowledged write is in the WALs.
 const shortGrace = 2 * time.Second
 
 // Next decides the next step to create, maintain or delete the objects of one member. It does not decide about the membership.
@@ -92,7 +92,7 @@ func maintainMember(p Objects) Decision {
 	case p.nameConflict() != "":
 		return Decision{Failure: reasons.NameTaken, Message: p.nameConflict()}
 	case p.Volume.Reusable:
-		return Decision{Step: TakeOverVolume, Message: "the member keeps its data beside that of an earlier one"}
+		return Decision{Step: TakeOverVolume, Message: "the member reuses the PVC of an earlier member"}
 	case p.Volume.needsLabels():
 		return Decision{Step: LabelVolume, Message: "the labels or annotations of the PersistentVolumeClaim are out of date"}
 	case p.ShouldPause:
@@ -119,8 +119,9 @@ func (p Objects) nameConflict() string {
 	}
 }
 
-// removeObjects deletes the Pod first, because the volume must not go while etcd writes to it. On a node that does not respond, the Pod may
-// continue to run after a forced deletion. That does no harm: etcd has removed the member, and no other one uses its name or its volume.
+// removeObjects deletes the Pod first, because the volume must not be deleted while etcd writes to it. On a node that does not respond, the
+// Pod may continue to run after a forced deletion. That does no harm: etcd has removed the member, and no other one uses its name or its
+// volume.
 func removeObjects(p Objects) Decision {
 	switch {
 	case p.Pod.isOwn() && p.Pod.NodeDown:
@@ -168,7 +169,7 @@ func maintainPod(p Objects) Decision {
 	case p.Pod.HasGrant && !p.Pod.UsedGrant:
 		return handleUngatedPod(p)
 	case p.cannotJoin():
-		return Decision{Step: DeletePod, Message: "the members have changed before the Pod could start, and etcd needs the current list"}
+		return Decision{Step: DeletePod, Message: "the membership changed before the Pod could start, and etcd needs the current list"}
 	case p.ShouldRefetch:
 		return Decision{Step: DeletePod, Message: "fetching the snapshot failed, and the objects that it needs have changed", IfReplaceable: true}
 	case !p.Pod.Labelled:
@@ -201,8 +202,8 @@ func restartOutdatedPod(p Objects) Decision {
 	}
 }
 
-// keepPodOfDeletedPVC keeps the Pod that uses a deleted PersistentVolumeClaim. Kubernetes deletes the data as soon as that Pod stops (finalizer
-// pvc-protection).
+// keepPodOfDeletedPVC keeps the Pod that uses a deleted PersistentVolumeClaim. Kubernetes deletes the data as soon as that Pod stops
+// (finalizer pvc-protection).
 func (p Objects) keepPodOfDeletedPVC() Decision {
 	return Decision{Message: "not stopping the Pod: the PersistentVolumeClaim " + p.Volume.Name +
 		" was deleted, and its data is lost as soon as the Pod stops"}
@@ -212,7 +213,7 @@ func replaceTerminatedPod(p Objects) Decision {
 	if p.Memory && (p.GrantUsed || p.Recorded) && !p.NeverStarted {
 		return reportMemoryLost()
 	}
-	return Decision{Step: DeletePod, Message: "the Pod has ended and will not run again"}
+	return Decision{Step: DeletePod, Message: "the Pod has terminated and will not run again"}
 }
 
 // handleUngatedPod decides about a Pod with a grant whose scheduling gate was not removed by the operator.
@@ -229,7 +230,7 @@ func handleGatedPod(p Objects) Decision {
 	switch {
 	case p.Pod.UsedGrant, !p.Pod.HasGrant:
 		return Decision{Step: ReleasePod, Message: "the Pod may start"}
-	case p.PodOutdated: // later it would need a restart, which is impossible in memory
+	case p.PodOutdated: // later it would need a restart, which is impossible for an in-memory member
 		return Decision{Step: DeletePod, Message: "the member has new settings, and the Pod has not started yet"}
 	case p.Pod.OnVolume && p.mayStartEmpty():
 		return Decision{Step: UseGrant, Message: "the Pod is about to start on the empty volume"}

@@ -70,7 +70,8 @@ func parseMemberObjects(t *testing.T, d *datadriven.TestData) Objects {
 				Name: "a", Exists: true, Ours: !has("foreign") && !has("of-previous") && !has("orphaned"),
 				Orphaned: has("orphaned"), OfPreviousMember: has("of-previous"), Deleting: has("deleting"), Terminated: has("ended"),
 				NodeDead: has("node-dead"), NodeDown: has("node-down"), Gated: has("gated"), HasGrant: has("granted"),
-				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"), StaleNodePreference: has("prefers-in-vain"),
+				UsedGrant: has("used-grant"), OnVolume: !has("other-volume"), Labelled: !has("mislabelled"),
+				StaleNodePreference: has("prefers-in-vain"),
 			}
 		default:
 			d.Fatalf(t, "unknown word %q", a.Key)

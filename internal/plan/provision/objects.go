@@ -1,6 +1,6 @@
 package provision
 
-// Objects is everything that the next step for one member depends on: its EtcdMember, its volume and its Pod.
+// Objects is everything that the next step for one member depends on: its EtcdMember, its volume and its Pod. "It" is the member.
 type Objects struct {
 	Wanted           bool // the EtcdMember and its EtcdCluster exist, and neither is being deleted
 	Disabled         bool // an annotation stops the operator for the cluster
@@ -18,10 +18,10 @@ type Objects struct {
 	GrantUsed       bool   // a Pod may have used this permission
 	MissingMounts   string // certificates that its Pod has to mount and that do not exist; empty if none are missing
 	PodOutdated     bool   // its Pod was created with other settings than the EtcdMember has now
-	AwaitsDeletion  bool   // like PodOutdated, but a person chooses when the member gets the settings (OnDelete)
+	AwaitsDeletion  bool   // like PodOutdated, but the user chooses when the member gets the settings (OnDelete)
 	NextPodRefused  bool   // a dry run has just shown that Kubernetes would reject its next Pod
 	NeedsAnotherRun bool   // etcd has crashed, and one more start would prove that the member is lost, or show the cause
-	NeverStarted    bool   // the Pod that used the permission ended before etcd started in it
+	NeverStarted    bool   // the Pod that used the grant terminated before etcd started in it
 	Restoring       bool   // it starts from a snapshot, and the cluster has not formed yet
 	MissingSource   string // object that is needed to fetch the snapshot and does not exist; empty if none is missing, or nothing is fetched
 	ShouldRefetch   bool   // fetching the snapshot failed, and the objects that it needs have changed since the Pod was created
@@ -41,10 +41,10 @@ type Volume struct {
 	Known         bool // it is the volume that the permission to start empty was used for, or the recorded one
 	Lost          bool // its PersistentVolume is gone
 	SetAside      bool // it was taken out of use
-	Reusable      bool // it was set aside by an earlier member, and this one has to take it over
+	Reusable      bool // it was set aside by an earlier member, and this one has to reuse it
 
 	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
-	NeedsExpansion bool // it is smaller than the wanted size and does not ask for that size yet
+	NeedsExpansion bool // it is smaller than the desired size and does not request that size yet
 }
 
 // Pod is the Pod of a member. The zero value means that it does not exist.
@@ -62,7 +62,7 @@ type Pod struct {
 	OnVolume            bool // it was created for the current volume
 	HasOldList          bool // it has no node yet, and the list of members to join has changed since it was created
 	Labelled            bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
-	StaleNodePreference bool // no node takes it, and it prefers a node that the next Pod will not prefer
+	StaleNodePreference bool // it is unschedulable, and prefers a node that the next Pod will not prefer
 	NodeDead            bool // its node is gone or known to be shut down: nothing can be running there
 	NodeDown            bool // its node does not respond, and the Pod may still be running
 }

@@ -2,7 +2,10 @@ package provision
 
 import "time"
 
-// MaxBackOff is how long a member waits for the kubelet's next attempt, which may be five minutes away. A new Pod starts at once.
+// After repeated crashes, the kubelet waits up to five minutes before it restarts a container. This file decides when to skip that
+// back-off by recreating the Pod.
+
+// MaxBackOff is how long a member waits for the kubelet's next attempt.
 const MaxBackOff = time.Minute
 
 // Repair says what has to be repaired before a container can succeed. Such a repair changes no setting, so it causes no restart.
@@ -18,9 +21,9 @@ const (
 // BackOff describes a Pod with a container that has failed, and that the kubelet has not started again yet.
 type BackOff struct {
 	Awaits      Repair
-	For         time.Duration // since the container has ended
+	For         time.Duration // since the container exited
 	VolumeGrown bool          // the volume has just reached a larger size
-	Debugged    bool          // somebody may be at work in the Pod with kubectl debug
+	Debugged    bool          // somebody may be working in the Pod with kubectl debug
 }
 
 // isRetryDue reports whether a new Pod should find out whether this repair is done.
@@ -28,22 +31,22 @@ func (b BackOff) isRetryDue(repair Repair) bool {
 	return b.Awaits == repair && !b.Debugged && (b.For >= MaxBackOff || (repair == VolumeRepair && b.VolumeGrown))
 }
 
-// retryReason returns why a Pod that does not work should make way for a new one, or an empty string.
+// retryReason returns why a failing Pod should be recreated, or an empty string.
 func (p Objects) retryReason() string {
 	switch {
 	case p.Restoring && p.MissingSource == "" && p.BackOff.isRetryDue(StoreRepair):
-		return "fetching the snapshot failed; a new Pod tries again at once, without the kubelet's back-off"
+		return "fetching the snapshot failed; recreating the Pod to retry without the kubelet's back-off"
 	case !p.Recorded: // its next Pod might not be allowed to start on the empty volume
 		return ""
 	case p.NeedsAnotherRun, p.BackOff.isRetryDue(VolumeRepair):
-		return "etcd has crashed; a new Pod shows at once, without the kubelet's back-off, whether etcd can use the data"
+		return "etcd has crashed; recreating the Pod to check, without the kubelet's back-off, whether etcd can use the data"
 	case p.Pod.StaleNodePreference:
-		return "no node takes the Pod, and some autoscalers add none for a Pod that prefers its last node"
+		return "the Pod is unschedulable, and some autoscalers add no node for a Pod that prefers its last node"
 	}
 	return ""
 }
 
-// retryPod replaces a Pod that does not work, unless the next one would be worse than the wait for the kubelet.
+// retryPod recreates a failing Pod, unless the new Pod would apply a pending OnDelete update, or would lack a mount.
 func retryPod(p Objects) Decision {
 	if p.retryReason() == "" || p.AwaitsDeletion || p.MissingMounts != "" {
 		return Decision{}

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// NewNodeTimeout is how long a Pod counts on a node that an autoscaler has announced (cluster autoscaler: --max-node-provision-time).
+// NewNodeTimeout is how long a Pod waits for a node that an autoscaler has announced (cluster autoscaler: --max-node-provision-time).
 const NewNodeTimeout = 15 * time.Minute
 
 // PendingPod describes a Pod that Kubernetes has yet to start. Events are given as ": REASON: MESSAGE", or are empty.
@@ -23,7 +23,8 @@ type PendingPod struct {
 // Wait is the reason and the message of the condition PodPending. The zero value means that the member does not have it.
 type Wait struct{ Reason, Message string }
 
-// ExplainWait returns the zero value for a Pod that no node takes, unless a node or a volume is on its way.
+// ExplainWait says what a pending Pod waits for. It returns the zero value for an unschedulable Pod, unless a node or a volume is
+// being provisioned.
 func ExplainWait(p PendingPod) Wait {
 	switch {
 	case p.Unschedulable && p.ScaleUp != "" && p.Age < NewNodeTimeout:

@@ -1,17 +1,17 @@
-// Package signing decides how the keys for signed tokens are created, repaired and deleted. Like package plan, it is pure.
+// Package signing decides how the JWT signing keys are created, repaired and deleted. Like package plan, it is pure.
 package signing
 
-// Key is a key that members use, or may get. Two Secrets hold it, because nobody can read it back from etcd.
+// Key is a signing key that members use, or may get. It cannot be read back from etcd, so a second Secret holds a backup copy.
 type Key struct {
 	Mounted, Copy Secret
-	Unmarked      []string // Pods that mount the key, and are not marked as having a lost one
+	Unmarked      []string // Pods that mount the key, and that MarkPod has not annotated
 }
 
 // Secret is one of the two Secrets of a key.
 type Secret struct {
 	Name     string
 	Sum      string // checksum of its key; empty if the Secret is missing or damaged
-	Labelled bool   // it has the wanted labels, annotations and owner
+	Labelled bool   // it has the desired labels, annotations and owner
 }
 
 // Action is a kind of step.

@@ -8,7 +8,7 @@ import (
 )
 
 // This file decides on the certificates of one plane: either the connections among members (peers), or those from clients. Between
-// passes, only the certificates and CA bundles that members and clients were given are remembered. An offer is a certificate that
+// reconciles, only the certificates and CA bundles that members and clients were given are remembered. An offer is a certificate that
 // a member or client could get next. The source of offers is the operator, cert-manager or a Secret of the user.
 //
 // etcd reads its certificate and key at each handshake, but its trusted CAs only when it starts (sources: package pki). So a
@@ -47,7 +47,7 @@ type Leaf struct {
 
 func (l Leaf) exists() bool { return l.Serial != "" }
 
-// Credentials is the CA bundle and the certificate that a member has, or that it was given.
+// Credentials are the CA bundle and the certificate that a member has, or that it was given.
 type Credentials struct {
 	Bundle TrustedCAs
 	Leaf   Leaf
@@ -58,9 +58,10 @@ type Member struct {
 	Name     string
 	InUse    bool // its Pod takes part in this plane: it runs, or may start again, with the bundle that it has
 	Responds bool // a handshake with it succeeded in this reconcile
-	Spare    bool // it has no vote, and nothing waits for it while it is silent
+	Spare    bool // it has no vote, and nothing waits for it while it is unreachable
 	Memory   bool // its data is in memory, so it is replaced instead of restarted
-	// Successor means that it forms the cluster again in a recovery. It never connects to the present members, so they need not accept it.
+	// Successor means that a recovery bootstraps the new cluster from it. It never connects to the current members, so they need not accept
+	// it.
 	Successor bool
 	// Has is the bundle that its process started with, and the certificate that it presented last. The bundle is known only if it
 	// cannot change under the process: it has to be mounted from an immutable object, which the Pod names by its hash.
@@ -132,7 +133,7 @@ type GivenLeaf struct {
 type Decision struct {
 	Phase           Phase
 	Bundle          TrustedCAs  // for the next start of every member, for clients, and for new members
-	ClientsOnly     TrustedCAs  // the CAs of Bundle that only vouch for clients, who must not trust servers of them
+	ClientsOnly     TrustedCAs  // the CAs of Bundle that are trusted only for client certificates, not for servers
 	Publish         []string    // members that need another bundle on record
 	Give            []GivenLeaf // one at a time, except for members and clients without a valid certificate
 	Restart         []string    // members that run with another bundle than recorded, to restart one at a time
@@ -165,7 +166,7 @@ func Next(t Plane) Decision {
 	return d
 }
 
-// nextBundle returns the wanted CAs, and the issuers of all other certificates that may still be in use. A CA leaves the bundle
+// nextBundle returns the desired CAs, and the issuers of all other certificates that may still be in use. A CA leaves the bundle
 // when no certificate of it is in use any more.
 func (t Plane) nextBundle() TrustedCAs {
 	all := t.Want.with(t.ClientCAs)
@@ -207,8 +208,8 @@ func (t Plane) clientInGracePeriod() (Client, bool) {
 	return t.Clients[i], true
 }
 
-// presentsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a Pod
-// is no exception: a Pod with the previous certificate may have been created a moment ago.
+// presentsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a
+// Pod is no exception: a Pod with the previous certificate may have been created a moment ago.
 func (m Member) presentsGiven() bool {
 	return m.FollowsSource || (m.Spare && !m.Responds) || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
@@ -273,7 +274,8 @@ func (t Plane) worksAtOnce(l Leaf) bool {
 	return !t.Peers && t.isUsable(l) && t.knownToClients().accepts(l) && t.isTrustedByAll(l)
 }
 
-// hasInvalidLeaf counts a missing certificate only for the successor of a recovery, which need not be accepted by the previous members.
+// hasInvalidLeaf reports whether m's certificate is invalid. A missing one counts only for the successor of a recovery, which the previous
+// members need not accept.
 func (t Plane) hasInvalidLeaf(m Member) bool {
 	return !t.isValid(m.Given.Leaf) && (m.Given.Leaf.exists() || m.Successor)
 }
@@ -287,8 +289,8 @@ func (t Plane) canReplaceLost(m Member, l Leaf) bool {
 }
 
 // cannotWait reports whether m gains nothing by waiting for a certificate that all others accept. Either m presents no certificate at all,
-// or all members that have to restart have lost their certificates too, so that one of them has to go first. A member in
-// memory never goes first: the others would reject its certificate, and no restart could end that.
+// or all members that have to restart have lost their certificates too, so that one of them has to go first. An in-memory
+// member never goes first: the others would reject its certificate, and no restart could fix that.
 func (t Plane) cannotWait(m Member) bool {
 	bundle := t.nextBundle()
 	return !m.Has.Leaf.exists() || (t.Peers && !m.Memory && !slices.ContainsFunc(t.Members, func(o Member) bool {
@@ -311,7 +313,7 @@ func (t Plane) chooseClientOffer(c Client) int {
 
 // isOfferDue reports whether offers[i] should replace the certificate given. An invalid certificate is always replaced. Of offers that
 // exist already, only the best one replaces a valid certificate. An offer that has yet to be issued replaces it when its renewal is due, or
-// when its CA is no longer wanted.
+// when its CA is no longer desired.
 func (t Plane) isOfferDue(given Leaf, offers []Leaf, i int) bool {
 	offer := offers[i]
 	switch {
@@ -330,7 +332,7 @@ func (t Plane) isUrgent(l Leaf) bool {
 
 // leavesToGive returns the certificates to give out now. Members and clients without a valid one get theirs at once. Of the other
 // members, one gets a certificate when all others present theirs, so that a bad certificate harms only one member. Members that
-// do not answer come last.
+// do not respond come last.
 func (t Plane) leavesToGive() (give []GivenLeaf) {
 	var next []Member
 	for _, m := range t.Members {

@@ -22,8 +22,8 @@ func (t Plane) isPublished(bundle TrustedCAs) bool {
 	return published.equal(bundle)
 }
 
-// decideUrgentRestarts lets peers restart although not all of them are healthy, if only that connects them again. Their next start has to
-// bring the right certificates and bundle. A published bundle is enough: the restart puts it on record for the member.
+// decideUrgentRestarts lets peers restart although not all of them are healthy, if nothing else can reconnect them. The right
+// certificates and bundle must be ready for their next start. A published bundle is enough: the restart records it for the member.
 func (t Plane) decideUrgentRestarts(d *Decision) {
 	var outdated []string
 	for _, m := range t.Members {
@@ -56,19 +56,21 @@ func (t Plane) rejectsRestartedMember() bool {
 	return t.Peers && slices.ContainsFunc(t.Members, func(m Member) bool {
 		return m.InUse && len(m.Has.Bundle) > 0 && slices.ContainsFunc(t.Members, func(o Member) bool {
 			l := o.Given.Leaf
-			return o.InUse && o.Name != m.Name && o.Has.Bundle.equal(bundle) && t.isValid(l) && bundle.accepts(l) && !m.Has.Bundle.accepts(l)
+			hasRestarted := o.InUse && o.Name != m.Name && o.Has.Bundle.equal(bundle)
+			needsNewBundle := t.isValid(l) && bundle.accepts(l) && !m.Has.Bundle.accepts(l)
+			return hasRestarted && needsNewBundle
 		})
 	})
 }
 
-// canFormQuorum reports whether the group in can be extended by some of the candidates to size members that all accept each other.
-func (t Plane) canFormQuorum(in, candidates []Member, size int) bool {
-	if len(in) >= size {
+// canFormQuorum reports whether some of the candidates can extend group to size members that all accept each other.
+func (t Plane) canFormQuorum(group, candidates []Member, size int) bool {
+	if len(group) >= size {
 		return true
 	}
 	for i, m := range candidates {
-		if !slices.ContainsFunc(in, func(o Member) bool { return !t.accepts(m, o) || !t.accepts(o, m) }) &&
-			t.canFormQuorum(append(slices.Clone(in), m), candidates[i+1:], size) {
+		conflicts := slices.ContainsFunc(group, func(o Member) bool { return !t.accepts(m, o) || !t.accepts(o, m) })
+		if !conflicts && t.canFormQuorum(append(slices.Clone(group), m), candidates[i+1:], size) {
 			return true
 		}
 	}
@@ -93,8 +95,9 @@ func (t Plane) isOperatorRejected(d Decision) bool {
 	}
 	given := t.Clients[i].Given
 	running, need := t.runningVoters()
-	return t.isValid(given) && d.Bundle.accepts(given) && len(running) >= need &&
-		!slices.ContainsFunc(running, func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) })
+	mayAccept := func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) }
+	isRight := t.isValid(given) && d.Bundle.accepts(given)
+	return isRight && len(running) >= need && !slices.ContainsFunc(running, mayAccept)
 }
 
 // runningVoters returns the members that run, and how many of them a quorum needs. Neither counts the spare.

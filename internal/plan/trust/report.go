@@ -18,18 +18,19 @@ func (t Plane) explain(d *Decision) {
 		d.RequeueAfter = progress.Immediately
 	}
 	retired := t.retiredCAs(d.Bundle)
+	needsOldCA := !d.Bundle.equal(t.Want.with(t.ClientCAs))
 	switch {
 	case len(t.Members) == 0:
 		t.reportSettled(d)
 	case t.allExpired(), d.RestartTogether:
 		t.explainExpired(d)
-	case !d.Bundle.equal(t.Want.with(t.ClientCAs)):
+	case needsOldCA:
 		t.explainRotation(d)
-	case len(d.Publish)+len(d.Restart) > 0 && len(retired) > 0:
+	case d.changesBundle() && len(retired) > 0:
 		d.Phase = PhaseDropping
 		d.Reason = reasons.DroppingOldCA
 		d.Message = fmt.Sprintf("no certificate in use needs CA %s any more: %s", retired.Short(), t.bundleMessage(d))
-	case len(d.Publish)+len(d.Restart) > 0:
+	case d.changesBundle():
 		d.Phase = PhaseBundle
 		d.Reason = reasons.PublishingBundle
 		d.Message = t.bundleMessage(d)
@@ -47,14 +48,14 @@ func (t Plane) explain(d *Decision) {
 
 // allExpired reports whether members have certificates, but none that is still valid.
 func (t Plane) allExpired() bool {
-	ever := false
+	hasCertificates := false
 	for _, m := range t.Members {
 		if t.isValid(m.Given.Leaf) || (m.InUse && t.isValid(m.Has.Leaf)) {
 			return false
 		}
-		ever = ever || m.Given.Leaf.exists()
+		hasCertificates = hasCertificates || m.Given.Leaf.exists()
 	}
-	return ever
+	return hasCertificates
 }
 
 func (t Plane) explainExpired(d *Decision) {
@@ -93,9 +94,9 @@ func (t Plane) explainRotation(d *Decision) {
 	fresh, left := t.newCAs()
 	switch {
 	case t.hasMemoryMember() && t.rejectsRestartedMember():
-		d.Message = "members in memory cannot restart to trust the new CA, and they reject new members: restore the Secret of the previous " +
+		d.Message = "in-memory members cannot restart to trust the new CA, and they reject new members: restore the Secret of the previous " +
 			"CA, or restore a snapshot as a new cluster"
-	case len(d.Publish)+len(d.Restart) > 0:
+	case d.changesBundle():
 		d.Message = "old and new CA are both trusted during the change: " + t.bundleMessage(d)
 	case len(d.Give) == 0 && len(t.awaitedMembers()) == 0 && left > 0:
 		d.Message = fmt.Sprintf("every member trusts the CAs %s; clients have until %s to trust the new CA %s",
@@ -108,26 +109,26 @@ func (t Plane) explainRotation(d *Decision) {
 		if c, waiting := t.clientInGracePeriod(); waiting && len(d.Give)+len(t.awaitedMembers())+len(t.membersLacking()) == 0 {
 			d.Message += fmt.Sprintf("; client %s has until %s to use its new certificate", c.Name, t.formatTimeIn(t.Grace-c.For))
 		}
-		if held := t.membersOfFormerSource(); len(held) > 0 {
-			d.Message += fmt.Sprintf("; until they restart, members present certificates of the previous source: %s", progress.JoinNames(held))
+		if names := t.membersOfFormerSource(); len(names) > 0 {
+			d.Message += fmt.Sprintf("; until they restart, members present certificates of the previous source: %s", progress.JoinNames(names))
 		}
-		if held := t.clientsOfFormerCAs(); len(held) > 0 {
-			d.Message += fmt.Sprintf("; the previous CA stays trusted, because there is no other certificate for %s", progress.JoinNames(held))
+		if names := t.clientsOfFormerCAs(); len(names) > 0 {
+			d.Message += fmt.Sprintf("; the previous CA stays trusted, because there is no other certificate for %s", progress.JoinNames(names))
 		}
 	}
 }
 
-// explainRejectedOperator says what ends the state in which all running members reject the operator's certificate.
+// explainRejectedOperator says what happens next if all running members reject the operator's certificate.
 func (t Plane) explainRejectedOperator() string {
 	const problem = "all running members reject the operator's certificate: "
 	if t.hasMemoryMember() {
-		return problem + "members in memory cannot restart, so restore the Secret of the previous CA"
+		return problem + "in-memory members cannot restart, so restore the Secret of the previous CA"
 	}
 	return problem + "they are restarted one at a time"
 }
 
-// membersOfFormerSource returns the members that present a certificate of a CA that is no longer wanted, and cannot get another one without
-// a restart: their Pods mount the Secret of the previous source of certificates directly (see Member.FollowsSource).
+// membersOfFormerSource returns the members that present a certificate of a CA that is no longer desired, and cannot get another one
+// without a restart: their Pods mount the Secret of the previous source of certificates directly (see Member.FollowsSource).
 func (t Plane) membersOfFormerSource() (names []string) {
 	for _, m := range t.Members {
 		if m.FollowsSource && t.isValid(m.Has.Leaf) && !t.Want.accepts(m.Has.Leaf) {
@@ -137,7 +138,7 @@ func (t Plane) membersOfFormerSource() (names []string) {
 	return names
 }
 
-// clientsOfFormerCAs returns the clients that need a CA that is no longer wanted, because there is no other certificate for them.
+// clientsOfFormerCAs returns the clients that need a CA that is no longer desired, because there is no other certificate for them.
 func (t Plane) clientsOfFormerCAs() (names []string) {
 	for _, c := range t.Clients {
 		if t.isValid(c.Given) && !t.Want.accepts(c.Given) && t.chooseClientOffer(c) < 0 {
@@ -194,7 +195,7 @@ func (t Plane) membersLacking() (names []string) {
 func (t Plane) awaitedMessage() string {
 	var s []string
 	for _, m := range t.awaitedMembers() {
-		shows := "it does not answer"
+		shows := "it is unreachable"
 		if m.Responds {
 			shows = "it presents " + shortID(m.Has.Leaf.Serial)
 		}
@@ -203,7 +204,7 @@ func (t Plane) awaitedMessage() string {
 	return progress.JoinNames(s)
 }
 
-// newCAs returns the wanted CAs that clients may not trust yet, and how long clients still have to do so.
+// newCAs returns the desired CAs that clients may not trust yet, and how long clients still have to do so.
 func (t Plane) newCAs() (fresh TrustedCAs, left time.Duration) {
 	known := t.knownToClients()
 	for _, a := range t.Want {
@@ -261,6 +262,9 @@ func (t Plane) formatTimeIn(left time.Duration) string {
 	return t.Now.Add(left).Round(time.Second).UTC().Format(time.RFC3339)
 }
 
+// changesBundle reports whether a member has yet to get the bundle, or to restart with it.
+func (d *Decision) changesBundle() bool { return len(d.Publish)+len(d.Restart) > 0 }
+
 func (d *Decision) recipients() string {
 	to := make([]string, len(d.Give))
 	for i, h := range d.Give {
@@ -269,7 +273,9 @@ func (d *Decision) recipients() string {
 	return progress.JoinNames(to)
 }
 
-func union(a, b []string) []string { return TrustedCAs(a).with(b) }
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
 
 // Short returns short names of the CAs for messages.
 func (a TrustedCAs) Short() string {
@@ -282,5 +288,5 @@ func (a TrustedCAs) Short() string {
 
 func shortID(id string) string { return id[:min(len(id), 8)] }
 
-// UnfitForNewMembers ends the warning about a certificate that names only the present members.
+// UnfitForNewMembers ends the warning about a certificate that names only the current members. Released operators match this text.
 const UnfitForNewMembers = "the existing members work with this certificate, but new members may not"

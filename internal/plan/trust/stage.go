@@ -23,10 +23,10 @@ const (
 // Transport is everything that the next stage of a plane depends on.
 type Transport struct {
 	Peers         bool // this is the plane of peers
-	Wanted        bool // the spec asks for TLS
-	Mutual        bool // the spec asks for client certificates
-	UsesPasswords bool // clients log in with passwords: TLS is not removed while they do
-	// LacksPassword means that authentication is on, and the operator logs in only with its certificate: members keep asking for one.
+	Wanted        bool // the spec requires TLS
+	Mutual        bool // the spec requires client certificates
+	UsesPasswords bool // clients authenticate with passwords: TLS is not removed while they do
+	// LacksPassword means that authentication is on, and the operator has only its certificate: members must keep requiring one.
 	LacksPassword bool
 
 	Forming          bool  // members exist, but the cluster has not formed, or they join a running one
@@ -49,8 +49,11 @@ type TransportMember struct {
 // members have to agree on their URLs. Only restored data may need more TLS for clients first, because it can have authentication on.
 func NextStage(t Transport) Stage {
 	securesRestore := t.Restoring && !t.Peers && t.Wanted
+	isFrozen := t.Forming && !securesRestore
+	wouldExposePasswords := !t.Peers && !t.Wanted && t.UsesPasswords
+	wouldLockOutOperator := t.Now == StageMutual && t.LacksPassword
 	switch {
-	case t.Forming && !securesRestore, !t.Peers && !t.Wanted && t.UsesPasswords, t.Now == StageMutual && t.LacksPassword:
+	case isFrozen, wouldExposePasswords, wouldLockOutOperator:
 		return t.Now
 	case t.Peers && t.isSelfSigned():
 		return t.nextSelfSignedStage()
@@ -118,7 +121,7 @@ func (t Transport) allHaveCertificates() bool {
 	return t.TrustPublished && !slices.ContainsFunc(t.Members, func(m TransportMember) bool { return !m.HasCertificate })
 }
 
-// FinalStage returns the stage that the spec asks for.
+// FinalStage returns the stage that the spec requires.
 func (t Transport) FinalStage() Stage {
 	switch {
 	case !t.Wanted && t.isSelfSigned():

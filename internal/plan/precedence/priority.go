@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// overdueAfter is the wait after which work ranks with the most urgent. New work could otherwise overtake it for ever.
+// overdueAfter is the wait after which work ranks with the most urgent. New work could otherwise starve it.
 const overdueAfter = 30 * time.Minute
 
-// OfCluster returns the PVC of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
+// OfCluster returns the priority of a replacement, rollout or move. The most endangered clusters have rank 0. unreadySince is zero for a
 // cluster that is ready.
 func OfCluster(rank int, unreadySince, now time.Time) Priority {
 	since := cmp.Or(unreadySince, now)
@@ -27,7 +27,7 @@ type Snapshot struct {
 }
 
 // OfSnapshot puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
-// own time, so that broken stores cannot fill all places.
+// own time, so that broken stores cannot occupy all slots.
 func OfSnapshot(s Snapshot, now time.Time) Priority {
 	switch {
 	case now.Sub(s.Due) >= overdueAfter:
@@ -40,7 +40,7 @@ func OfSnapshot(s Snapshot, now time.Time) Priority {
 	return Priority{Since: s.LastSnapshot}
 }
 
-// Requeued returns the PVC of work that has asked before, with last. Asking again must not send it to the end of the line.
+// Requeued returns the priority of work that was already queued with the priority last. A repeated request must not move it to the back.
 func (c Priority) Requeued(last Priority) Priority {
 	if c.Rank == last.Rank && last.Since.Before(c.Since) {
 		return last
