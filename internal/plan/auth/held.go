@@ -149,7 +149,7 @@ func reportHeld(a State) (Decision, bool) {
 		return Decision{}, false
 	}
 	message := fmt.Sprintf("the former primary's users and roles are kept: %s; update spec.auth and its Secrets, or apply them as they are "+
-		"with: kubectl annotate --overwrite etcd %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s",
+		"with: kubectl annotate --overwrite etcdcluster %s -n %s etcd-operator.cozystack.io/overwrite-access=all-%s",
 		progress.JoinNames(texts), a.Name, a.Namespace, a.UID)
 	return Decision{Step: Nothing{}, Status: progress.Ready, Reason: reasons.AccessKept, Message: message,
 		RequeueAfter: progress.IdleDelay}, true
