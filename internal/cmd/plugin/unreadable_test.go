@@ -43,7 +43,7 @@ func TestListsNameAnUnreadableObjectAndShowTheOthers(t *testing.T) {
 	for command, want := range map[string]string{
 		"status":        "cannot decode EtcdCluster default/odd: status.conditions",
 		"doctor":        "cannot check this cluster",
-		"snapshot list": "left out: decode EtcdSnapshot default/odd",
+		"snapshot list": "skipping an unreadable object: decode EtcdSnapshot default/odd",
 	} {
 		var out bytes.Buffer
 		cmd := Command(cli.NewSession(cli.Environment{
