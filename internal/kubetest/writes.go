@@ -3,8 +3,10 @@ package kubetest
 import (
 	"cmp"
 	"errors"
+	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // ErrCut is the default error of an injected write failure.
@@ -44,4 +46,30 @@ func (w *Writes) Do(what string, send func() error) error {
 func (w *Writes) Add(what string) (fails bool) {
 	w.Log = append(w.Log, what)
 	return len(w.Log) == w.FailAt
+}
+
+// Settle calls once until it succeeds without a write, at most limit times, and returns the last result. It retries after any error.
+func (w *Writes) Settle(t testing.TB, limit int, once func() (reconcile.Result, error)) (result reconcile.Result) {
+	t.Helper()
+	var err error
+	for range limit {
+		before := len(w.Log)
+		if result, err = once(); err == nil && len(w.Log) == before {
+			return result
+		}
+	}
+	t.Fatalf("not settled after %d reconciles; last error: %v; writes: %v", limit, err, w.Log)
+	return result
+}
+
+// SettleStrictly is Settle for a reconciler that may fail only with ErrCut.
+func (w *Writes) SettleStrictly(t testing.TB, limit int, r reconcile.Reconciler, key client.ObjectKey) reconcile.Result {
+	t.Helper()
+	return w.Settle(t, limit, func() (reconcile.Result, error) {
+		result, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: key})
+		if !errors.Is(err, ErrCut) {
+			Must(t, err)
+		}
+		return result, err
+	})
 }

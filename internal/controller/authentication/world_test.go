@@ -11,7 +11,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -123,31 +122,11 @@ func (w *world) start(name string) {
 
 func (w *world) createMember(name string, id uint64) {
 	w.t.Helper()
-	labelled := func(n string) metav1.ObjectMeta {
-		return metav1.ObjectMeta{Namespace: demo.Namespace, Name: n, UID: types.UID("volume-of-" + name), Labels: map[string]string{
-			v1alpha2.LabelCluster: demo.Name, v1alpha2.LabelClusterUID: "u1", v1alpha2.LabelMember: name,
-		}}
-	}
-	for _, o := range []client.Object{
-		&v1alpha2.EtcdMember{
-			ObjectMeta: labelled(name),
-			Spec: v1alpha2.EtcdMemberSpec{
-				ClusterName: demo.Name, ClusterToken: "token", PeerURL: peerURL(name), InitialCluster: name + "=" + peerURL(name),
-				TLS: &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: name + "-server-tls"}},
-			},
-			Status: v1alpha2.EtcdMemberStatus{
-				MemberID: observe.FormatID(id), IsVoter: true,
-				Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: "volume-of-" + name},
-			},
-		},
-		&corev1.PersistentVolumeClaim{ObjectMeta: labelled("data-" + name)},
-		&corev1.Pod{ObjectMeta: labelled(name), Spec: corev1.PodSpec{NodeName: "n", Volumes: certificates()}, Status: corev1.PodStatus{
-			Phase:             corev1.PodRunning,
-			ContainerStatuses: []corev1.ContainerStatus{{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}},
-		}},
-	} {
-		kubetest.Must(w.t, w.store.Create(w.t.Context(), o))
-	}
+	member, pvc, pod := kubetest.RunningVoter(w.cluster(), name, observe.FormatID(id), peerURL(name))
+	member.Spec.ClusterToken = "token"
+	member.Spec.TLS = &v1alpha2.EtcdMemberTLS{ClientServerSecretRef: &corev1.LocalObjectReference{Name: name + "-server-tls"}}
+	pod.Spec = corev1.PodSpec{NodeName: "n", Volumes: certificates()}
+	kubetest.MustCreate(w.t, w.store, member, pvc, pod)
 }
 
 // certificates returns the volumes of a member's Pod that serves clients over TLS.
@@ -157,9 +136,7 @@ func certificates() []corev1.Volume {
 
 func (w *world) cluster() *v1alpha2.EtcdCluster {
 	w.t.Helper()
-	c := &v1alpha2.EtcdCluster{}
-	kubetest.Must(w.t, w.store.Get(w.t.Context(), demo, c))
-	return c
+	return kubetest.MustGet[v1alpha2.EtcdCluster](w.t, w.store, demo)
 }
 
 // changeSpec changes the spec of the EtcdCluster and raises its generation.
@@ -200,18 +177,13 @@ func (w *world) pass() (reconcile.Result, error) {
 // settle runs passes until the operator has nothing more to write, and observes the members after each reconcile.
 func (w *world) settle() {
 	w.t.Helper()
-	for range 200 {
-		before := len(w.writes.Log)
-		result, err := w.pass()
-		w.mustNotLoseMembers()
-		if err == nil && len(w.writes.Log) == before {
-			if result.RequeueAfter > 0 && result.RequeueAfter < time.Second {
-				w.t.Fatalf("nothing was written, but the next pass is in %s", result.RequeueAfter)
-			}
-			return
-		}
+	result := w.writes.Settle(w.t, 200, func() (reconcile.Result, error) {
+		defer w.mustNotLoseMembers()
+		return w.pass()
+	})
+	if result.RequeueAfter > 0 && result.RequeueAfter < time.Second {
+		w.t.Fatalf("nothing was written, but the next reconcile is in %s", result.RequeueAfter)
 	}
-	w.t.Fatalf("still writing: %v", w.writes.Log)
 }
 
 // advance steps the clock by a minute and settles.
@@ -254,16 +226,8 @@ func (w *world) mustHaveAccess() {
 // expectReady checks the reason and message of AuthReady. The condition is True only for AsDesired.
 func (w *world) expectReady(reason string, saying ...string) {
 	w.t.Helper()
-	c := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionAuthReady)
 	isReady := reason == v1alpha2.ReasonAsDesired || reason == v1alpha2.ReasonAccessKept
-	if c == nil || (c.Status == metav1.ConditionTrue) != isReady || c.Reason != reason {
-		w.t.Fatalf("AuthReady is %+v, want %s", c, reason)
-	}
-	for _, s := range saying {
-		if !strings.Contains(c.Message, s) {
-			w.t.Errorf("the message of AuthReady is %q, want it to contain %q", c.Message, s)
-		}
-	}
+	kubetest.ExpectCondition(w.t, w.cluster().Status.Conditions, v1alpha2.ConditionAuthReady, isReady, reason, saying...)
 }
 
 // dialAs returns a client of member demo-a. With an empty user, it does not log in.
@@ -292,10 +256,7 @@ func (w *world) enableAuth(password string) {
 // mustNotLeak checks that the passwords appear neither in the EtcdCluster nor in Events.
 func (w *world) mustNotLeak(passwords ...string) {
 	w.t.Helper()
-	texts := []string{fmt.Sprintf("%+v", w.cluster())}
-	for len(w.recorder.Events) > 0 {
-		texts = append(texts, <-w.recorder.Events)
-	}
+	texts := append(kubetest.TakeEvents(w.recorder), fmt.Sprintf("%+v", w.cluster()))
 	for _, text := range texts {
 		if i := slices.IndexFunc(passwords, func(p string) bool { return strings.Contains(text, p) }); i >= 0 {
 			w.t.Errorf("%s is in %s", passwords[i], text)

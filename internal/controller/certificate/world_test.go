@@ -16,7 +16,6 @@ import (
 	cmv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -210,33 +209,20 @@ func (w *world) mustAccept() {
 
 func (w *world) cluster() *v1alpha2.EtcdCluster {
 	w.t.Helper()
-	c := &v1alpha2.EtcdCluster{}
-	kubetest.Must(w.t, w.store.Get(w.t.Context(), demo, c))
-	return c
+	return kubetest.MustGet[v1alpha2.EtcdCluster](w.t, w.store, demo)
 }
 
 func (w *world) change(change func(*v1alpha2.EtcdCluster)) {
 	w.t.Helper()
 	c := w.cluster()
 	change(c)
-	status := c.Status
-	kubetest.Must(w.t, w.store.Update(w.t.Context(), c))
-	c.Status = status
-	kubetest.Must(w.t, w.store.Status().Update(w.t.Context(), c))
+	kubetest.UpdateWithStatus(w.t, w.store, c)
 }
 
 // secret returns the Secret with this name, or nil.
 func (w *world) secret(name string) *corev1.Secret {
 	w.t.Helper()
-	s := &corev1.Secret{}
-	err := w.store.Get(w.t.Context(), types.NamespacedName{Namespace: demo.Namespace, Name: name}, s)
-	if client.IgnoreNotFound(err) != nil {
-		w.t.Fatal(err)
-	}
-	if err != nil {
-		return nil
-	}
-	return s
+	return kubetest.Find[corev1.Secret](w.t, w.store, client.ObjectKey{Namespace: demo.Namespace, Name: name})
 }
 
 // certificateIn returns the certificate in a Secret, which must be usable.
@@ -273,17 +259,10 @@ func (w *world) pass() (reconcile.Result, error) {
 // settle runs passes until the operator has nothing to write.
 func (w *world) settle() {
 	w.t.Helper()
-	for range 100 {
-		before := len(w.writes.Log)
-		result, err := w.pass()
-		if err == nil && len(w.writes.Log) == before {
-			if result.RequeueAfter > 0 && result.RequeueAfter < podRequeue {
-				w.t.Fatalf("a pass without a write is repeated after %s", result.RequeueAfter)
-			}
-			return
-		}
+	result := w.writes.Settle(w.t, 100, w.pass)
+	if result.RequeueAfter > 0 && result.RequeueAfter < podRequeue {
+		w.t.Fatalf("nothing was written, but the next reconcile is in %s", result.RequeueAfter)
 	}
-	w.t.Fatalf("the operator does not stop writing: %v", w.writes.Log)
 }
 
 // runAll lets the operator, cert-manager, kubelets and the cluster controller work until nothing changes any more. Whenever nothing
@@ -320,15 +299,8 @@ func (w *world) publishedBundle() pki.Bundle {
 // expectCondition checks the reason of TLSReady, and that its message contains all parts. Only ReasonCertificatesValid may be True.
 func (w *world) expectCondition(reason string, parts ...string) {
 	w.t.Helper()
-	c := meta.FindStatusCondition(w.cluster().Status.Conditions, v1alpha2.ConditionTLSReady)
-	if c == nil || (c.Status == metav1.ConditionTrue) != (reason == v1alpha2.ReasonCertificatesValid) || c.Reason != reason {
-		w.t.Fatalf("TLSReady is %+v, want %s", c, reason)
-	}
-	for _, part := range parts {
-		if !strings.Contains(c.Message, part) {
-			w.t.Errorf("the message of TLSReady is %q, want %q", c.Message, part)
-		}
-	}
+	isReady := reason == v1alpha2.ReasonCertificatesValid
+	kubetest.ExpectCondition(w.t, w.cluster().Status.Conditions, v1alpha2.ConditionTLSReady, isReady, reason, parts...)
 }
 
 // serials returns the IDs of the certificates that the members show on a plane (client or peer connections).

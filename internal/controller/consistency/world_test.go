@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -121,37 +120,18 @@ func (w *world) run(name, initial string, existing bool) {
 		Name: name, PeerURL: peerURL(name), ClientURL: clientURL(name), InitialCluster: initial, Token: "token", Existing: existing,
 		Volume: name, Version: "3.6.16",
 	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, err)
 }
 
 func (w *world) createMember(name string, id uint64) {
 	w.t.Helper()
-	meta := func(n string) metav1.ObjectMeta {
-		return metav1.ObjectMeta{Namespace: demo.Namespace, Name: n, UID: types.UID("volume-of-" + name), Labels: map[string]string{
-			v1alpha2.LabelCluster: demo.Name, v1alpha2.LabelClusterUID: "u1", v1alpha2.LabelMember: name,
-		}}
-	}
-	w.create(&v1alpha2.EtcdMember{
-		ObjectMeta: meta(name), Spec: v1alpha2.EtcdMemberSpec{ClusterName: demo.Name, PeerURL: peerURL(name), InitialCluster: "x"},
-		Status: v1alpha2.EtcdMemberStatus{
-			MemberID: observe.FormatID(id), IsVoter: true,
-			Incarnation: &v1alpha2.MemberIncarnation{MemberID: observe.FormatID(id), VolumeUID: "volume-of-" + name},
-		},
-	})
-	w.create(&corev1.PersistentVolumeClaim{ObjectMeta: meta("data-" + name)})
-	w.create(&corev1.Pod{ObjectMeta: meta(name), Status: corev1.PodStatus{
-		Phase:             corev1.PodRunning,
-		ContainerStatuses: []corev1.ContainerStatus{{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}},
-	}})
+	member, pvc, pod := kubetest.RunningVoter(w.cluster(), name, observe.FormatID(id), peerURL(name))
+	kubetest.MustCreate(w.t, w.store, member, pvc, pod)
 }
 
 func (w *world) create(o client.Object) {
 	w.t.Helper()
-	if err := w.store.Create(w.t.Context(), o); err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, w.store.Create(w.t.Context(), o))
 }
 
 // patch counts the patches of the status, and makes the next w.conflicts of them meet a conflict.
@@ -169,19 +149,13 @@ func (w *world) patch(
 func (w *world) put(keys int) {
 	w.t.Helper()
 	for i := range keys {
-		if err := w.etcd.Process(clientURL(w.initialMembers[0])).Put(fmt.Sprint("key-", i)); err != nil {
-			w.t.Fatal(err)
-		}
+		kubetest.Must(w.t, w.etcd.Process(clientURL(w.initialMembers[0])).Put(fmt.Sprint("key-", i)))
 	}
 }
 
 func (w *world) cluster() *v1alpha2.EtcdCluster {
 	w.t.Helper()
-	c := &v1alpha2.EtcdCluster{}
-	if err := w.store.Get(w.t.Context(), demo, c); err != nil {
-		w.t.Fatal(err)
-	}
-	return c
+	return kubetest.MustGet[v1alpha2.EtcdCluster](w.t, w.store, demo)
 }
 
 // changeCluster changes spec, metadata and status.
@@ -189,22 +163,13 @@ func (w *world) changeCluster(change func(*v1alpha2.EtcdCluster)) {
 	w.t.Helper()
 	c := w.cluster()
 	change(c)
-	status := c.Status.DeepCopy()
-	if err := w.store.Update(w.t.Context(), c); err != nil {
-		w.t.Fatal(err)
-	}
-	c.Status = *status
-	if err := w.store.Status().Update(w.t.Context(), c); err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.UpdateWithStatus(w.t, w.store, c)
 }
 
 func (w *world) reconcileOnce() reconcile.Result {
 	w.t.Helper()
 	result, err := requeue.Wrap(w).Reconcile(w.t.Context(), reconcile.Request{NamespacedName: demo})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, err)
 	return result
 }
 

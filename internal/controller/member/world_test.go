@@ -215,19 +215,14 @@ func (w *world) member() *v1alpha2.EtcdMember {
 }
 
 func (w *world) pod() *corev1.Pod {
-	pod := &corev1.Pod{}
-	if !w.get(pod, w.key.Name) {
-		return nil
-	}
-	return pod
+	w.t.Helper()
+	return kubetest.Find[corev1.Pod](w.t, w.api, w.key)
 }
 
 func (w *world) pvc() *corev1.PersistentVolumeClaim {
-	pvc := &corev1.PersistentVolumeClaim{}
-	if !w.get(pvc, resource.PVCName(w.key.Name)) {
-		return nil
-	}
-	return pvc
+	w.t.Helper()
+	key := client.ObjectKey{Namespace: w.key.Namespace, Name: resource.PVCName(w.key.Name)}
+	return kubetest.Find[corev1.PersistentVolumeClaim](w.t, w.api, key)
 }
 
 // edit changes an object as another client would. The change does not count as a write of the operator.
@@ -235,13 +230,9 @@ func edit[T client.Object](w *world, o T, change func(T)) {
 	w.t.Helper()
 	n := w.writes.Log
 	change(o)
-	if err := w.api.Update(w.t.Context(), o); err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, w.api.Update(w.t.Context(), o))
 	change(o) // the response contains the old status
-	if err := w.api.Status().Update(w.t.Context(), o); err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, w.api.Status().Update(w.t.Context(), o))
 	w.writes.Log = n
 }
 
@@ -250,9 +241,7 @@ func (w *world) removeObject(o client.Object) {
 	w.t.Helper()
 	writes := w.writes
 	w.writes.FailAt = 0
-	if err := w.api.Delete(w.t.Context(), o); err != nil {
-		w.t.Fatal(err)
-	}
+	kubetest.Must(w.t, w.api.Delete(w.t.Context(), o))
 	w.writes = writes
 }
 

@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
@@ -109,9 +107,7 @@ func (w *world) create(o client.Object) {
 
 func (w *world) schedule() *v1alpha2.EtcdSnapshotSchedule {
 	w.t.Helper()
-	s := &v1alpha2.EtcdSnapshotSchedule{}
-	kubetest.Must(w.t, w.store.Get(w.t.Context(), nightly, s))
-	return s
+	return kubetest.MustGet[v1alpha2.EtcdSnapshotSchedule](w.t, w.store, nightly)
 }
 
 func (w *world) change(change func(*v1alpha2.EtcdSnapshotScheduleSpec)) {
@@ -149,18 +145,7 @@ func (w *world) listSnapshots() string {
 // pass reconciles the schedule until the operator has nothing more to write, and returns the time until it wants to reconcile again.
 func (w *world) pass() time.Duration {
 	w.t.Helper()
-	for range 100 {
-		before := len(w.writes.Log)
-		result, err := w.Reconcile(w.t.Context(), reconcile.Request{NamespacedName: nightly})
-		if err != nil && !errors.Is(err, kubetest.ErrCut) {
-			w.t.Fatal(err)
-		}
-		if err == nil && len(w.writes.Log) == before {
-			return result.RequeueAfter
-		}
-	}
-	w.t.Fatalf("still writing: %v", w.writes.Log[len(w.writes.Log)-10:])
-	return 0
+	return w.writes.SettleStrictly(w.t, 100, w, nightly).RequeueAfter
 }
 
 // run advances the clock by d in steps, and lets the schedule controller and the simulated snapshot controller work at each step.
@@ -243,9 +228,4 @@ func (w *world) conditions() string {
 }
 
 // takeEvents returns the Events since the last call.
-func (w *world) takeEvents() (texts []string) {
-	for len(w.recorder.Events) > 0 {
-		texts = append(texts, <-w.recorder.Events)
-	}
-	return texts
-}
+func (w *world) takeEvents() []string { return kubetest.TakeEvents(w.recorder) }

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -107,22 +105,13 @@ func (w *world) change(o client.Object, name string, change func()) {
 	w.t.Helper()
 	kubetest.Must(w.t, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: "ns", Name: name}, o))
 	change()
-	status := o.DeepCopyObject().(client.Object)
-	kubetest.Must(w.t, w.store.Update(w.t.Context(), o))
-	status.SetResourceVersion(o.GetResourceVersion())
-	kubetest.Must(w.t, client.IgnoreNotFound(w.store.Status().Update(w.t.Context(), status)))
+	kubetest.UpdateWithStatus(w.t, w.store, o)
 }
 
 // snapshot returns the EtcdSnapshot, nil if it is gone.
 func (w *world) snapshot() *v1alpha2.EtcdSnapshot {
 	w.t.Helper()
-	s := &v1alpha2.EtcdSnapshot{}
-	err := w.store.Get(w.t.Context(), snapshotKey, s)
-	kubetest.Must(w.t, client.IgnoreNotFound(err))
-	if err != nil {
-		return nil
-	}
-	return s
+	return kubetest.Find[v1alpha2.EtcdSnapshot](w.t, w.store, snapshotKey)
 }
 
 func (w *world) jobs() (names []string) {
@@ -138,9 +127,7 @@ func (w *world) jobs() (names []string) {
 
 func (w *world) job(name string) *batchv1.Job {
 	w.t.Helper()
-	job := &batchv1.Job{}
-	kubetest.Must(w.t, w.store.Get(w.t.Context(), types.NamespacedName{Namespace: "ns", Name: name}, job))
-	return job
+	return kubetest.MustGet[batchv1.Job](w.t, w.store, client.ObjectKey{Namespace: "ns", Name: name})
 }
 
 // pod creates the Pod of a Job, or replaces it.
@@ -214,18 +201,7 @@ func failedReport(reason task.Reason, message string) *task.Report {
 // settle reconciles the EtcdSnapshot until nothing more is written.
 func (w *world) settle() reconcile.Result {
 	w.t.Helper()
-	for range 30 {
-		before := len(w.writes.Log)
-		result, err := requeue.Wrap(w).Reconcile(w.t.Context(), reconcile.Request{NamespacedName: snapshotKey})
-		if err != nil && !errors.Is(err, kubetest.ErrCut) {
-			w.t.Fatal(err)
-		}
-		if err == nil && len(w.writes.Log) == before {
-			return result
-		}
-	}
-	w.t.Fatal("the controller still writes after 30 passes")
-	return reconcile.Result{}
+	return w.writes.SettleStrictly(w.t, 30, requeue.Wrap(w), snapshotKey)
 }
 
 // advance moves the clock forward, and reconciles until nothing more is written.
@@ -238,16 +214,10 @@ func (w *world) advance(d time.Duration) {
 // expectStatus checks the phase, and the reason and message of Ready.
 func (w *world) expectStatus(phase v1alpha2.SnapshotPhase, reason string, saying ...string) {
 	w.t.Helper()
-	s := w.snapshot()
-	ready := meta.FindStatusCondition(s.Status.Conditions, v1alpha2.ConditionReady)
-	complete := phase == v1alpha2.SnapshotComplete
-	if s.Status.Phase != phase || ready == nil || ready.Reason != reason || (ready.Status == metav1.ConditionTrue) != complete {
-		w.t.Fatalf("phase %s, Ready %+v; want %s and %s", s.Status.Phase, ready, phase, reason)
-	}
-	for _, text := range saying {
-		if !strings.Contains(ready.Message, text) {
-			w.t.Errorf("the message of Ready is %q, want it to contain %q", ready.Message, text)
-		}
+	status := w.snapshot().Status
+	kubetest.ExpectCondition(w.t, status.Conditions, v1alpha2.ConditionReady, phase == v1alpha2.SnapshotComplete, reason, saying...)
+	if status.Phase != phase {
+		w.t.Fatalf("the phase is %s, want %s", status.Phase, phase)
 	}
 }
 
