@@ -20,7 +20,7 @@ func Command(getenv func(string) string) *cobra.Command {
 			if err := o.Validate(); err != nil {
 				return err
 			}
-			ctrl.SetLogger(zap.New(zap.UseFlagOptions(&o.Log)))
+			ctrl.SetLogger(demoteExpectedErrors(zap.New(zap.UseFlagOptions(&o.Log))))
 			cfg, err := config.GetConfig()
 			if err != nil {
 				return fmt.Errorf("load the Kubernetes client configuration: %w", err)

@@ -93,7 +93,12 @@ func (b *Background) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, nil
 	}
 	run := b.begin(ctx, req)
-	defer context.AfterFunc(ctx, run.cancel)()
+	stopForwarding := context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.Canceled) { // the reconcile has the same deadline, and a timeout must not look like a cancellation
+			run.cancel()
+		}
+	})
+	defer stopForwarding()
 	select {
 	case <-run.done:
 	case <-run.hangs:

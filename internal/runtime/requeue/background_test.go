@@ -230,3 +230,21 @@ func TestOnlyManyStuckObjectsAreCheckedLessOften(t *testing.T) {
 		})
 	}
 }
+
+// The worker's context and the detached one reach their deadline together, so the test repeats that race.
+func TestATimeoutIsNeverTakenForACancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewBackground(Wrap(reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+			<-ctx.Done()
+			return reconcile.Result{}, ctx.Err()
+		})))
+		for range 1000 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, err := b.Reconcile(ctx, request("a"))
+			cancel()
+			if !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("got %v, want the timeout", err)
+			}
+		}
+	})
+}

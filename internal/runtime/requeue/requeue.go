@@ -31,11 +31,14 @@ func RateLimiter() workqueue.TypedRateLimiter[reconcile.Request] {
 // slowReconcile is the duration above which an object gets a low priority. A member that hangs delays a reconcile by two seconds.
 const slowReconcile = time.Second
 
-// Wrap returns a reconciler that calls r, with three changes:
+// Wrap returns a reconciler that calls r, with these changes:
 //
 //   - After a slow reconcile, the object gets a low priority until its next event. A priority that r sets is kept.
 //   - A conflict with another writer is not an error: the next reconcile follows as soon as the cache can show that write.
-//   - A rejected write in a namespace that is being deleted is not an error, because its objects are deleted anyway.
+//   - A rejected write in a terminating or deleted namespace is not an error, because its objects are deleted anyway.
+//   - A canceled reconcile is not an error: the operator shuts down, or the cluster was deleted or has left the shard.
+//
+// The object is requeued after each of these errors, so no retry is lost.
 func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 		begun := clock.RealClock{}.Now()
@@ -48,7 +51,10 @@ func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 		switch {
 		case kube.IsConflict(err):
 			result.RequeueAfter = progress.CacheDelay
-		case kube.IsNamespaceTerminating(err):
+		case kube.IsCanceled(err):
+			log.FromContext(ctx).V(1).Info("reconcile canceled", "error", err.Error())
+			result.RequeueAfter = progress.RetryDelay
+		case kube.IsNamespaceTerminating(err), kube.IsNamespaceDeleted(err):
 			log.FromContext(ctx).V(1).Info("the namespace is being deleted", "refused", err.Error())
 			result.RequeueAfter = MaxDelay
 		default:

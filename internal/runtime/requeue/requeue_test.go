@@ -40,7 +40,7 @@ func TestTheWaitAfterManyErrorsIsLimitedToSeconds(t *testing.T) {
 	}
 }
 
-func TestOnlyConflictsAndErrorsFromAnEndingNamespaceAreSuppressed(t *testing.T) {
+func TestOnlyExpectedErrorsBecomeARequeue(t *testing.T) {
 	forbid := func() *apierrors.StatusError {
 		return apierrors.NewForbidden(corev1.Resource("pods"), "db-0", errors.New("unable to create new content"))
 	}
@@ -48,6 +48,9 @@ func TestOnlyConflictsAndErrorsFromAnEndingNamespaceAreSuppressed(t *testing.T) 
 	denied := &apierrors.StatusError{ErrStatus: metav1.Status{Code: 409, Message: `admission webhook "a.b" denied the request: no`}}
 	refused, terminating := forbid(), forbid()
 	terminating.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: corev1.NamespaceTerminatingCause}}
+	gone := apierrors.NewNotFound(corev1.Resource("namespaces"), "shop")
+	noPod := apierrors.NewNotFound(corev1.Resource("pods"), "db-0")
+	canceled := fmt.Errorf("%w: %w", errors.New("unreachable"), context.Canceled)
 	for name, c := range map[string]struct {
 		err, want error         // of the inner reconciler, and of the wrapped one
 		again     time.Duration // expected RequeueAfter; the inner reconciler asks for a minute
@@ -55,6 +58,12 @@ func TestOnlyConflictsAndErrorsFromAnEndingNamespaceAreSuppressed(t *testing.T) 
 		"no error":                          {again: time.Minute},
 		"a conflict":                        {err: fmt.Errorf("patch Pod: %w", conflict), again: progress.CacheDelay},
 		"a denial with a conflict's code":   {err: denied, want: denied, again: time.Minute},
+		"a deleted namespace":               {err: fmt.Errorf("create Pod: %w", gone), again: requeue.MaxDelay},
+		"a deleted namespace and a refusal": {err: errors.Join(gone, refused), want: refused, again: time.Minute},
+		"another missing object":            {err: noPod, want: noPod, again: time.Minute},
+		"a cancellation":                    {err: errors.Join(canceled, context.Canceled), again: progress.RetryDelay},
+		"a cancellation and a refusal":      {err: fmt.Errorf("a: %w", errors.Join(canceled, refused)), want: refused, again: time.Minute},
+		"a timeout":                         {err: context.DeadlineExceeded, want: context.DeadlineExceeded, again: time.Minute},
 		"no permission":                     {err: refused, want: refused, again: time.Minute},
 		"a namespace that is being deleted": {err: fmt.Errorf("create Pod: %w", terminating), again: requeue.MaxDelay},
 	} {
