@@ -1,0 +1,75 @@
+package operator
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/config"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kubetest"
+)
+
+func TestEveryControllerStaysInItsShard(t *testing.T) {
+	o := operatorSeeing("", "") // its shard controller never runs, so all gates stay closed
+	var ran []string
+	for _, c := range o.controllerSpecs() {
+		c.reconciler = reconcile.Func(func(context.Context, reconcile.Request) (reconcile.Result, error) {
+			ran = append(ran, c.name)
+			return reconcile.Result{}, nil
+		})
+		_, err := o.newChain(c).outer.Reconcile(t.Context(), requestFor("demo"))
+		kubetest.Must(t, err)
+	}
+	if !slices.Equal(ran, []string{"definition", "shard"}) {
+		t.Errorf("%v ran for a cluster that the shard has not acquired", ran)
+	}
+}
+
+func TestOnlyExistingControllersAwaitALegacyAdoption(t *testing.T) {
+	all := operatorSeeing("", "").Controllers()
+	for name := range awaitsLegacyAdoption {
+		if !slices.ContainsFunc(all, func(c Controller) bool { return c.Name == name }) {
+			t.Errorf("there is no controller %s", name)
+		}
+	}
+}
+
+func TestTheManagerCallsTheWrappedReconciler(t *testing.T) {
+	api := httptest.NewServer(http.NotFoundHandler())
+	defer api.Close()
+	mgr, err := ctrl.NewManager(&rest.Config{Host: api.URL}, ctrl.Options{
+		Metrics: server.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)},
+	})
+	kubetest.Must(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	once := source.Func(func(_ context.Context, q workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+		q.Add(requestFor("demo"))
+		return nil
+	})
+	c := controllerSpec{name: "sample", kind: &v1alpha2.EtcdCluster{}}
+	c.builder = func(mgr ctrl.Manager, _ int) *ctrl.Builder {
+		return ctrl.NewControllerManagedBy(mgr).WatchesRawSource(once).Named(c.name)
+	}
+	c.reconciler = reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+		defer stop()
+		if ctx.Value(stopsIfDisabled{}) == nil {
+			t.Error("the reconciler runs without its wrappers")
+		}
+		return reconcile.Result{}, nil
+	})
+	o := operatorSeeing("", "")
+	o.deps.process.Shard = nil
+	kubetest.Must(t, o.register(mgr, c))
+	kubetest.Must(t, mgr.Start(ctx))
+}
