@@ -24,58 +24,58 @@ func TestDependencyRule(t *testing.T) {
 	kubernetes := []string{"k8s.io/api", "k8s.io/apimachinery", "k8s.io/client-go", "sigs.k8s.io"}
 	etcd := []string{"go.etcd.io/"}
 	rules := []struct {
-		pvc     string
+		claim   string
 		from    string   // the packages of this module that the rule applies to, by prefix
 		never   []string // forbidden dependencies, by prefix
 		onlyStd bool     // allows only the standard library and the packages below the fields "from" and "also"
 		also    []string // allowed in any case
 	}{
-		{pvc: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
-		{pvc: "plan uses only quorum, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
+		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
+		{claim: "plan uses only quorum, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
 			also: []string{"internal/quorum", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
-		{pvc: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
-		{pvc: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},
-		{pvc: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,
+		{claim: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
+		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},
+		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,
 			also: []string{"internal/launcher", "internal/permission", "internal/version"}},
-		{pvc: "the plugin does not use the launcher, which needs Linux", from: "cmd/kubectl-etcd",
+		{claim: "the plugin does not use the launcher, which needs Linux", from: "cmd/kubectl-etcd",
 			never: []string{module + "internal/launcher"}},
-		{pvc: "the migration does not use the launcher", from: "cmd/etcd-migrate", never: []string{module + "internal/launcher"}},
-		{pvc: "resource uses no client of Kubernetes or etcd", from: "internal/resource", never: slices.Concat(etcd,
+		{claim: "the migration does not use the launcher", from: "cmd/etcd-migrate", never: []string{module + "internal/launcher"}},
+		{claim: "resource uses no client of Kubernetes or etcd", from: "internal/resource", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/", module + "internal/plan", module + "internal/etcd"})},
-		{pvc: "etcd works without Kubernetes", from: "internal/etcd", never: slices.Concat(kubernetes,
+		{claim: "etcd works without Kubernetes", from: "internal/etcd", never: slices.Concat(kubernetes,
 			[]string{module + "api", module + "internal/plan"})},
-		{pvc: "etcdauth works without Kubernetes", from: "internal/etcdauth", never: slices.Concat(kubernetes,
+		{claim: "etcdauth works without Kubernetes", from: "internal/etcdauth", never: slices.Concat(kubernetes,
 			[]string{module + "api", module + "internal/controller", module + "internal/observe"})},
-		{pvc: "the connection controller does not call etcd", from: "internal/controller/connection",
+		{claim: "the connection controller does not call etcd", from: "internal/controller/connection",
 			never: []string{module + "internal/etcd"}},
-		{pvc: "the schedule controller does not call etcd", from: "internal/controller/schedule",
+		{claim: "the schedule controller does not call etcd", from: "internal/controller/schedule",
 			never: []string{module + "internal/etcd"}},
-		{pvc: "the snapshot controller does not call etcd", from: "internal/controller/snapshot", never: etcd},
-		{pvc: "observe does not use controllers", from: "internal/observe", never: []string{module + "internal/controller"}},
-		{pvc: "controllers do not use their wiring", from: "internal/controller", never: []string{module + "internal/operator"}},
-		{pvc: "runtime does not use controllers", from: "internal/runtime", never: []string{module + "internal/controller"}},
-		{pvc: "the operator does not use the code of the commands", from: "cmd/etcd-operator", never: []string{module + "internal/cmd"}},
-		{pvc: "tasks of snapshot agents use only the API types", from: "internal/snapshot/task", never: slices.Concat(etcd,
+		{claim: "the snapshot controller does not call etcd", from: "internal/controller/snapshot", never: etcd},
+		{claim: "observe does not use controllers", from: "internal/observe", never: []string{module + "internal/controller"}},
+		{claim: "controllers do not use their wiring", from: "internal/controller", never: []string{module + "internal/operator"}},
+		{claim: "runtime does not use controllers", from: "internal/runtime", never: []string{module + "internal/controller"}},
+		{claim: "the operator does not use the code of the commands", from: "cmd/etcd-operator", never: []string{module + "internal/cmd"}},
+		{claim: "tasks of snapshot agents use only the API types", from: "internal/snapshot/task", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/pkg/client", module + "internal/plan"})},
-		{pvc: "the API contains only types", from: "api", never: slices.Concat(etcd, []string{"k8s.io/client-go/", module + "internal"})},
-		{pvc: "backup formats and stores work without Kubernetes and the agent", from: "internal/snapshot", never: []string{"k8s.io/client-go",
+		{claim: "the API contains only types", from: "api", never: slices.Concat(etcd, []string{"k8s.io/client-go/", module + "internal"})},
+		{claim: "backup formats and stores work without Kubernetes and the agent", from: "internal/snapshot", never: []string{"k8s.io/client-go",
 			"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/agent", module + "internal/plan"}},
-		{pvc: "agents do not access Kubernetes", from: "internal/agent",
+		{claim: "agents do not access Kubernetes", from: "internal/agent",
 			also: []string{"internal/plan/auth", "internal/plan/progress"}, // a standby compares users as the operator does
 			never: []string{"k8s.io/client-go",
 				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/controller", module + "internal/operator", module + "internal/plan"}},
-		{pvc: "the plugin does not use controllers", from: "internal/cmd/plugin",
+		{claim: "the plugin does not use controllers", from: "internal/cmd/plugin",
 			never: []string{module + "internal/controller", module + "internal/operator"}},
-		{pvc: "remote works without the plugin and the controllers", from: "internal/cmd/remote",
+		{claim: "remote works without the plugin and the controllers", from: "internal/cmd/remote",
 			never: []string{module + "internal/cmd/plugin", module + "internal/controller", module + "internal/operator"}},
-		{pvc: "the migration does not use the plugin", from: "internal/cmd/migrate", never: []string{module + "internal/cmd/plugin"}},
-		{pvc: "ui knows nothing of clusters", from: "internal/cmd/plugin/ui", also: []string{"internal/bytesize", "internal/cmd/printable"},
+		{claim: "the migration does not use the plugin", from: "internal/cmd/migrate", never: []string{module + "internal/cmd/plugin"}},
+		{claim: "ui knows nothing of clusters", from: "internal/cmd/plugin/ui", also: []string{"internal/bytesize", "internal/cmd/printable"},
 			never: slices.Concat(etcd, []string{module, "k8s.io/api", "k8s.io/client-go", "sigs.k8s.io"})},
-		{pvc: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
+		{claim: "no package uses commands or tests", from: "internal", never: []string{module + "cmd", module + "test"}},
 	}
 	dependencies := listDependencies(t)
 	for _, rule := range rules {
-		t.Run(rule.pvc, func(t *testing.T) {
+		t.Run(rule.claim, func(t *testing.T) {
 			seen := false
 			for pkg, deps := range dependencies {
 				if !isBelow(pkg, module+rule.from) {

@@ -28,7 +28,7 @@ etcd_operator_member_slow{cause="SlowDisk",cluster="demo",etcd_cluster="demo",me
 `
 	gone, paused, changed := unfitCluster(), unfitCluster(), degradedCluster()
 	gone.Members, paused.Want, changed.Members[0].Slow = gone.Members[2:], 0, fitness.SlowNetwork
-	for pvc, c := range map[string]struct {
+	for claim, c := range map[string]struct {
 		then func(*metrics.Metrics)
 		left string
 	}{
@@ -39,7 +39,7 @@ etcd_operator_member_slow{cause="SlowDisk",cluster="demo",etcd_cluster="demo",me
 		"the cause changes": {func(m *metrics.Metrics) { m.SetCluster(demo, changed) },
 			slow + `{cause="SlowNetwork",cluster="demo",etcd_cluster="demo",member="x",namespace="a"} 1` + "\n"},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			r := prometheus.NewPedanticRegistry()
 			m := metrics.New(r)
 			m.SetCluster(demo, unfitCluster())

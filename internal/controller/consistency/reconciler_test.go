@@ -168,14 +168,14 @@ func TestAMemberCountsAsDivergedOnlyIfTwoRoundsOfHashesAgree(t *testing.T) {
 }
 
 func TestADisabledPausedOrUnformedClusterIsNotCompared(t *testing.T) {
-	for pvc, change := range map[string]func(*v1alpha2.EtcdCluster){
+	for claim, change := range map[string]func(*v1alpha2.EtcdCluster){
 		"disabled": func(c *v1alpha2.EtcdCluster) {
 			c.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
 		},
 		"paused":     func(c *v1alpha2.EtcdCluster) { c.Spec.Replicas = new(int32(0)) },
 		"not formed": func(c *v1alpha2.EtcdCluster) { c.Status.ClusterID = "" },
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, "a", "b", "c")
 			w.changeCluster(change)
 			if check := w.compareWhenDue(); check != nil || len(w.hashCalls) > 0 || w.writes > 0 {
@@ -226,7 +226,7 @@ func TestARegularComparisonRunsOnce(t *testing.T) {
 
 // The status records only full seconds. A comparison in the same second as the sign would not show which of the two came first.
 func TestASignOfCorruptionTriggersOneComparisonInTheNextSecond(t *testing.T) {
-	for pvc, suspect := range map[string]func(*world){
+	for claim, suspect := range map[string]func(*world){
 		"the alarm CORRUPT": func(w *world) {
 			w.changeCluster(func(c *v1alpha2.EtcdCluster) { c.Status.CorruptSince = new(metav1.NewTime(w.clock.Now())) })
 		},
@@ -241,7 +241,7 @@ func TestASignOfCorruptionTriggersOneComparisonInTheNextSecond(t *testing.T) {
 			}
 		},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, "a", "b", "c")
 			w.compareWhenDue()
 			w.clock.Step(time.Minute)

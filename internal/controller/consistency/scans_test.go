@@ -54,12 +54,12 @@ func (w *world) onPagesOfC(f func(page int) error) {
 }
 
 func TestALargeDatabaseIsComparedInPages(t *testing.T) {
-	for pvc, disturb := range map[string]func(*world) error{
+	for claim, disturb := range map[string]func(*world) error{
 		"a slow page ends the pass":  func(w *world) error { w.clock.Step(scanSlice); return nil },
 		"a failed page is repeated":  func(*world) error { return etcd.ErrBadResponse },
 		"a compaction loses nothing": func(w *world) error { w.put(3); w.compact(9); return nil },
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			w := newLargeWorld(t)
 			w.etcd.Corrupt("b")
 			w.onPagesOfC(func(page int) error {

@@ -293,7 +293,7 @@ func playVersions(t *testing.T, random *rand.Rand) {
 func TestFreeLeasesAreTakenAtOnce(t *testing.T) {
 	free := storedLease{version: 7, record: resourcelock.LeaderElectionRecord{LeaseDurationSeconds: 1}}
 	for _, tc := range []struct {
-		pvc         string
+		claim       string
 		own, former int // the resource version of each Lease; 0 if it does not exist
 	}{
 		{"a new installation", 0, 0},
@@ -301,7 +301,7 @@ func TestFreeLeasesAreTakenAtOnce(t *testing.T) {
 		{"after a rollback to version 0.5, and back", 0, free.version},
 		{"after this version", free.version, free.version},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, began := newWorld(), time.Now()
 				w.own.version, w.former.version = tc.own, tc.former
@@ -387,7 +387,7 @@ func TestVersion05WithoutLeaderElectionIsFoundByItsPod(t *testing.T) {
 		return p
 	}
 	for _, tc := range []struct {
-		pvc   string
+		claim string
 		pod   corev1.Pod
 		found bool
 	}{
@@ -400,7 +400,7 @@ func TestVersion05WithoutLeaderElectionIsFoundByItsPod(t *testing.T) {
 		{"this operator", pod(corev1.PodRunning, "OPERATOR_IMAGE", "/etcd-operator"), false},
 	} {
 		if got := findPodWithoutElection([]corev1.Pod{tc.pod}); (got == "old") != tc.found {
-			t.Errorf("%s: found %q", tc.pvc, got)
+			t.Errorf("%s: found %q", tc.claim, got)
 		}
 	}
 }

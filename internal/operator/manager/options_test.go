@@ -26,18 +26,18 @@ func TestEnvironmentGivesDefaultsAndFlagsWin(t *testing.T) {
 		"OPERATOR_IMAGE": "registry.example/operator:1", "ETCD_IMAGE_REPOSITORY": "registry.example/etcd", "WATCH_NAMESPACE": "a,b",
 	}
 	for _, tc := range []struct {
-		pvc                        string
+		claim                      string
 		env                        map[string]string
 		args                       []string
 		operator, etcd, namespaces string // the expected operator image, etcd repository and watched namespaces
 	}{
-		{pvc: "without environment and flags", etcd: operator.Defaults().EtcdImageRepository},
-		{pvc: "with an environment", env: env, operator: "registry.example/operator:1", etcd: "registry.example/etcd", namespaces: "a b"},
-		{pvc: "a flag wins over the environment", env: env,
+		{claim: "without environment and flags", etcd: operator.Defaults().EtcdImageRepository},
+		{claim: "with an environment", env: env, operator: "registry.example/operator:1", etcd: "registry.example/etcd", namespaces: "a b"},
+		{claim: "a flag wins over the environment", env: env,
 			args:     []string{"--operator-image=o:2", "--etcd-image-repository=e", "--watch-namespace=c", "--watch-namespace=d"},
 			operator: "o:2", etcd: "e", namespaces: "c d"},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			o := parse(t, tc.env, tc.args...)
 			got := []string{o.OperatorImage, o.EtcdImageRepository, strings.Join(o.WatchNamespaces, " ")}
 			if diff := cmp.Diff([]string{tc.operator, tc.etcd, tc.namespaces}, got); diff != "" {

@@ -22,8 +22,8 @@ func TestPlatformUserIDsAutoMeansTrueOnlyOnOpenShift(t *testing.T) {
 	plain, openShift := meta.NewDefaultRESTMapper(nil), meta.NewDefaultRESTMapper([]schema.GroupVersion{kind.GroupVersion()})
 	openShift.Add(kind, meta.RESTScopeRoot)
 	for _, tc := range []struct {
-		pvc, option, want string
-		kinds             meta.RESTMapper
+		claim, option, want string
+		kinds               meta.RESTMapper
 	}{
 		{"on OpenShift", "auto", "true", openShift},
 		{"elsewhere", "auto", "false", plain},
@@ -33,7 +33,7 @@ func TestPlatformUserIDsAutoMeansTrueOnlyOnOpenShift(t *testing.T) {
 	} {
 		got, err := resolveUserIDs(tc.kinds, tc.option)
 		if got != tc.want || (err != nil) != (tc.want == "") {
-			t.Errorf("%s: %q, %v", tc.pvc, got, err)
+			t.Errorf("%s: %q, %v", tc.claim, got, err)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	line := newLine(1, Work{ticket(9).Key: now}, func() time.Time { return now })
 	for _, step := range []struct {
-		pvc    string
+		claim  string
 		after  time.Duration
 		ticket int
 		begins bool
@@ -71,7 +71,7 @@ func TestNobodyKeepsAPlaceForEver(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		if begins := line.TryAcquire(t.Context(), ticket(step.ticket)) == 0; begins != step.begins {
-			t.Fatalf("%s: the work begins: %t", step.pvc, begins)
+			t.Fatalf("%s: the work begins: %t", step.claim, begins)
 		}
 	}
 }
