@@ -259,7 +259,7 @@ func (j *joiner) awaitMachines(ctx context.Context) error {
 		i := slices.IndexFunc(j.record.Members, func(m oldMember) bool { return j.statusOf(m).Role != v1alpha2.MemberRoleUnlisted })
 		if i >= 0 && asked != j.record.Members[i] && j.statusOf(j.record.Members[i]).MayStop {
 			asked = j.record.Members[i]
-			fmt.Fprintf(j.Out, "     STOP NOW, and prevent from restarting: %s (%s)\n", asked.Name, asked.PeerURL)
+			fmt.Fprintf(j.Out, "     STOP NOW, and keep it from starting again: %s (%s)\n", asked.Name, asked.PeerURL)
 		}
 		return j.progress().Reached == v1alpha2.JoinOwn, nil
 	})
