@@ -87,8 +87,8 @@ func TestAFailingSidecarIsNotReportedAsAFailureOfEtcd(t *testing.T) {
 		"it runs":           {added(running, noState, true), "", ""},
 		"it is starting":    {added(running, noState, false), "", ""},
 		"it has recovered":  {added(running, exited(1, "x"), true), "", ""},
-		"it keeps crashing": {added(backOff, exited(3, "x"), false), v1alpha2.FailureSidecarFailing, "the container mesh ends with exit code 3"},
-		"it keeps ending":   {added(backOff, exited(0, ""), false), v1alpha2.FailureSidecarFailing, "the container mesh ends with exit code 0"},
+		"it keeps crashing": {added(backOff, exited(3, "x"), false), v1alpha2.FailureSidecarFailing, "the container mesh exits with code 3"},
+		"it keeps ending":   {added(backOff, exited(0, ""), false), v1alpha2.FailureSidecarFailing, "the container mesh exits with code 0"},
 		"it has no image":   {added(waitingFor("ErrImagePull", "no"), noState, false), v1alpha2.FailureSidecarFailing, "mesh:1 cannot be pulled"},
 	} {
 		for _, asInit := range []bool{false, true} {

@@ -131,7 +131,8 @@ func (m *Monitor) safeQuery(ctx context.Context, target Target) (state *task.Arc
 // fingerprint returns a fingerprint of the fields whose change needs a reconcile. It omits those that change with every etcd write.
 func fingerprint(h Observation) string {
 	if s := h.State; s != nil {
-		return fmt.Sprintln(h.Unreachable, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps), s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
+		return fmt.Sprintln(h.Unreachable, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps),
+			s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
 	}
 	return fmt.Sprint(h.Unreachable)
 }

@@ -95,7 +95,8 @@ func TestTheDeadlineIsReportedWhileThePodEnds(t *testing.T) {
 	job.Status.Conditions[0].Reason = batchv1.JobReasonDeadlineExceeded
 	kubetest.Must(t, w.store.Status().Update(t.Context(), job))
 	w.settle()
-	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded", "not complete within 30s: attempt 1 failed: the Job was stopped at its deadline")
+	w.expectStatus(v1alpha2.SnapshotFailed, "DeadlineExceeded",
+		"not complete within 30s: attempt 1 failed: the Job was stopped at its deadline")
 }
 
 // On a lost node, the Pod of the failed Job never ends, so the Job stays at FailureTarget.

@@ -75,7 +75,8 @@ func TestFailedAttemptsAreReportedAndRetried(t *testing.T) {
 	w.endAgent("now-3", successReport())
 	w.settle()
 	w.expectStatus(v1alpha2.SnapshotComplete, "Complete")
-	if got, want := w.takeEventReasons(), []string{"SnapshotStarted", "SnapshotRetried", "SnapshotRetried", "SnapshotComplete"}; !slices.Equal(got, want) {
+	want := []string{"SnapshotStarted", "SnapshotRetried", "SnapshotRetried", "SnapshotComplete"}
+	if got := w.takeEventReasons(); !slices.Equal(got, want) {
 		t.Errorf("Events are %q, want %q", got, want)
 	}
 	for result, want := range map[string]float64{"StoreUnreachable": 1, "Interrupted": 1, "Complete": 1} {
