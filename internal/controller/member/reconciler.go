@@ -105,7 +105,7 @@ func (r *Reconciler) takeStep(ctx context.Context, s *memberState, next provisio
 		if err != nil {
 			logger.Info("step failed", "error", err)
 		} else {
-			logger.Info("step taken")
+			logger.Info("step succeeded")
 		}
 	}
 	keepsPod := next.IfReplaceable && s.nextPodRefused

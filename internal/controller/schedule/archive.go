@@ -80,7 +80,7 @@ func (r *ArchiveReconciler) advance(ctx context.Context, s *archiveState) (backu
 		return d, fmt.Errorf("%s: %w", d.Message, err)
 	}
 	if d.Message != "" {
-		log.FromContext(ctx).Info("step taken", "step", fmt.Sprintf("%T", d.Step), "detail", d.Message)
+		log.FromContext(ctx).Info("step succeeded", "step", fmt.Sprintf("%T", d.Step), "detail", d.Message)
 	}
 	if d.Reason != "" {
 		r.Recorder.Eventf(s.schedule, nil, corev1.EventTypeNormal, d.Reason, "Archive", "%s", d.Message)

@@ -112,6 +112,6 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 	if err != nil {
 		return d, fmt.Errorf("%s (%s): %w", d.Message, object.GetName(), err)
 	}
-	log.FromContext(ctx).Info("step taken", "rule", d.Rule, "object", object.GetName(), "detail", d.Message)
+	log.FromContext(ctx).Info("step succeeded", "rule", d.Rule, "object", object.GetName(), "detail", d.Message)
 	return d, nil
 }

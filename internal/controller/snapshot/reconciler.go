@@ -139,7 +139,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *snapshotState, d backup.S
 	if err != nil {
 		logger.Info("step failed", "error", err)
 	} else {
-		logger.Info("step taken")
+		logger.Info("step succeeded")
 	}
 	return d, err
 }
