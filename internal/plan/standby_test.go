@@ -46,7 +46,7 @@ func TestAPromotionCheckNamesTheEditThatItNeeds(t *testing.T) {
 		"both secured":         {PromotionCheck{Own: secured, AuthOn: true, RootAccepted: true}, ""},
 		"without TLS":          {PromotionCheck{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
 		"without a login":      {PromotionCheck{Own: Site{TLS: true}, AuthOn: true}, "including rootCredentialsSecretRef"},
-		"with an old password": {PromotionCheck{Own: secured, AuthOn: true}, "Secret root lacks the password"},
+		"with an old password": {PromotionCheck{Own: secured, AuthOn: true}, "Secret root does not contain"},
 		"root is replaced":     {PromotionCheck{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
 		"both by certificate":  {PromotionCheck{Own: certified, Primary: &certified, AuthOn: true}, ""},
 		"root got a password":  {PromotionCheck{Own: certified, Primary: &secured, AuthOn: true}, "to a Secret that contains it"},

@@ -58,11 +58,11 @@ func TestAPromotedClusterReportsItsFormerPrimary(t *testing.T) {
 	pod.Status = corev1.PodStatus{PodIP: "192.0.2.1"}
 	g.Expect(kube.Status().Update(ctx, pod)).To(Succeed())
 	for want, answer := range map[string]task.SplitBrainDetectorState{
-		"False: no other cluster writes to s3://etcd/old/":     {End: end(7, -time.Minute)},
-		"Unknown: s3://etcd/old/ got writes until":             {End: end(7, -time.Minute), Writing: true},
-		"True: split brain: another cluster is still writing":  {End: end(7, time.Minute), Writing: true},
-		"False: s3://etcd/old/ has writes up to revision 9":    {End: end(9, time.Minute)},
-		"Unknown: cannot tell whether s3://etcd/old/ still ge": {Problem: "access is denied"},
+		"False: no other cluster writes to s3://etcd/old/":           {End: end(7, -time.Minute)},
+		"Unknown: s3://etcd/old/ received writes until":              {End: end(7, -time.Minute), Writing: true},
+		"True: split brain: another cluster is still writing":        {End: end(7, time.Minute), Writing: true},
+		"False: s3://etcd/old/ has writes up to revision 9":          {End: end(9, time.Minute)},
+		"Unknown: cannot tell whether s3://etcd/old/ still receives": {Problem: "access is denied"},
 	} {
 		state = answer
 		g.Expect(pass()).To(HavePrefix(want))
