@@ -83,12 +83,12 @@ func TestARestoreReportsTheAncestorsOfItsPoint(t *testing.T) {
 func TestTheOriginOfASnapshotComesFromItsObject(t *testing.T) {
 	p := newPointTest(t)
 	p.task.File = p.primary.File()
-	NewWithT(t).Expect(originOf(t.Context(), p.task, markedPlace{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
+	NewWithT(t).Expect(originOf(t.Context(), p.task, ownedObject{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
 }
 
-type markedPlace struct{ store.ObjectHandle }
+type ownedObject struct{ store.ObjectHandle }
 
-func (markedPlace) Look(context.Context) (*store.ObjectInfo, error) {
+func (ownedObject) Stat(context.Context) (*store.ObjectInfo, error) {
 	return &store.ObjectInfo{OwnerMetadata: store.OwnerMetadata{ClusterID: "0abc"}}, nil
 }
 

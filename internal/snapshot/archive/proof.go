@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	// ErrNotFoundToProve: the snapshot is the first of its timeline, or the first after a gap.
+	// ErrNothingToProve: the snapshot is the first of its timeline, or the first after a gap.
 	ErrNothingToProve = errors.New("there is no earlier snapshot to replay from")
 	// ErrMismatch: the archive would restore other data than the cluster had.
 	ErrMismatch = errors.New("the archive differs from the snapshot")

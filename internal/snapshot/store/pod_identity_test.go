@@ -39,21 +39,21 @@ func (c *fakeCloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.asked.Add(1)
 	switch is := r.Method + " " + r.URL.Path; {
 	case c.down.Load():
-		response(w, http.StatusForbidden, `<ErrorResponse %s><Error><Message>no such role</Message></Error></ErrorResponse>`, sts)
+		respond(w, http.StatusForbidden, `<ErrorResponse %s><Error><Message>no such role</Message></Error></ErrorResponse>`, sts)
 	case is == "POST /" && r.FormValue("WebIdentityToken") == proof && r.FormValue("RoleArn") == role:
-		response(w, 200, `<%[1]sResponse %[2]s><%[1]sResult><Credentials><AccessKeyId>pod</AccessKeyId><SecretAccessKey>x</SecretAccessKey>`+
+		respond(w, 200, `<%[1]sResponse %[2]s><%[1]sResult><Credentials><AccessKeyId>pod</AccessKeyId><SecretAccessKey>x</SecretAccessKey>`+
 			`<SessionToken>session</SessionToken><Expiration>%[3]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`,
 			r.FormValue("Action"), sts, ends)
 	case is == "GET /v1/credentials" && r.Header.Get("Authorization") == proof:
-		response(w, 200, "%s", given)
+		respond(w, 200, "%s", given)
 	case is == "PUT /latest/api/token" && r.Header.Get("X-aws-ec2-metadata-token-ttl-seconds") != "":
-		response(w, 200, proof)
+		respond(w, 200, proof)
 	case is == "GET "+roles && r.Header.Get("X-aws-ec2-metadata-token") == proof:
-		response(w, 200, "node")
+		respond(w, 200, "node")
 	case is == "GET "+roles+"node" && r.Header.Get("X-aws-ec2-metadata-token") == proof:
-		response(w, 200, "%s", given)
+		respond(w, 200, "%s", given)
 	default:
-		response(w, http.StatusNotFound, "")
+		respond(w, http.StatusNotFound, "")
 	}
 }
 
@@ -85,7 +85,7 @@ func answerEmpty(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 		return
 	}
-	response(w, http.StatusOK, "<ListBucketResult></ListBucketResult>")
+	respond(w, http.StatusOK, "<ListBucketResult></ListBucketResult>")
 }
 
 // newIdentityStore returns a store with a certificate of its own CA. It accepts only the credentials that fakeCloud provides.

@@ -31,7 +31,7 @@ func TestAnOverloadedStoreGetsTheWholeSnapshot(t *testing.T) {
 	b := newTestStore(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("partNumber") == "2" && rejectedParts.Add(1) <= 2*attempts+1 ||
 			r.URL.Query().Get("uploadId") == "" && r.Method != http.MethodPost && rejectedLooks.Add(1) <= 4*attempts+1 {
-			response(w, http.StatusServiceUnavailable, "<Error><Code>SlowDown</Code></Error>")
+			respond(w, http.StatusServiceUnavailable, "<Error><Code>SlowDown</Code></Error>")
 			return
 		}
 		store.ServeHTTP(w, r)
@@ -50,7 +50,7 @@ func TestAShortOutageDiscardsNoUpload(t *testing.T) {
 	for outage, fail := range map[string]func(w http.ResponseWriter, last bool){
 		"broken connections": func(http.ResponseWriter, bool) { panic(http.ErrAbortHandler) },
 		"internal errors": func(w http.ResponseWriter, last bool) {
-			response(w, map[bool]int{true: http.StatusOK, false: http.StatusInternalServerError}[last], "<Error><Code>InternalError</Code></Error>")
+			respond(w, map[bool]int{true: http.StatusOK, false: http.StatusInternalServerError}[last], "<Error><Code>InternalError</Code></Error>")
 		},
 	} {
 		t.Run(outage, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTheReasonOfARejectedHeadRequestIsReported(t *testing.T) {
 				w.WriteHeader(http.StatusForbidden)
 				return
 			}
-			response(w, 0, "<Error><Code>%s</Code><Message>because of %[1]s</Message></Error>", code)
+			respond(w, 0, "<Error><Code>%s</Code><Message>because of %[1]s</Message></Error>", code)
 		})
 		_, err := b.Stat(t.Context())
 		if want != nil && !errors.Is(err, want) || err == nil || !strings.Contains(err.Error(), "because of "+code) {

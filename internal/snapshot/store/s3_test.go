@@ -11,7 +11,7 @@ import (
 // stay out of the error, which others can read in the status of the EtcdSnapshot.
 func TestAnswersOfOtherServersStayOutOfErrors(t *testing.T) {
 	for _, status := range []int{http.StatusBadRequest, http.StatusNotImplemented} { // other codes are retried for a long time
-		page := func(w http.ResponseWriter, _ *http.Request) { response(w, status, "<html>balance: 7 million</html>") }
+		page := func(w http.ResponseWriter, _ *http.Request) { respond(w, status, "<html>balance: 7 million</html>") }
 		err := newTestStore(t, page).Write(t.Context(), OwnerMetadata{UID: ownUID}, nil, newData("data"))
 		if err == nil || strings.Contains(err.Error(), "million") || !strings.Contains(err.Error(), http.StatusText(status)) {
 			t.Errorf("%d: %v", status, err)
@@ -33,7 +33,7 @@ func TestAFailedConditionStopsAWriteOnlyIfTheObjectHasChanged(t *testing.T) {
 				w.Header().Set("x-amz-meta-"+metaUID, ownUID)
 			case r.Header.Get("If-Match") != "":
 				version.Store(later)
-				response(w, http.StatusPreconditionFailed, "<Error><Code>PreconditionFailed</Code></Error>")
+				respond(w, http.StatusPreconditionFailed, "<Error><Code>PreconditionFailed</Code></Error>")
 			default:
 				store.ServeHTTP(w, r)
 			}

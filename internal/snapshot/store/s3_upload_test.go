@@ -33,16 +33,16 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	summed := sum != "" || r.Header.Get(headerAlgorithm) != "" && !v.late
 	switch {
 	case summed && v.refuses != "":
-		response(w, map[string]int{"NotImplemented": 501}[v.refuses], "<Error><Code>%s</Code></Error>", v.refuses)
+		respond(w, map[string]int{"NotImplemented": 501}[v.refuses], "<Error><Code>%s</Code></Error>", v.refuses)
 	case r.Method == http.MethodPut && sum == "" && (v.locked || sha != digest(body)):
-		response(w, 0, "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message></Error>")
+		respond(w, 0, "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message></Error>")
 	case sum != "" && sum != minio.ChecksumCRC32C.EncodeToString(body):
-		response(w, 0, "<Error><Code>BadDigest</Code></Error>")
+		respond(w, 0, "<Error><Code>BadDigest</Code></Error>")
 	case r.Method == http.MethodHead, r.Method == http.MethodGet:
 		answerEmpty(w, r)
 	case begins:
 		v.parts = map[string][]byte{}
-		response(w, 200, "<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>")
+		respond(w, 200, "<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>")
 	case part != "":
 		v.parts[part] = body
 		w.Header().Set("ETag", part)
@@ -51,17 +51,17 @@ func (v *checksumStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		v.object = body
 	// The completion must list a checksum for each part if the store supports checksums, and none otherwise.
 	case r.Method == http.MethodPost && strings.Count(string(body), "<ChecksumCRC32C>") != map[bool]int{true: len(v.parts)}[v.refuses == ""]:
-		response(w, 0, "<Error><Code>InvalidPart</Code></Error>")
+		respond(w, 0, "<Error><Code>InvalidPart</Code></Error>")
 	case r.Method == http.MethodPost:
 		for i := range len(v.parts) {
 			v.object = append(v.object, v.parts[fmt.Sprint(i+1)]...)
 		}
-		response(w, 200, "<CompleteMultipartUploadResult><Bucket>bucket</Bucket></CompleteMultipartUploadResult>")
+		respond(w, 200, "<CompleteMultipartUploadResult><Bucket>bucket</Bucket></CompleteMultipartUploadResult>")
 	}
 }
 
-// response writes a response. The code 0 stands for 400 Bad Request.
-func response(w http.ResponseWriter, code int, format string, args ...any) {
+// respond writes a response. The code 0 stands for 400 Bad Request.
+func respond(w http.ResponseWriter, code int, format string, args ...any) {
 	w.WriteHeader(cmp.Or(code, http.StatusBadRequest))
 	_, _ = fmt.Fprintf(w, format, args...)
 }

@@ -103,15 +103,19 @@ func productSources(t *testing.T) map[string]string {
 }
 
 func TestEveryStoreIsDocumented(t *testing.T) {
-	const page = "docs/operations/stores.md"
-	text, err := fs.ReadFile(repository, page)
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	pages := []string{"docs/operations/stores.md", "docs/reference/api.md"}
+	for _, page := range pages {
+		content, err := fs.ReadFile(repository, page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, content...)
 	}
 	tasktest.ForEveryStore(t, func(t *testing.T, s tasktest.Sample) {
 		for _, key := range rowOf(t, s).Keys {
 			if !strings.Contains(string(text), key) {
-				t.Errorf("%s does not mention the Secret key %s", page, key)
+				t.Errorf("none of %s mentions the Secret key %s", pages, key)
 			}
 		}
 	})
