@@ -280,7 +280,7 @@ func TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries(t *testing.T) {
 		b.follow(a)
 		b.setPassword("root", "wrong")
 	})
-	b.awaitCondition(v1alpha2.ConditionReady, "Secret root lacks the password")
+	b.awaitCondition(v1alpha2.ConditionReady, "Secret root does not contain the primary's root password")
 	b.commit(func() { b.setPassword("root", "root-1") })
 	b.awaitFollowing(a.bucketCluster)
 
