@@ -314,7 +314,7 @@ func TestAStandbyKeepsItsDataIfThePrimaryIsCreatedAgainFromOldData(t *testing.T)
 		s.primary.Snapshot()
 		s.primary.Now = s.primary.Now.Add(2 * archive.SilenceLimit)
 		s.write("after the disaster")
-		s.reaches(5, "the timeline b")
+		s.reaches(5, "timeline b was restored from older data")
 		s.serves(5, "fifth")
 	}
 }
