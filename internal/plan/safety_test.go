@@ -356,7 +356,8 @@ func describeWorld(w *world) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "want=%d leader=%d formed=%t initialMembers=%d memory=%t clientService=%t unknownMember=%d "+
 		"orphanVolumes=%t advancesEveryPass=%t oldEtcd=%t\n",
-		w.want, w.leader, w.formed, w.initialMembers, w.memory, w.clientService, w.unknownMember, w.orphanVolumes, w.advancesEveryReconcile, w.oldEtcd)
+		w.want, w.leader, w.formed, w.initialMembers, w.memory, w.clientService, w.unknownMember, w.orphanVolumes, w.advancesEveryReconcile,
+		w.oldEtcd)
 	fmt.Fprintf(&b, "specTemplate=%d recordedTemplate=%d rolloutFailed=%t badTemplates=%b needsNewMembers=%t overdue=%t "+
 		"noSpace=%t snapshot=%t\n",
 		w.specTemplate, w.recordedTemplate, w.rolloutFailed, w.badTemplates, w.needsNewMembers, w.overdue, w.noSpace, w.snapshot)

@@ -134,7 +134,8 @@ func (w *world) key() (k key) {
 			uint32(m.podTemplate)<<27 | bits(m.replacementRequested, m.granted)<<29
 	}
 	k.cluster = uint64(w.leader+1)<<32 | uint64(w.want)<<24 | uint64(w.initialMembers)<<16 | uint64(w.unknownMember)<<12 |
-		uint64(bits(w.formed, w.memory, w.clientService, w.orphanVolumes, w.overdue, w.advancesEveryReconcile, w.budgetSpent, w.manualReplacement))
+		uint64(bits(w.formed, w.memory, w.clientService, w.orphanVolumes, w.overdue, w.advancesEveryReconcile, w.budgetSpent,
+			w.manualReplacement))
 	k.cluster |= uint64(w.specTemplate)<<40 | uint64(w.recordedTemplate+1)<<44 | uint64(w.badTemplates)<<52 |
 		uint64(bits(w.oldEtcd, w.needsNewMembers, w.rolloutFailed))<<60
 	return k
