@@ -78,7 +78,7 @@ align-modules: ## Give operator, generators and the testbed's Kubernetes the sam
 	hack/align-modules.sh
 
 .PHONY: generate
-generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Regenerate all generated files
+generate: $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Regenerate all generated files
 	hack/generate.sh
 
 ##@ Build
@@ -106,7 +106,7 @@ image: $(TESTBED) ## Make the operator image without a container engine: bin/etc
 		$(addprefix $(TREE)/bin/,etcd-operator=/etcd-operator etcd-operator=/manager etcd-launcher=/etcd-launcher)
 
 .PHONY: release
-release: $(TOOLS)/release $(TOOLS)/chart-render ## Make all files of a release in release/VERSION: VERSION=1.0.0 REGISTRY=registry.example/team
+release: $(TOOLS)/release $(TOOLS)/helm ## Make all files of a release in release/VERSION: VERSION=1.0.0 REGISTRY=registry.example/team
 	hack/release.sh
 
 .PHONY: tag
@@ -120,7 +120,7 @@ publish: $(TOOLS)/release $(TOOLS)/crane $(TOOLS)/helm ## Copy image and charts 
 ##@ Checks
 
 .PHONY: verify-generate
-verify-generate: $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Fail if a generated file is out of date
+verify-generate: $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs ## Fail if a generated file is out of date
 	hack/verify-generate.sh
 
 .PHONY: lint
@@ -131,7 +131,7 @@ lint: $(TOOLS)/golangci-lint ## Check the code against the size limits and depen
 	cd test/testbed && $(CURDIR)/$(TOOLS)/golangci-lint run ./...
 
 .PHONY: lint-manifests
-lint-manifests: $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm $(TOOLS)/kubeconform $(TOOLS)/actionlint ## Check charts, manifests and workflows
+lint-manifests: $(TESTBED) $(TOOLS)/helm $(TOOLS)/kubeconform $(TOOLS)/actionlint ## Check charts, manifests and workflows
 	$(TESTBED) build kube etcd-3.6.16
 	hack/lint-manifests.sh
 
@@ -158,7 +158,7 @@ test-simulation: $(GOTESTSUM) ## Run the controllers against a fake API server a
 	$(TEST) $(UNCACHED) -timeout $(if $(SIMULATION_FULL),5h,30m) ./test/simulation/... $(ARGS)
 
 .PHONY: test-integration
-test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/chart-render $(TOOLS)/helm ## Run the API and RBAC tests against a real kube-apiserver
+test-integration: $(GOTESTSUM) $(TESTBED) $(TOOLS)/helm ## Run the API and RBAC tests against a real kube-apiserver
 	$(TESTBED) build kube etcd-3.6.16
 	KUBEBUILDER_ASSETS=$(CURDIR)/.testbed/bin $(TEST) -count=1 ./test/integration/...
 
@@ -194,7 +194,7 @@ test-stores: $(GOTESTSUM) $(TESTBED) $(STORE_SERVERS) ## Run the same tests agai
 		$(TEST) -count=1 ./internal/agent/ -run TestEveryStore
 
 .PHONY: test-alerts
-test-alerts: $(TOOLS)/chart-render ## Evaluate the alerts of the chart with the engine of Prometheus
+test-alerts: $(TOOLS)/helm ## Evaluate the alerts of the chart with the engine of Prometheus
 	go -C test/alerts test -count=1 ./...
 
 HELM4 ?= $(TOOLS)/helm4/bin/helm
@@ -273,7 +273,7 @@ testbed-empty: $(TESTBED) ## Stop the testbed and delete all data of its Kuberne
 	$(TESTBED) down --wipe
 
 .PHONY: deploy
-deploy: $(TOOLS)/chart-render ## Install the operator from this tree into the testbed, or the image IMG into the cluster of KUBECONFIG
+deploy: $(TOOLS)/helm ## Install the operator from this tree into the testbed, or the image IMG into the cluster of KUBECONFIG
 	IMG='$(if $(filter-out file,$(origin IMG)),$(IMG))' CHART_ARGS='$(CHART_ARGS)' hack/deploy.sh
 
 # The quick suite needs fewer versions of etcd than the others.
@@ -319,8 +319,6 @@ $(TOOLS)/controller-gen: $(CODEGEN)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ sigs.k8s.io/controller-tools/cmd/controller-gen
 $(TOOLS)/crd-ref-docs: $(CODEGEN)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ github.com/elastic/crd-ref-docs
-$(TOOLS)/chart-render: $(CODEGEN) hack/tools/codegen/chart-render/main.go
-	go -C hack/tools/codegen build -o $(CURDIR)/$@ ./chart-render
 $(TOOLS)/chart-docs: $(CODEGEN) $(wildcard hack/tools/codegen/chart-docs/*.go)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ ./chart-docs
 
@@ -343,7 +341,7 @@ $(TOOLS)/helm4/bin/helm:
 	else GOBIN=$(CURDIR)/$(@D) go install helm.sh/helm/v4/cmd/helm@v4.2.4; fi
 
 .PHONY: tools
-tools: $(TOOLS)/golangci-lint $(GOTESTSUM) $(TOOLS)/controller-gen $(TOOLS)/chart-render $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs $(TESTBED)
+tools: $(TOOLS)/golangci-lint $(GOTESTSUM) $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs $(TESTBED)
 
 # The testbed program is phony, so go build always runs: Go's cache knows best whether anything has changed.
 .PHONY: $(TESTBED)

@@ -53,7 +53,7 @@ echo "==> Installing the operator into namespace $namespace"
 manifest=$(mktemp)
 trap 'rm -f "$manifest"' EXIT
 # shellcheck disable=SC2086 # CHART_ARGS is a list of arguments
-bin/tools/chart-render --kubeconfig "$config" --namespace "$namespace" "${settings[@]}" ${CHART_ARGS:-} \
+KUBECONFIG=$config hack/render-chart.sh --dry-run=server --namespace "$namespace" "${settings[@]}" ${CHART_ARGS:-} \
 	"$tree/charts/etcd-operator" >"$manifest"
 KUBECONFIG=$config "$kubectl" apply --server-side --force-conflicts --field-manager=etcd-operator-deploy -f "$manifest" >/dev/null
 KUBECONFIG=$config "$kubectl" --namespace "$namespace" rollout status deployment/etcd-operator --timeout=3m

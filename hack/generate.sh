@@ -40,6 +40,6 @@ sed 's/"etcd-operator\.alerts"/"etcd-cluster.alerts"/' "$chart/templates/_alerts
 "$tools/chart-docs" "$chart" charts/etcd-cluster
 
 mkdir -p dist docs/reference
-"$tools/chart-render" --set createNamespace=true "$chart" >dist/install.yaml
+hack/render-chart.sh --set createNamespace=true "$chart" >dist/install.yaml
 "$tools/crd-ref-docs" --source-path=api --config=hack/api-reference.yaml --renderer=markdown \
 	--output-path=docs/reference/api.md --log-level=ERROR

@@ -11,8 +11,6 @@ others=PodMonitor,PrometheusRule,Certificate,DataStore,VerticalPodAutoscaler
 conform=("$tools/kubeconform" -strict -summary -skip "$others"
 	-schema-location "$schemas/{{.Group}}_{{.ResourceKind}}_{{.ResourceAPIVersion}}.json")
 
-render() { "$tools/chart-render" "$@"; }
-
 # examples prints the complete manifests that it finds in the given Markdown files.
 examples() {
 	awk '
@@ -29,7 +27,7 @@ stamp=$(cat test/testbed/modules/kube/go.mod charts/etcd-operator/templates/crds
 if [ "$(cat "$schemas/stamp" 2>/dev/null)" != "$stamp" ]; then
 	rm -rf "$schemas"
 	mkdir -p "$schemas"
-	render --kind CustomResourceDefinition charts/etcd-operator >"$schemas/crds.yaml"
+	hack/render-chart.sh --show-only 'templates/crds/*' charts/etcd-operator >"$schemas/crds.yaml"
 	KUBEBUILDER_ASSETS=$PWD/.testbed/bin go run ./test/kubeschemas "$schemas" "$schemas/crds.yaml"
 	echo "$stamp" >"$schemas/stamp"
 fi
@@ -37,9 +35,9 @@ fi
 "$tools/helm" lint --strict --quiet charts/*
 {
 	cat dist/install.yaml
-	render --values hack/testdata/operator-values.yaml charts/etcd-operator
-	render charts/etcd-cluster
-	render --values hack/testdata/cluster-values.yaml charts/etcd-cluster
+	hack/render-chart.sh --values hack/testdata/operator-values.yaml charts/etcd-operator
+	hack/render-chart.sh charts/etcd-cluster
+	hack/render-chart.sh --values hack/testdata/cluster-values.yaml charts/etcd-cluster
 	examples README.md docs/*.md docs/*/*.md charts/*/README.md
 } | "${conform[@]}"
 "$tools/actionlint" -shellcheck= -pyflakes= .github/workflows/*.yaml

@@ -52,7 +52,7 @@ done
 echo "==> Packing $out"
 bin/tools/release --version "$version" --registry "$REGISTRY" --commit "$commit" --date "$date" --programs "$programs" --out "$out"
 chart=$out/etcd-operator-$version.tgz
-bin/tools/chart-render --set createNamespace=true "$chart" >"$out/install.yaml"
-bin/tools/chart-render --kind CustomResourceDefinition "$chart" >"$out/crds.yaml"
+hack/render-chart.sh --set createNamespace=true "$chart" >"$out/install.yaml"
+hack/render-chart.sh --show-only 'templates/crds/*' "$chart" >"$out/crds.yaml"
 (cd "$out" && sha256sum -- * >../checksums.txt && mv ../checksums.txt .)
 ls -l "$out"

@@ -39,8 +39,8 @@ etcd_server_has_leader{$member} 1x60
 
 func TestAlertsFireForTheirReason(t *testing.T) {
 	alerts := renderAlerts(t, "etcd-operator", "--set", "podMonitor.members=true")
-	own := renderAlerts(t, "etcd-cluster", "--set", "alerts.members=true", "--namespace", "a", "--name", "demo")
-	others := renderAlerts(t, "etcd-cluster", "--set", "alerts.members=true", "--namespace", "a", "--name", "other")
+	own := renderAlerts(t, "etcd-cluster", "--set", "alerts.members=true", "--namespace", "a", "--name-template", "demo")
+	others := renderAlerts(t, "etcd-cluster", "--set", "alerts.members=true", "--namespace", "a", "--name-template", "other")
 	unused := map[string]bool{}
 	for name := range alerts {
 		unused[name] = true
@@ -199,7 +199,7 @@ func evaluate(t *testing.T, alerts map[string]string, metrics series) (firing []
 func renderAlerts(t *testing.T, chart string, args ...string) map[string]string {
 	t.Helper()
 	args = append(args, "--set", "alerts.enabled=true", "../../charts/"+chart)
-	out, err := exec.Command("../../bin/tools/chart-render", args...).Output()
+	out, err := exec.Command("../../hack/render-chart.sh", args...).Output()
 	if err != nil {
 		t.Fatalf("render the chart: %v", err)
 	}

@@ -107,7 +107,7 @@ func TestChartExplainsMissingDefaults(t *testing.T) {
 	if err := os.WriteFile(file, added.ReplaceAll(values, nil), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command(filepath.Join(repository, "bin/tools/chart-render"), chart).CombinedOutput()
+	out, err := exec.Command(filepath.Join(repository, "hack/render-chart.sh"), chart).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "--reset-then-reuse-values") {
 		t.Errorf("want advice to use --reset-then-reuse-values, got %v: %s", err, out)
 	}

@@ -116,7 +116,8 @@ func TestDeploymentStaysInAnUpgrade(t *testing.T) {
 			ns := newNamespace(t)
 			render := func() appsv1.Deployment {
 				t.Helper()
-				objects, err := renderChart("--kubeconfig", file, "--name", tc.release, "--namespace", ns, "--set", tc.setting)
+				objects, err := renderChart("--dry-run=server", "--kubeconfig", file,
+					"--name-template", tc.release, "--namespace", ns, "--set", tc.setting)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -165,7 +166,8 @@ func TestImageOfVersion05IsRefused(t *testing.T) {
 		},
 	})
 	for tag, want := range map[string]string{"v0.5.1": "registry.example/etcd-operator:v0.5.1 is the image of version 0.5", "v1.0.0": ""} {
-		_, err := renderChart("--kubeconfig", file, "--namespace", ns, "--set", "image.repository=registry.example/etcd-operator",
+		_, err := renderChart("--dry-run=server", "--kubeconfig", file, "--namespace", ns,
+			"--set", "image.repository=registry.example/etcd-operator",
 			"--set-string", "image.tag="+tag)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", tag, err, want)
@@ -202,7 +204,7 @@ func TestOperatorKeepsTheControlPlaneLabelOfVersion05(t *testing.T) {
 func TestUpgradeDeletesNoClusters(t *testing.T) {
 	file, ns := kubeconfig(t), newNamespace(t)
 	render := func() error {
-		_, err := renderChart("--kubeconfig", file, "--namespace", ns, "--set", "crds.enabled=false")
+		_, err := renderChart("--dry-run=server", "--kubeconfig", file, "--namespace", ns, "--set", "crds.enabled=false")
 		return err
 	}
 	if err := render(); err != nil {

@@ -112,7 +112,7 @@ func TestClusterChartPassesArchivesOn(t *testing.T) {
 		values := filepath.Join(t.TempDir(), "values.yaml")
 		g.Expect(os.WriteFile(values, []byte("spec: {bootstrap: {restore: {until: {}, source: {"+inGCS+"}}}}\n"+
 			"schedules: {all: {schedule: '@daily', continuous: {}, destination: {"+destination+"}}}"), 0o600)).To(Succeed())
-		return exec.Command(filepath.Join(repository, "bin/tools/chart-render"), "--values", values, clusterChart).CombinedOutput()
+		return exec.Command(filepath.Join(repository, "hack/render-chart.sh"), "--values", values, clusterChart).CombinedOutput()
 	}
 	out, err := render(inAzure + ", encryptionSecretRef: {name: keys}")
 	g.Expect(err).NotTo(HaveOccurred(), "%s", out)

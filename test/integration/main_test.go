@@ -60,10 +60,7 @@ func TestMain(m *testing.M) {
 func run(m *testing.M) (code int, err error) {
 	ctrl.SetLogger(zap.New(zap.WriteTo(&operatorLog)))
 	assets := os.Getenv("KUBEBUILDER_ASSETS")
-	for _, path := range []string{
-		filepath.Join(assets, "kube-apiserver"), filepath.Join(assets, "etcd"), filepath.Join(repository, "bin/tools/chart-render"),
-		helmProgram,
-	} {
+	for _, path := range []string{filepath.Join(assets, "kube-apiserver"), filepath.Join(assets, "etcd"), helmProgram} {
 		if _, err := os.Stat(path); err != nil {
 			return 1, fmt.Errorf("%w: run \"make test-integration\", which builds it and sets KUBEBUILDER_ASSETS", err)
 		}
@@ -91,7 +88,7 @@ func run(m *testing.M) (code int, err error) {
 // renderChart returns the objects that "helm install" would create.
 func renderChart(args ...string) ([]*unstructured.Unstructured, error) {
 	args = append(args, filepath.Join(repository, "charts/etcd-operator"))
-	cmd := exec.Command(filepath.Join(repository, "bin/tools/chart-render"), args...)
+	cmd := exec.Command(filepath.Join(repository, "hack/render-chart.sh"), args...)
 	var complaint bytes.Buffer
 	cmd.Stderr = &complaint
 	out, err := cmd.Output()

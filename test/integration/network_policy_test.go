@@ -46,7 +46,7 @@ func TestNetworkPolicyIsStoredAsItWasBuilt(t *testing.T) {
 
 func TestNetworkPolicyPermissionsComeWithTheChartValue(t *testing.T) {
 	ns := newNamespace(t)
-	installRelease(t, "--name", "policies", "--set", "crds.enabled=false", "--set", "watchNamespaces={"+ns+"}",
+	installRelease(t, "--name-template", "policies", "--set", "crds.enabled=false", "--set", "watchNamespaces={"+ns+"}",
 		"--set", "networkPolicy.forClusters=true")
 	awaitPermissions(t, "policies", ns)
 	NewWithT(t).Expect(permissionsIn(t, "policies", ns)).To(

@@ -200,7 +200,7 @@ func TestUsersCanOnlyAnnotateMembers(t *testing.T) {
 // namespaces.
 func TestNamespacedOperatorProtectsOnlyItsNamespaces(t *testing.T) {
 	inside, outside := newNamespace(t), newNamespace(t)
-	installRelease(t, "--name", "few", "--namespace", inside, "--set", "crds.enabled=false", "--set", "watchNamespaces={"+inside+"}")
+	installRelease(t, "--name-template", "few", "--namespace", inside, "--set", "crds.enabled=false", "--set", "watchNamespaces={"+inside+"}")
 	own := clientAs(t, "system:serviceaccount:"+inside+":few")
 	m, _ := createMemberAndVolume(t, inside, "demo-a")
 	otherOperator := clientAs(t, operatorUser)
@@ -232,7 +232,7 @@ func TestAdministratorsCanRequireTLS(t *testing.T) {
 	ns := newNamespace(t)
 	old := object(t, "EtcdCluster", ns, "old", "{version: 3.6.16}")
 	create(t, old)
-	installRelease(t, "--name", "strict", "--namespace", ns, "--set", "crds.enabled=false", "--set", "watchNamespaces={"+ns+"}",
+	installRelease(t, "--name-template", "strict", "--namespace", ns, "--set", "crds.enabled=false", "--set", "watchNamespaces={"+ns+"}",
 		"--set", "protection.requireTLS=true")
 	const clientOnly, both = "{version: 3.6.16, tls: {client: {auto: {}}}}", "{version: 3.6.16, tls: {client: {auto: {}}, peer: {auto: {}}}}"
 	NewWithT(t).Eventually(func() error {

@@ -150,7 +150,7 @@ func isAllowed(t *testing.T, serviceAccount string, what authorizationv1.Resourc
 
 func TestNamespacedOperatorHasNoPermissionsElsewhere(t *testing.T) {
 	inside, outside := newNamespace(t), newNamespace(t)
-	installRelease(t, "--name", "narrow", "--set", "crds.enabled=false", "--set", "watchNamespaces={"+inside+"}")
+	installRelease(t, "--name-template", "narrow", "--set", "crds.enabled=false", "--set", "watchNamespaces={"+inside+"}")
 	awaitPermissions(t, "narrow", inside)
 	clusterScoped := []string{"nodes:", "persistentvolumes:", "/storageclasses:", "/validatingadmissionpolic"}
 	want := slices.DeleteFunc(permissionsIn(t, operatorName, outside), func(permission string) bool {

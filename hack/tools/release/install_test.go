@@ -20,14 +20,14 @@ func newInstallRepository(t *testing.T) repository {
 			esac`,
 	}
 	for _, name := range []string{
-		"path/kind", "path/tar", "bin/kubectl-etcd", "bin/tools/release", "bin/tools/crane", "bin/tools/helm", "bin/tools/chart-render",
+		"path/kind", "path/tar", "bin/kubectl-etcd", "bin/tools/release", "bin/tools/crane", "bin/tools/helm",
 	} {
 		files[name] = fake
 	}
-	for _, source := range []string{"release/go.mod", "release/go.sum", "codegen/go.mod", "codegen/go.sum", "codegen/chart-render/main.go"} {
+	for _, source := range []string{"release/go.mod", "release/go.sum"} {
 		files["hack/tools/"+source] = ""
 	}
-	return newRepository(t, files, "../Makefile", "install.sh", "push.sh", "deploy.sh", "quickstart.sh")
+	return newRepository(t, files, "../Makefile", "install.sh", "push.sh", "deploy.sh", "render-chart.sh", "quickstart.sh")
 }
 
 // tryMake runs make without the variables of this process. It returns the output, followed by the calls of the fakes.
