@@ -33,6 +33,7 @@ func (w *world) startOperator() {
 	settings := operator.Defaults()
 	settings.OperatorImage = "operator"
 	settings.EtcdImageRepository = "etcd"
+	settings.AllowCustomization = true
 	settings.OperatorPods = &v1alpha2.NetworkPeer{Namespace: "operator"}
 	w.operator = operator.New(settings, w.surroundings())
 	w.operator.Certificate.Grace = grace

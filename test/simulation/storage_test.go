@@ -177,9 +177,13 @@ func (w *world) syncPVC(ctx context.Context, claim *corev1.PersistentVolumeClaim
 	}
 }
 
-// isBindable reports whether a PVC waits for any volume of the only StorageClass.
+// secondClass is a StorageClass that provisions like the default one.
+const secondClass = "fast"
+
+// isBindable reports whether a PVC waits for any volume of a known StorageClass.
 func (w *world) isBindable(claim *corev1.PersistentVolumeClaim) bool {
-	return claim.Spec.VolumeName == "" && claim.DeletionTimestamp == nil && *claim.Spec.StorageClassName == string(w.storage.kind)
+	return claim.Spec.VolumeName == "" && claim.DeletionTimestamp == nil &&
+		slices.Contains([]string{string(w.storage.kind), secondClass}, *claim.Spec.StorageClassName)
 }
 
 func isFileShare(claim *corev1.PersistentVolumeClaim) bool {
