@@ -187,6 +187,9 @@ func (p *plane) buildTrustClient(holder string, offers []offer) trust.Client {
 	if stored.usable {
 		c.Given = p.describeLeaf(stored.material.Chain, holder, pki.ClientUsages())
 		c.For = p.now.Sub(stored.sameCAsSince)
+		if c.Operator && p.needsOwnCA(stored.material.Leaf()) {
+			c.Given.Renew = p.now
+		}
 	}
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/etcd-operator/internal/pki"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Keys in the client CA's Secret, for programs that sign client certificates themselves. Kamaji reads one file: it signs with the first
@@ -32,4 +33,15 @@ func (a *caSecret) publishSigner(p *plane, data map[string][]byte) {
 		data[signerChain] = pki.ChainPEM(append([]*x509.Certificate{ca.Certificate()}, others...))
 		data[signerKey] = data[key]
 	}
+}
+
+// needsOwnCA reports whether the operator's certificate is left over from another source, after a change to auto. Members still accept
+// it, but there is no signer until it is replaced. During a join it stays, because external members may trust only its CA.
+func (p *plane) needsOwnCA(operator *x509.Certificate) bool {
+	if !p.source.issues || resource.IsJoining(p.cluster) {
+		return false
+	}
+	secret := p.secrets[resource.CASecretName(p.cluster.Name, p.kind)]
+	isIssuer := func(ca pki.CA) bool { return operator.CheckSignatureFrom(ca.Certificate()) == nil }
+	return secret != nil && !slices.ContainsFunc(parseCAs(secret), isIssuer)
 }
