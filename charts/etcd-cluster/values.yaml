@@ -31,19 +31,19 @@ schedules: {}
 
 alerts:
   # Creates alerts for this cluster (a PrometheusRule). Not needed if the chart of the operator has alerts.enabled, which covers all clusters.
-  # Prometheus must read the metrics of the operator.
+  # Prometheus must scrape the metrics of the operator.
   enabled: false
-  # Also creates alerts for etcd itself. Prometheus must read the metrics of the members: podMonitor.members in the chart of the operator.
+  # Also creates alerts for etcd itself. Prometheus must scrape the metrics of the members: podMonitor.members in the chart of the operator.
   members: false
   # Labels of the PrometheusRule.
   labels: {}
-  # Where the links of the alerts lead: the folder docs/operations of the manual.
+  # Base URL of the alerts' runbook links: the manual's directory docs/operations.
   manual: https://github.com/cozystack/etcd-operator/blob/main/docs/operations
   # Hours until the alert EtcdSnapshotOverdue, after a scheduled snapshot was due and is not complete.
   snapshotWithinHours: 2
   # Hours until the alert EtcdSnapshotNotVerified, after a verified snapshot was due.
   verifiedWithinHours: 24
-  # Minutes until the alert EtcdRolloutStuck, if members do not have the settings of the spec.
+  # Minutes until the alert EtcdRolloutStuck, if members do not run the desired configuration.
   rolloutWithinMinutes: 60
   # Minutes until the alert EtcdClusterUnavailable, if the cluster does not serve reads and writes.
   availableWithinMinutes: 5

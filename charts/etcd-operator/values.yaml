@@ -5,7 +5,7 @@ global:
   imagePullSecrets: []
 
 # Name of the objects, at most 40 characters. Default: the name of the release. Two releases with the same name, in different namespaces,
-# need different names here, because some objects belong to the whole Kubernetes cluster. The second one also needs crds.enabled=false.
+# need different names here, because some objects are cluster-scoped. The second one also needs crds.enabled=false.
 fullnameOverride: ""
 # Second part of the names of all objects: RELEASE-NAME. Left out if the name of the release contains it.
 nameOverride: ""
@@ -63,11 +63,11 @@ shard:
   selector: ""
 
 limits:
-  # Healthy clusters that the operator takes up per second after its start. Default: 50. 0 means no limit.
+  # Healthy clusters that the operator reconciles per second at startup. Default: 50. 0 means no limit.
   startRate: null
   # Clusters that replace a member at the same time. Default: 20. 0 means no limit.
   replacements: null
-  # Clusters that roll out new settings, or restart a container to free its clients, at the same time. Default: 20. 0 means no limit.
+  # Clusters that roll out a new configuration, or restart a container to disconnect clients, at the same time. Default: 20. 0 means no limit.
   rollouts: null
   # Snapshots that are saved or verified at the same time. Default: 20. 0 means no limit.
   snapshots: null
@@ -79,11 +79,11 @@ limits:
 consistencyCheckInterval: ""
 
 log:
-  # Level of the log: error, info, debug, or a number for more details.
+  # Log level: error, info, debug, or a number for more details.
   level: info
 
 crds:
-  # Installs the CustomResourceDefinitions. They stay when the release is uninstalled, and so do the clusters.
+  # Installs the CRDs. They stay when the release is uninstalled, and so do the clusters.
   enabled: true
 
 # Creates the namespace of the release, with the Pod Security level "restricted". This is for "helm template" and GitOps tools: "helm install"
@@ -99,12 +99,12 @@ serviceAccount:
   annotations: {}
 
 rbac:
-  # Adds the rights on the operator's resources to the ClusterRoles view, edit and admin of Kubernetes.
+  # Aggregates RBAC permissions for the operator's resources into the ClusterRoles view, edit and admin of Kubernetes.
   aggregate: true
 
 protection:
-  # Protects clusters against deletion by accident: people cannot delete EtcdMembers and volumes of members, nor the
-  # CustomResourceDefinitions while clusters exist (ValidatingAdmissionPolicies). See docs/operations/protection.md.
+  # Protects clusters against accidental deletion: users cannot delete EtcdMembers and member PVCs, nor the
+  # CRDs while clusters exist (ValidatingAdmissionPolicies). See docs/operations/protection.md.
   enabled: true
   # Rejects new EtcdClusters without TLS for clients and between members.
   requireTLS: false
@@ -112,7 +112,7 @@ protection:
 metrics:
   # Serves the metrics of the operator.
   enabled: true
-  # HTTPS port of the metrics. Clients need the right "get" on the path /metrics: see the ClusterRole <release>-metrics-reader.
+  # HTTPS port of the metrics. Clients need the RBAC permission "get" on the path /metrics: see the ClusterRole <release>-metrics-reader.
   port: 8443
 
 profiling:
@@ -120,13 +120,13 @@ profiling:
   enabled: false
 
 podMonitor:
-  # Creates a PodMonitor, so that Prometheus reads the metrics. It needs the CustomResourceDefinitions of the Prometheus operator.
+  # Creates a PodMonitor, so that Prometheus scrapes the metrics. It needs the CRDs of the Prometheus operator.
   enabled: false
-  # Creates another PodMonitor, so that Prometheus reads the metrics of etcd from all members. See docs/operations/monitoring.md.
+  # Creates another PodMonitor, so that Prometheus scrapes the metrics of etcd from all members. See docs/operations/monitoring.md.
   members: false
   # Labels of the PodMonitors.
   labels: {}
-  # How often Prometheus reads the metrics.
+  # How often Prometheus scrapes the metrics.
   interval: 30s
   # Changes the metrics of the operator before Prometheus stores them, for example [{action: labeldrop, regex: cluster}].
   metricRelabelings: []
@@ -135,18 +135,18 @@ podMonitor:
   authorization: {}
 
 alerts:
-  # Creates alerts (a PrometheusRule). It needs the CustomResourceDefinitions of the Prometheus operator, and podMonitor.enabled. With
+  # Creates alerts (a PrometheusRule). It needs the CRDs of the Prometheus operator, and podMonitor.enabled. With
   # podMonitor.members there are also alerts for etcd itself. See docs/operations/monitoring.md.
   enabled: false
   # Labels of the PrometheusRule.
   labels: {}
-  # Where the links of the alerts lead: the folder docs/operations of the manual.
+  # Base URL of the alerts' runbook links: the manual's directory docs/operations.
   manual: https://github.com/cozystack/etcd-operator/blob/main/docs/operations
   # Hours until the alert EtcdSnapshotOverdue, after a scheduled snapshot was due and is not complete.
   snapshotWithinHours: 2
   # Hours until the alert EtcdSnapshotNotVerified, after a verified snapshot was due.
   verifiedWithinHours: 24
-  # Minutes until the alert EtcdRolloutStuck, if members do not have the settings of the spec.
+  # Minutes until the alert EtcdRolloutStuck, if members do not run the desired configuration.
   rolloutWithinMinutes: 60
   # Minutes until the alert EtcdClusterUnavailable, if a cluster does not serve reads and writes.
   availableWithinMinutes: 5
@@ -205,14 +205,14 @@ extraArgs: []
 extraEnv: []
 # More volumes of the operator Pods.
 volumes: []
-# Where the operator's container has these volumes.
+# Mounts of these volumes in the operator's container.
 volumeMounts: []
 
 # How the operator Pods are replaced, as in a Deployment. Without leaderElection: Recreate.
 strategy: {}
 # Annotations of the operator's Deployment.
 deploymentAnnotations: {}
-# Labels of all objects except the CustomResourceDefinitions.
+# Labels of all objects except the CRDs.
 commonLabels: {}
 # Annotations of the operator Pods.
 podAnnotations: {}

@@ -1,6 +1,6 @@
 {{- include "etcd-operator.values" . }}
 {{- /* Helm rejects objects that belong to another release, but does not say what to do. These checks fail earlier, with advice. They
-look up only objects that this release creates too, because some users have no rights on others. */ -}}
+look up only objects that this release creates too, because some users have no RBAC permissions for others. */ -}}
 {{- $name := include "etcd-operator.name" . }}
 {{- $all := not .Values.watchNamespaces }}
 {{- range $suffix, $created := dict "manager" $all "metrics-reader" .Values.metrics.enabled "view" .Values.rbac.aggregate }}
