@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-// TestMembershipCodeHasOneIdeaOnALine rejects dense forms in the code that decides or changes membership.
-func TestMembershipCodeHasOneIdeaOnALine(t *testing.T) {
-	folders := []string{"internal/plan", "internal/quorum", "internal/observe", "internal/controller/cluster", "internal/controller/member"}
+// TestProductCodeHasOneIdeaOnALine rejects dense forms outside tests and generated code.
+func TestProductCodeHasOneIdeaOnALine(t *testing.T) {
+	folders := []string{"api", "cmd", "internal"}
 	eachFile(t, func(path string) {
 		isInside := slices.ContainsFunc(folders, func(folder string) bool { return isBelow(path, folder) })
-		if !isInside || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+		if !isInside || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "zz_generated") {
 			return
 		}
 		fset := token.NewFileSet()
