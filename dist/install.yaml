@@ -1,4 +1,5 @@
 ---
+# Source: etcd-operator/templates/namespace.yaml
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -15,6 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 ---
+# Source: etcd-operator/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -33,6 +35,7 @@ spec:
       app.kubernetes.io/name: etcd-operator
       app.kubernetes.io/instance: etcd-operator
 ---
+# Source: etcd-operator/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -44,6 +47,7 @@ metadata:
     app.kubernetes.io/name: etcd-operator
     app.kubernetes.io/version: dev
 ---
+# Source: etcd-operator/templates/crds/etcdclusters.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -7082,6 +7086,7 @@ spec:
         statusReplicasPath: .status.readyMembers
       status: {}
 ---
+# Source: etcd-operator/templates/crds/etcddefragpolicies.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -7410,6 +7415,7 @@ spec:
     subresources:
       status: {}
 ---
+# Source: etcd-operator/templates/crds/etcddefrags.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -7729,6 +7735,7 @@ spec:
     subresources:
       status: {}
 ---
+# Source: etcd-operator/templates/crds/etcdmembers.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -10563,6 +10570,7 @@ spec:
         statusReplicasPath: .status.replicas
       status: {}
 ---
+# Source: etcd-operator/templates/crds/etcdsnapshots.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -11384,6 +11392,7 @@ spec:
     subresources:
       status: {}
 ---
+# Source: etcd-operator/templates/crds/etcdsnapshotschedules.yaml
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -12276,6 +12285,7 @@ spec:
     subresources:
       status: {}
 ---
+# Source: etcd-operator/templates/rbac-manager.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -12479,6 +12489,7 @@ rules:
   verbs:
   - get
 ---
+# Source: etcd-operator/templates/rbac-metrics.yaml
 # The operator uses these rights to authenticate and authorize clients that read its metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -12497,6 +12508,7 @@ rules:
     resources: [subjectaccessreviews]
     verbs: [create]
 ---
+# Source: etcd-operator/templates/rbac-metrics.yaml
 # Bind this ClusterRole to the ServiceAccount that reads the metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -12511,6 +12523,7 @@ rules:
   - nonResourceURLs: [/metrics]
     verbs: [get]
 ---
+# Source: etcd-operator/templates/rbac-users.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -12526,6 +12539,7 @@ rules:
     resources: [etcdclusters, etcdclusters/scale, etcdmembers, etcdsnapshots, etcdsnapshotschedules, etcddefrags, etcddefragpolicies]
     verbs: [get, list, watch]
 ---
+# Source: etcd-operator/templates/rbac-users.yaml
 # People only need to annotate EtcdMembers, to replace a member. The policy in protection.yaml rejects other changes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -12549,6 +12563,7 @@ rules:
     resources: [etcdmembers]
     verbs: [patch]
 ---
+# Source: etcd-operator/templates/rbac-manager.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
@@ -12567,6 +12582,7 @@ subjects:
     name: etcd-operator
     namespace: etcd-operator-system
 ---
+# Source: etcd-operator/templates/rbac-metrics.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
@@ -12585,6 +12601,7 @@ subjects:
     name: etcd-operator
     namespace: etcd-operator-system
 ---
+# Source: etcd-operator/templates/rbac-leader-election.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -12612,6 +12629,7 @@ rules:
     resources: [events]
     verbs: [create, patch]
 ---
+# Source: etcd-operator/templates/rbac-leader-election.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -12631,6 +12649,7 @@ subjects:
     name: etcd-operator
     namespace: etcd-operator-system
 ---
+# Source: etcd-operator/templates/metrics.yaml
 apiVersion: v1
 kind: Service
 metadata:
@@ -12653,6 +12672,7 @@ spec:
       port: 8443
       targetPort: metrics
 ---
+# Source: etcd-operator/templates/deployment.yaml
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -12761,6 +12781,7 @@ spec:
               app.kubernetes.io/name: etcd-operator
               app.kubernetes.io/instance: etcd-operator
 ---
+# Source: etcd-operator/templates/lease-priority.yaml
 # Without this, renewals of the Leases wait in the same queues of the API server as the requests of all other workloads.
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
@@ -12789,6 +12810,7 @@ spec:
           verbs: [get, create, update]
           namespaces: ["etcd-operator-system"]
 ---
+# Source: etcd-operator/templates/protection-dependents.yaml
 # A cluster with spec.deletionProtection keeps its backups and credentials. kubectl ignores the annotations that stop GitOps tools.
 # The API server evaluates this policy once for each EtcdCluster in the namespace of the object, which it passes as params.
 apiVersion: admissionregistration.k8s.io/v1
@@ -12859,6 +12881,7 @@ spec:
         " To delete this object anyway, first run: kubectl annotate -n " + request.namespace + " " + variables.name +
         " etcd-operator.cozystack.io/allow-deletion=true"
 ---
+# Source: etcd-operator/templates/protection-join.yaml
 # "etcd-migrate join" labels the Services and the StatefulSet of the old etcd. These policies keep a tool from taking them back, as
 # "helm upgrade --take-ownership" and Flux would. They apply in all namespaces, because a join can come from any.
 apiVersion: admissionregistration.k8s.io/v1
@@ -12914,6 +12937,7 @@ spec:
         "etcd-migrate join retires the members of StatefulSet " + oldObject.metadata.name + ", and this change would start them again." +
         variables.instead
 ---
+# Source: etcd-operator/templates/protection-join.yaml
 # Helm records a revision and runs its hooks before it writes a Service. So this policy compares new objects with the labelled Services in
 # their namespace. Without such a Service, or after an error, it admits everything.
 apiVersion: admissionregistration.k8s.io/v1
@@ -12959,6 +12983,7 @@ spec:
         "this StatefulSet would start the etcd again that etcd-migrate join has replaced. Turn the old etcd off in the values of its " +
         "release. To create it anyway, remove the label etcd-operator.cozystack.io/joined-into from Service " + params.metadata.name + "."
 ---
+# Source: etcd-operator/templates/protection.yaml
 # The operator removes a member from etcd before it deletes the member's data. This policy rejects deletions by hand, which skip that step,
 # unless an annotation allows them. It also rejects the deletion of EtcdClusters with spec.deletionProtection, or in a join.
 apiVersion: admissionregistration.k8s.io/v1
@@ -13057,6 +13082,7 @@ spec:
         "the spec of member " + oldObject.metadata.name + " is managed by the operator. Change the EtcdCluster instead. To replace the" +
         " member, annotate the EtcdMember with etcd-operator.cozystack.io/replace=true."
 ---
+# Source: etcd-operator/templates/protection-dependents.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -13073,6 +13099,7 @@ spec:
     selector: {}
     parameterNotFoundAction: Allow
 ---
+# Source: etcd-operator/templates/protection-join.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -13086,6 +13113,7 @@ spec:
   policyName: etcd-operator-old-etcd
   validationActions: [Deny]
 ---
+# Source: etcd-operator/templates/protection-join.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -13103,6 +13131,7 @@ spec:
     selector:
       matchExpressions: [{key: etcd-operator.cozystack.io/joined-into, operator: Exists}]
 ---
+# Source: etcd-operator/templates/protection.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:

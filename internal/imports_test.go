@@ -58,8 +58,9 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "tasks of snapshot agents use only the API types", from: "internal/snapshot/task", never: slices.Concat(etcd,
 			[]string{"k8s.io/client-go/", "sigs.k8s.io/controller-runtime/pkg/client", module + "internal/plan"})},
 		{claim: "the API contains only types", from: "api", never: slices.Concat(etcd, []string{"k8s.io/client-go/", module + "internal"})},
-		{claim: "backup formats and stores work without Kubernetes and the agent", from: "internal/snapshot", never: []string{"k8s.io/client-go",
-			"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/agent", module + "internal/plan"}},
+		{claim: "backup formats and stores work without Kubernetes and the agent", from: "internal/snapshot",
+			also: []string{"internal/plan/auth", "internal/plan/progress"}, never: []string{"k8s.io/client-go",
+				"sigs.k8s.io/controller-runtime/pkg/client", module + "internal/agent", module + "internal/plan"}},
 		{claim: "agents do not access Kubernetes", from: "internal/agent",
 			also: []string{"internal/plan/auth", "internal/plan/progress"}, // a standby compares users as the operator does
 			never: []string{"k8s.io/client-go",

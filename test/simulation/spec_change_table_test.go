@@ -5,8 +5,8 @@ type specChange struct {
 	base    string
 	at      string // the path below which the patches apply
 	patches []string
-	oneWay  bool // reverting is rejected or leaves a trace; the row says why
-differs string // a pattern for the fields that may differ; the row says why
+	oneWay  bool   // reverting is rejected or leaves a trace; the row says why
+	differs string // a pattern for the fields that may differ; the row says why
 }
 
 const (
@@ -53,7 +53,7 @@ var specChanges = []specChange{
 	{at: "storage", patches: []string{
 		`maxSize: 8Gi`,
 		`medium: Memory`,
-`storageClassName: ` + secondClass,
+		`storageClassName: ` + secondClass,
 		`replacedVolumeTTLSeconds: 60`,
 		`persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}`,
 	}},

@@ -21,8 +21,8 @@
       annotations:
         runbook_url: {{ printf "%s/monitoring.md#alerts" $manual | quote }}
         summary: >-
-          No etcd operator works in namespace {{ .Release.Namespace }}{{ "{{ with $labels.shard }} for the shard {{ . }}{{ end }}" }}, or
-          Prometheus cannot read its metrics
+          No etcd operator is running in namespace {{ .Release.Namespace }}{{ "{{ with $labels.shard }} for the shard {{ . }}{{ end }}" }}, or
+          Prometheus cannot scrape its metrics
         description: >-
           Clusters keep running, but failed members are not replaced, certificates are not renewed and no snapshots are taken. Without
           the metrics of the operator, no other alert about clusters and snapshots can fire.
@@ -48,7 +48,7 @@
         runbook_url: {{ printf "%s/healing.md" $manual | quote }}
         summary: "Only {{ $value }} members of {{ $cluster }} are healthy"
         description: >-
-          The operator replaces failed members by itself, but something has kept it from that for 30 minutes. The condition Ready of the
+          Automatic replacement has been blocked for 30 minutes. The condition Ready of the
           EtcdCluster names the cause.
     - alert: EtcdMemberNotServing
       expr: max by (namespace, etcd_cluster, member, cause) (etcd_operator_member_not_serving) == 1
@@ -56,7 +56,7 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/healing.md#slow-and-half-dead-members" $manual | quote }}
-        summary: "Member {{ $voter }} runs, but fails the requests of its clients: {{ $cause }}"
+        summary: "Member {{ $voter }} is running, but fails client requests: {{ $cause }}"
         description: >-
           The other members serve. Look at the network and the disk of its node. The condition Ready of the EtcdCluster explains the
           cause, and says what the operator does next.
@@ -93,15 +93,15 @@
       annotations:
         runbook_url: {{ printf "%s/standby.md#keep-it-like-the-primary" $manual | quote }}
         summary: "The standby {{ $cluster }} would not serve after a promotion"
-        description: "It differs from its primary. The condition Ready of the EtcdCluster gives the edit."
+        description: "It differs from its primary. The condition Ready of the EtcdCluster names the required spec change."
     - alert: EtcdTwoPrimaries
       expr: max by (namespace, etcd_cluster) (etcd_operator_cluster_two_primaries) == 1
       for: 1m
       labels: {severity: critical}
       annotations:
         runbook_url: {{ printf "%s/standby.md#two-primaries" $manual | quote }}
-        summary: "The former primary of {{ $cluster }} runs too"
-        description: "Both clusters can take writes, and nothing merges them. Keep clients away from one, and pause it."
+        summary: "Split brain: the former primary of {{ $cluster }} is still active"
+        description: "Both clusters accept writes, so their data diverges. Route clients away from one, and pause it."
     - alert: EtcdDataDiverged
       expr: max by (namespace, etcd_cluster) (etcd_operator_consistency_check_result{verdict="Diverged"}) == 1
       labels: {severity: critical}
@@ -109,7 +109,7 @@
         runbook_url: {{ printf "%s/consistency.md" $manual | quote }}
         summary: "Members of {{ $cluster }} have different data"
         description: >-
-          Answers depend on the member that a client asks. The operator replaces the members that differ from a majority. Without a
+          Reads return different results on different members. The operator replaces the members that differ from a majority. Without a
           majority, the conditions of the EtcdCluster say what to do.
     - alert: EtcdCertificateExpires
       expr: |-
@@ -121,7 +121,7 @@
         runbook_url: {{ printf "%s/tls.md" $manual | quote }}
         summary: "A certificate of {{ $cluster }} was not renewed and expires soon, or has expired"
         description: >-
-          It is a certificate of the kind {{ "{{ $labels.kind }}" }} for connections of the kind {{ "{{ $labels.plane }}" }}. The
+          The certificate's kind is {{ "{{ $labels.kind }}" }}, and its plane is {{ "{{ $labels.plane }}" }}. The
           condition TLSReady of the EtcdCluster has the reason.
 - name: etcd-operator.rollouts
   rules:
@@ -130,9 +130,9 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/upgrading.md#when-a-rollout-fails" $manual | quote }}
-        summary: "A member of {{ $cluster }} did not start with the settings of the spec"
+        summary: "A member of {{ $cluster }} failed to start with the new configuration"
         description: >-
-          All members were rolled back to their earlier settings, and the cluster is available. status.rollout.failed of the
+          All members were rolled back to the previous configuration, and the cluster is available. status.rollout.failed of the
           EtcdCluster has the member and the reason.
     - alert: EtcdRolloutStuck
       expr: |-
@@ -142,7 +142,7 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/troubleshooting.md#2-see-what-the-operator-waits-for" $manual | quote }}
-        summary: "Only {{ $value }} members of {{ $cluster }} have the settings of the spec"
+        summary: "Only {{ $value }} members of {{ $cluster }} run the desired configuration"
         description: >-
           This has lasted for at least {{ .Values.alerts.rolloutWithinMinutes }} minutes. The condition Ready of the EtcdCluster names
           the cause, and kubectl etcd explain shows the details.
@@ -210,8 +210,8 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/continuous-backup.md#when-archiving-fails" $manual | quote }}
-        summary: "The archive of {{ $which }} does not lead from one snapshot to the next"
-        description: "Points between the two cannot be relied on. status.continuous.proof of the EtcdSnapshotSchedule has the details."
+        summary: "Archive verification of {{ $which }} failed: replaying it does not reproduce the next snapshot"
+        description: "Restores between the snapshots are unreliable. status.continuous.proof of the EtcdSnapshotSchedule has the details."
     - alert: EtcdArchivePrefixShared
       expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_archive_prefix_shared) == 1
       for: 20m
@@ -239,7 +239,7 @@
       annotations:
         runbook_url: {{ printf "%s/performance.md#if-etcd-is-slow" $manual | quote }}
         summary: "{{ $cluster }} has elected a new leader {{ $value }} times within 15 minutes"
-        description: "Members are slow to answer each other. Look for slow disks, full nodes and slow networks, or raise the timers."
+        description: "Heartbeats are late. Check disk latency, node load and the network, or raise the election timeout."
     - alert: EtcdDiskSlow
       expr: |-
         histogram_quantile(0.99, sum by (namespace, etcd_cluster, instance, le)
@@ -248,8 +248,8 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/performance.md" $manual | quote }}
-        summary: "The disk of member {{ $member }} takes {{ $duration }} to store a write"
-        description: "One write in a hundred takes this long or longer. It slows down all writes, and a leader may lose the leadership."
+        summary: "The p99 WAL fsync latency of member {{ $member }} is {{ $duration }}"
+        description: "This slows down all writes, and can cause leader elections."
     - alert: EtcdDatabaseSlow
       expr: |-
         histogram_quantile(0.99, sum by (namespace, etcd_cluster, instance, le)
@@ -258,8 +258,8 @@
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/performance.md" $manual | quote }}
-        summary: "Member {{ $member }} takes {{ $duration }} to commit to its database"
-        description: "One commit in a hundred takes this long or longer. The disk is too slow, or others use it too."
+        summary: "The p99 backend commit latency of member {{ $member }} is {{ $duration }}"
+        description: "The disk is too slow, or shared with other workloads."
     - alert: EtcdDatabaseNearlyFull
       expr: |-
         max by (namespace, etcd_cluster, instance) (etcd_mvcc_db_total_size_in_bytes{etcd_cluster!=""})
@@ -270,7 +270,7 @@
         runbook_url: {{ printf "%s/tuning.md#quota-and-volume" $manual | quote }}
         summary: "The database of member {{ $member }} has reached {{ $percentage }} of its quota"
         description: "At 100 %, etcd rejects writes. Raise options.quotaBackendBytes of the EtcdCluster, or compact and defragment."
-    # The least use of half an hour leaves out the history, which comes and goes.
+    # The minimum over 30 minutes ignores the history that accumulates between compactions.
     - alert: EtcdDatabaseFillingUp
       expr: |-
         (max by (namespace, etcd_cluster) (etcd_server_quota_backend_bytes{etcd_cluster!=""})
@@ -284,15 +284,15 @@
       annotations:
         runbook_url: {{ printf "%s/tuning.md#quota-and-volume" $manual | quote }}
         summary: "The data of {{ $cluster }} fills its quota in {{ $duration }}"
-        description: "Then etcd rejects writes. Raise options.quotaBackendBytes, delete keys, or keep less history."
-    # At this rate, 150 MB of log pile up between two of etcd's deletions. That is what a volume of 1Gi can spare.
+        description: "Then etcd rejects writes. Raise options.quotaBackendBytes, delete keys, or compact more often."
+    # At this rate, 150 MB of WAL accumulate between two purges. That is what a volume of 1Gi can spare.
     - alert: EtcdLogGrowsFast
       expr: max by (namespace, etcd_cluster) (rate(etcd_disk_wal_write_bytes_total{etcd_cluster!=""}[5m])) > 5000000
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/tuning.md#large-values" $manual | quote }}
-        summary: "{{ $cluster }} writes more than 5 MB a second to its write-ahead log"
-        description: "etcd deletes old log files only every 30 seconds. Check that storage.size has room for the writes of that time."
+        summary: "{{ $cluster }} writes more than 5 MB a second to its WAL"
+        description: "etcd purges old WAL files only every 30 seconds. Check that storage.size can hold 30 seconds of writes."
     - alert: EtcdWritesLarge
       expr: |-
         max by (namespace, etcd_cluster) (rate(etcd_disk_wal_write_bytes_total{etcd_cluster!=""}[5m]))
@@ -313,14 +313,14 @@
       annotations:
         runbook_url: {{ printf "%s/defragmentation.md" $manual | quote }}
         summary: "Member {{ $member }} uses only {{ $percentage }} of its database file"
-        description: "The rest is free space, which counts for the quota. An EtcdDefragPolicy returns it regularly."
+        description: "The rest is free space, which counts towards the quota. An EtcdDefragPolicy reclaims it regularly."
     - alert: EtcdProposalsFailing
       expr: max by (namespace, etcd_cluster, instance) (rate(etcd_server_proposals_failed_total{etcd_cluster!=""}[15m])) > 0.1
       for: 15m
       labels: {severity: warning}
       annotations:
         runbook_url: {{ printf "%s/healing.md#slow-and-half-dead-members" $manual | quote }}
-        summary: "Member {{ $member }} fails to get writes accepted by a majority"
-        description: "{{ $value }} writes a second fail. Their clients get an error, or no answer in time."
+        summary: "Raft proposals of member {{ $member }} are failing"
+        description: "{{ $value }} proposals fail per second. Clients get errors or timeouts."
 {{- end }}
 {{- end -}}
