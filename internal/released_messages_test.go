@@ -16,6 +16,7 @@ func TestMessagesThatReleasesParseStay(t *testing.T) {
 		{"plan", `kubectl etcd restore --in-place`, "recover, for a request without usable data"},
 		{"plan", `--overwrite root$`, "promote, for an obstacle that this flag removes"},
 		{"plan", `^; the restart of $`, "the EtcdDefrag controller"},
+		{"observe", `^does not answer$`, "status, for an unreachable member"},
 		{"plan/trust", `the existing members work with this certificate, but new members may not`, "the cluster controller"},
 		{"launcher", `^the operator has restarted etcd to close`, "the member controller, for an exit that is no crash"},
 		{"launcher", `^the operator has restarted etcd.*lacks etcdutl`, "the member controller, for NoEtcdutl"},
