@@ -40,7 +40,7 @@ var (
 func TestOnlyAMemberThatHasItsDataAndIsNotPublishedIsStuck(t *testing.T) {
 	stuck, serving := stuckProgress, servingProgress
 	applying, behind := joinProgress{committed: 9, applied: 9, applying: 1, pending: 1}, joinProgress{committed: 9, applied: 8, pending: 1}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		metrics []joinProgress
 		want    bool
 	}{
@@ -52,7 +52,7 @@ func TestOnlyAMemberThatHasItsDataAndIsNotPublishedIsStuck(t *testing.T) {
 		"only 3 stuck samples in a row":       {[]joinProgress{stuck, stuck, stuck, behind, stuck, serving}, false},
 		"stuck after a large snapshot":        {[]joinProgress{stuck, applying, stuck, stuck, stuck, stuck}, true},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
 			if got := isStuckJoining(t.Context(), metricsOf(t, tc.metrics...)); got != tc.want {
 				t.Errorf("stuck is %v, want %v", got, tc.want)
@@ -81,7 +81,7 @@ const forever = "while :; do sleep 0.01; done"
 
 func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 	stuck, serving := metricsOf(t, stuckProgress), metricsOf(t, servingProgress)
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		script, metrics string
 		again           bool // Join asks for a restart of etcd
 		code            int  // exit code in the error of Join; 0 without an error, -1 after a signal
@@ -91,7 +91,7 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 		"ends by itself": {"exit 3", serving, false, 3},
 		"is killed":      {"kill -9 $$", serving, false, -1},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
 			command, _ := shellCommand(t, tc.script)
 			again, err := Join(t.Context(), command, tc.metrics)
@@ -110,13 +110,13 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 
 // The launcher itself is stopped while the metrics show a stuck member. However etcd then ends, Join reports no error and no restart.
 func TestAMemberThatIsStoppedIsNotRestarted(t *testing.T) {
-	for pvc, ending := range map[string]string{
+	for claim, ending := range map[string]string{
 		"etcd exits with 0":                forever,
 		"etcd is killed by SIGTERM":        "trap - TERM; " + forever,
 		"etcd ignores SIGTERM for a while": "trap '' TERM; sleep 1; exit 0",
 		"etcd exits with 1":                "trap 'exit 1' TERM; " + forever,
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()

@@ -118,7 +118,7 @@ func TestWithoutABumpARestoreNeitherRaisesNorCompactsRevisions(t *testing.T) {
 
 // TestNothingIsRestoredOverExistingData covers every case in which a restore would lose acknowledged writes.
 func TestNothingIsRestoredOverExistingData(t *testing.T) {
-	for pvc, given := range map[string]func(*restoreTest){
+	for claim, given := range map[string]func(*restoreTest){
 		"after a restore":                    func(b *restoreTest) { b.must(b.startPod(GrantEmpty)) },
 		"after a restore, in another Pod":    func(b *restoreTest) { b.must(b.startPod(GrantEmpty)); b.newPod() },
 		"after etcd has run":                 func(b *restoreTest) { b.startFirst(GrantEmpty) },
@@ -137,7 +137,7 @@ func TestNothingIsRestoredOverExistingData(t *testing.T) {
 		"with the data of another member":                  func(b *restoreTest) { b.startFirst(GrantEmpty); b.Marker.Member = "db-b" },
 		"on a volume that was admitted for another member": func(b *restoreTest) { b.must(b.admit(GrantEmpty)); b.Marker.Member = "db-b" },
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			for _, way := range []string{"with admission", "without admission"} {
 				b := newRestoreTest(t, fakeRestore)
 				given(b)
@@ -251,7 +251,7 @@ func TestTheLogIsMovedLast(t *testing.T) {
 
 // Each script is an etcdutl that fails, or that leaves unusable data. The next start, with a working etcdutl, must succeed.
 func TestAFailedRestoreReportsTheReasonAndIsRepeated(t *testing.T) {
-	for pvc, tc := range map[string]struct{ script, want string }{
+	for claim, tc := range map[string]struct{ script, want string }{
 		"with an error message": {"echo x >&2; echo 'Error: expected sha256 [1], got [2]' >&2; exit 1", "expected sha256 [1], got [2]"},
 		"without a message":     {"exit 3", "exit status 3"},
 		"killed":                {"kill -9 $$", "killed"},
@@ -260,7 +260,7 @@ func TestAFailedRestoreReportsTheReasonAndIsRepeated(t *testing.T) {
 		"no database":           {fakeRestore + "\nrm $dir/member/snap/db", "missing"},
 		"an empty database":     {fakeRestore + "\n: > $dir/member/snap/db", "empty"},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			b := newRestoreTest(t, tc.script)
 			err := b.startPod(GrantEmpty)
 			var refusal *Refusal

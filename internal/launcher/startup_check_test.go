@@ -29,7 +29,7 @@ func serveVersion(t *testing.T, version string) string {
 // the check asks for the version. want is a part of the failure message, or empty if the check passes.
 func TestAStartupCheckReportsWhyEtcdDoesNotStart(t *testing.T) {
 	const nowhere = "http://127.0.0.1:1"
-	for _, tc := range []struct{ pvc, script, url, want string }{
+	for _, tc := range []struct{ claim, script, url, want string }{
 		{"it serves", "sleep 60", serveVersion(t, "3.6.16"), ""},
 		{"a later patch serves", "sleep 60", serveVersion(t, "3.6.99"), ""},
 		{"another minor serves", "sleep 60", serveVersion(t, "3.60.1"), "the image for version 3.6.16 contains etcd 3.60.1"},
@@ -51,7 +51,7 @@ exit 1`, nowhere, ": failed to verify flags: too short"},
 			nowhere, ": one pipe"},
 		{"it is killed", "kill -9 $$", nowhere, "etcd does not start (signal: killed)"},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			t.Parallel()
 			r := StartupCheck{Command: []string{"/bin/sh", "-c", tc.script}, URL: tc.url, Version: "3.6.16", Timeout: time.Minute}
 			err := r.Run(t.Context())

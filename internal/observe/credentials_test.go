@@ -133,7 +133,7 @@ func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 	condition := func(status metav1.ConditionStatus, generation int64) metav1.Condition {
 		return metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: status, Message: "the message", ObservedGeneration: generation}
 	}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		auth       *v1alpha2.AuthSpec
 		conditions []metav1.Condition
 		pending    bool
@@ -144,7 +144,7 @@ func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 		"condition is false":           {&v1alpha2.AuthSpec{}, []metav1.Condition{condition(metav1.ConditionFalse, 2)}, true},
 		"condition of an earlier spec": {&v1alpha2.AuthSpec{}, []metav1.Condition{condition(metav1.ConditionTrue, 1)}, true},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			s := healthyState()
 			s.Cluster.Generation, s.Cluster.Spec.Auth, s.Cluster.Status.Conditions = 2, tc.auth, tc.conditions
 			if got := BuildCluster(s, noon).AuthPending; (got != "") != tc.pending {

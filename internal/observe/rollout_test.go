@@ -19,7 +19,7 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 		return corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceCPU: apiresource.MustParse(cpu)}}
 	}
 	for _, tc := range []struct {
-		pvc    string
+		claim  string
 		change func(*v1alpha2.EtcdClusterSpec)
 		joins  bool // the member does not vote yet
 		isNew  bool // after the change, the member counts as having a new template instead of the recorded one
@@ -33,7 +33,7 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 		{"a larger volume of a voter", func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("2Gi") }, false, false},
 		{"a larger volume of a joining member", func(s *v1alpha2.EtcdClusterSpec) { s.Storage.Size = apiresource.MustParse("2Gi") }, true, true},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			s := stateWithNewVersion()
 			m, spec := s.Members[0].Object, &s.Cluster.Spec
 			spec.Version, spec.Storage.Size, spec.Resources = "3.6.14", apiresource.MustParse("1Gi"), limits("1")
@@ -59,7 +59,7 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 	}
 	unready := condition(corev1.PodReady, 4*time.Minute)
 	for _, tc := range []struct {
-		pvc        string
+		claim      string
 		conditions []corev1.PodCondition
 		want       time.Duration
 	}{
@@ -71,7 +71,7 @@ func TestUnreadyTimeStartsWhenPodCouldRun(t *testing.T) {
 		{"ignoring a time in the future", []corev1.PodCondition{unready, condition(corev1.PodScheduled, -8*time.Hour)}, 4 * time.Minute},
 		{"ignoring custom conditions", []corev1.PodCondition{unready, condition("example.com/seen", 0)}, 4 * time.Minute},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			pod := &corev1.Pod{Status: corev1.PodStatus{Conditions: tc.conditions}}
 			pod.CreationTimestamp = metav1.NewTime(noon.Add(-5 * time.Minute))
 			if got := noon.Sub(unreadySince(pod, noon)); got != tc.want {

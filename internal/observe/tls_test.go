@@ -56,7 +56,7 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 		return &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: name}, Data: leaf}
 	}
 	bundle, same := string(ca[pki.BundleEntry]), func(*v1alpha2.EtcdCluster, *v1alpha2.EtcdMemberTLS) {}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		change   func(*v1alpha2.EtcdCluster, *v1alpha2.EtcdMemberTLS)
 		objects  []client.Object
 		want     string // in the error, empty if there is none
@@ -78,7 +78,7 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 			c.Status.TLS = nil
 		}, nil, "not known yet", false},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			reader := kubetest.NewClient(tc.objects...)
 			o := &Observer{Cached: reader, APIReader: reader, ClientURL: ClientURL}
 			named := func(name string) *Member {
@@ -111,7 +111,7 @@ func TestMemberTargetUsesAvailableCertificates(t *testing.T) {
 // and the operator. Only the former is a lack of mutual trust.
 func TestMutualTrustIsLackingOnlyWithoutPeerQuorum(t *testing.T) {
 	atOnce := &v1alpha2.PlaneTLSStatus{AtOnce: true}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		tls  *v1alpha2.TLSStatus
 		want bool
 	}{
@@ -120,7 +120,7 @@ func TestMutualTrustIsLackingOnlyWithoutPeerQuorum(t *testing.T) {
 		"only the operator is rejected":        {&v1alpha2.TLSStatus{Client: atOnce, Peer: &v1alpha2.PlaneTLSStatus{}}, false},
 		"no TLS between peers":                 {&v1alpha2.TLSStatus{Client: atOnce}, false},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			s := stateWithTLS(func(c *v1alpha2.EtcdCluster) { c.Status.TLS = tc.tls })
 			if got := BuildCluster(s, noon).LacksMutualTrust; got != tc.want {
 				t.Errorf("got %v", got)

@@ -10,7 +10,7 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 	requested, silent, broken := well, Member{Role: Voter}, Member{Role: Voter, Damage: DataUnusable, Failure: Failure{Lost: true}}
 	requested.ReplacementRequested, requested.Problem = true, problemRequested
 	refused := Member{Name: "a", Role: Voter, Failure: Failure{LossReason: "PodRefused", Problem: "PodRefused: exceeded quota"}}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		members  []Member
 		size     int  // spec.replicas; 0 pauses the cluster
 		unformed bool // the cluster has no ID yet
@@ -48,7 +48,7 @@ func TestWhenAClusterIsDegraded(t *testing.T) {
 		}
 		got := Degraded(c)
 		if got.Holds != tc.degraded || got.Reason != tc.reason || tc.message != "" && got.Message != tc.message {
-			t.Errorf("%s: %+v", pvc, got)
+			t.Errorf("%s: %+v", claim, got)
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 	with := func(change func(*DefragRule)) DefragRule { r := standard; change(&r); return r }
 	share := with(func(r *DefragRule) { r.FreeShare = 45 })
 	quota := with(func(r *DefragRule) { r.QuotaUsage = 80 })
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		rule        DefragRule
 		size, inUse int64 // MiB, with a quota of 2048
 		want        bool
@@ -32,7 +32,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 		"100 MiB free, but far from the quota":    {quota, 300, 200, false},
 	} {
 		if got := tc.rule.Selects(Member{Storage: Storage{DBSize: tc.size * mib, Quota: 2048 * mib}}, tc.inUse*mib); got != tc.want {
-			t.Errorf("%s: got %v", pvc, got)
+			t.Errorf("%s: got %v", claim, got)
 		}
 	}
 }

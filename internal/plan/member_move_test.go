@@ -59,7 +59,7 @@ func votersAt(places ...string) (ms []Member) {
 }
 
 func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		members      []Member
 		change       func(*Member) // of the last member
 		nodes, zones []string      // that the new member has to avoid
@@ -91,7 +91,7 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 		}
 		got := DomainsToAvoid(Cluster{Want: len(tc.members), ClusterID: 1, Members: tc.members})
 		if !slices.Equal(got.Nodes, tc.nodes) || !slices.Equal(got.Zones, tc.zones) || got.Strict != tc.strict {
-			t.Errorf("%s: %+v", pvc, got)
+			t.Errorf("%s: %+v", claim, got)
 		}
 	}
 }

@@ -199,7 +199,7 @@ func TestLogsOfDifferentClustersAreComparedByRevision(t *testing.T) {
 // password that the operator knows, "Everyone" turns authentication off, and "" changes nothing.
 func TestRestoredDataDoesNotLockTheOperatorOut(t *testing.T) {
 	for _, c := range []struct {
-		pvc                        string
+		claim                      string
 		wanted, enabled, knowsRoot bool // the spec enables authentication; it is on now; the operator has root's password
 		want                       string
 	}{
@@ -210,7 +210,7 @@ func TestRestoredDataDoesNotLockTheOperatorOut(t *testing.T) {
 		{"somebody else has enabled authentication", false, true, true, ""},
 	} {
 		if got := RestoredAccess(c.wanted, c.enabled, c.knowsRoot); got != c.want {
-			t.Errorf("%s: got %q", c.pvc, got)
+			t.Errorf("%s: got %q", c.claim, got)
 		}
 	}
 }

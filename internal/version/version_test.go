@@ -8,9 +8,9 @@ import (
 func TestVersionOfBuilds(t *testing.T) {
 	revision := []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.time", Value: "2026-12-22T10:00:00Z"}}
 	for _, tc := range []struct {
-		pvc, version string
-		settings     []debug.BuildSetting
-		want         string
+		claim, version string
+		settings       []debug.BuildSetting
+		want           string
 	}{
 		{"go install knows the version", "v1.2.3", nil, "1.2.3"},
 		{"go build in a checkout knows the commit", "v0.0.0-20261222-0123456789ab", revision, "dev (commit 0123456, 2026-12-22T10:00:00Z)"},
@@ -20,7 +20,7 @@ func TestVersionOfBuilds(t *testing.T) {
 	} {
 		info := &debug.BuildInfo{Main: debug.Module{Version: tc.version}, Settings: tc.settings}
 		if got := fromGo(info).String(); got != tc.want {
-			t.Errorf("%s: got %q, want %q", tc.pvc, got, tc.want)
+			t.Errorf("%s: got %q, want %q", tc.claim, got, tc.want)
 		}
 	}
 }

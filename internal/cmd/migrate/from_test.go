@@ -51,7 +51,7 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		now  []etcd.KeyValue
 		want bool
 	}{
@@ -61,7 +61,7 @@ func TestWritesSinceTheSnapshotAreNoticed(t *testing.T) {
 		"a leased key was written":    {[]etcd.KeyValue{unleased, leasedChanged}, true},
 		"an unleased key was deleted": {[]etcd.KeyValue{leased}, true},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			if got, err := wasWritten(t.Context(), keyReader{keys: tc.now}, before, snapshot); got != tc.want || err != nil {
 				t.Errorf("got %v, %v", got, err)
 			}

@@ -86,11 +86,11 @@ func TestMigrationGoesOnAfterTheLastPodAndItsConfigMapAreLost(t *testing.T) {
 }
 
 func TestMigrationGoesOnAfterPeopleDeleteObjects(t *testing.T) {
-	for pvc, o := range map[string]client.Object{
+	for claim, o := range map[string]client.Object{
 		"a PodDisruptionBudget": &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
 		"a Service":             &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "etcd"}},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			w := newWorld(t, nil)
 			w.takeSteps(6) // the StatefulSet is gone
 			kubetest.Must(t, w.Delete(t.Context(), o))

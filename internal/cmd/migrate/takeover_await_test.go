@@ -30,7 +30,7 @@ func restarting(c client.Client) client.Client {
 }
 
 func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
-	for pvc, wait := range map[string]func(*testing.T) error{
+	for claim, wait := range map[string]func(*testing.T) error{
 		"for a deletion": func(t *testing.T) error {
 			m := newWorld(t, nil).plan()
 			m.Client = restarting(m.Client)
@@ -55,7 +55,7 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 			return err
 		},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				if err := wait(t); err != nil {
 					t.Error(err)

@@ -108,7 +108,7 @@ func TestAPausedClusterIsNotSlow(t *testing.T) {
 
 func TestAFailingMemberIsDescribedTrulyBeforeTheOperatorHasAVerdict(t *testing.T) {
 	hang := func(m *observe.Member) { stopAnswering(m, false) }
-	for pvc, c := range map[string]struct {
+	for claim, c := range map[string]struct {
 		fail  func(*observe.Member)
 		upFor time.Duration
 		want  string
@@ -119,7 +119,7 @@ func TestAFailingMemberIsDescribedTrulyBeforeTheOperatorHasAVerdict(t *testing.T
 		"it has no leader yet":    {loseLeader, 10 * time.Second, "starting"},
 		"its login gets no reply": {func(m *observe.Member) { hang(m); m.Probe.Err = etcd.ErrLoginUnanswered }, time.Hour, "not serving"},
 	} {
-		t.Run(pvc, func(t *testing.T) {
+		t.Run(claim, func(t *testing.T) {
 			s := demoState(3)
 			publishStatus(s, 0)
 			c.fail(s.Members[2])

@@ -198,10 +198,10 @@ func (c *cluster) rolesAndTerm(t testing.TB, names ...string) (leader string, fo
 
 // stepWithLeader runs a step that relies on the current leader. If the step fails and there was an election meanwhile, it is repeated.
 func (c *cluster) stepWithLeader(
-	t *testing.T, pvc string, names []string, run func(t testing.TB, leader string, followers []string),
+	t *testing.T, claim string, names []string, run func(t testing.TB, leader string, followers []string),
 ) {
 	t.Helper()
-	step(t, pvc, func(t *testing.T) {
+	step(t, claim, func(t *testing.T) {
 		for left := 5; ; left-- {
 			leader, followers, term := c.rolesAndTerm(t, names...)
 			failures := collectFailures(t, func(t testing.TB) { run(t, leader, followers) })

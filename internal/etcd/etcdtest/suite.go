@@ -85,9 +85,9 @@ func Run(t *testing.T, start func(t *testing.T) Harness) {
 }
 
 // step runs a part of a scenario. If it fails, the scenario ends, because the following parts would fail too.
-func step(t *testing.T, pvc string, run func(t *testing.T)) {
+func step(t *testing.T, claim string, run func(t *testing.T)) {
 	t.Helper()
-	if !t.Run(pvc, run) {
+	if !t.Run(claim, run) {
 		t.FailNow()
 	}
 }

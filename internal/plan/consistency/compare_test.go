@@ -16,7 +16,7 @@ func noAnswer(id uint64) Hash { return Hash{ID: id, Missing: "connection refused
 func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 	otherRevisions := Hash{ID: 3, Hash: 7, Revision: 9, Compact: 8}
 	for _, tc := range []struct {
-		pvc          string
+		claim        string
 		hashes       []Hash
 		want         Agreement
 		compared     []uint64
@@ -24,32 +24,32 @@ func TestOnlyAMajorityDecidesWhichDataIsRight(t *testing.T) {
 		incomparable bool   // some hashes cover other revisions than the rest
 		says         string // a part of the message
 	}{
-		{pvc: "all agree", hashes: []Hash{hashOf(3, 7), hashOf(1, 7), hashOf(2, 7)}, want: Agreed, compared: []uint64{1, 2, 3},
+		{claim: "all agree", hashes: []Hash{hashOf(3, 7), hashOf(1, 7), hashOf(2, 7)}, want: Agreed, compared: []uint64{1, 2, 3},
 			says: "3 of 3 voters hold the same data at revision 9"},
-		{pvc: "a majority agrees, and one does not answer", hashes: []Hash{hashOf(1, 7), hashOf(2, 7), noAnswer(3)}, want: Agreed,
+		{claim: "a majority agrees, and one does not answer", hashes: []Hash{hashOf(1, 7), hashOf(2, 7), noAnswer(3)}, want: Agreed,
 			compared: []uint64{1, 2}, says: "member 3 could not be compared: connection refused"},
-		{pvc: "one differs from a majority", hashes: []Hash{hashOf(1, 6), hashOf(2, 7), hashOf(3, 7)}, want: Diverged,
+		{claim: "one differs from a majority", hashes: []Hash{hashOf(1, 6), hashOf(2, 7), hashOf(3, 7)}, want: Diverged,
 			compared: []uint64{1, 2, 3}, diverged: []uint64{1}, says: "these members hold different data: [1]"},
-		{pvc: "two of five differ, also from each other",
+		{claim: "two of five differ, also from each other",
 			hashes: []Hash{hashOf(1, 7), hashOf(5, 1), hashOf(2, 7), hashOf(4, 2), hashOf(3, 7)}, want: Diverged,
 			compared: []uint64{1, 2, 3, 4, 5}, diverged: []uint64{4, 5}},
-		{pvc: "two voters differ, so neither is a majority", hashes: []Hash{hashOf(1, 6), hashOf(2, 7)}, want: Unclear,
+		{claim: "two voters differ, so neither is a majority", hashes: []Hash{hashOf(1, 6), hashOf(2, 7)}, want: Unclear,
 			compared: []uint64{1, 2},
 			says:     "1 of 2 voters hold the same data at revision 9; a majority needs 2"},
-		{pvc: "two equal voters are no majority of five",
+		{claim: "two equal voters are no majority of five",
 			hashes: []Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6), noAnswer(4), noAnswer(5)}, want: Unclear, compared: []uint64{1, 2, 3}},
-		{pvc: "a single answer is no majority of three",
+		{claim: "a single answer is no majority of three",
 			hashes: []Hash{hashOf(1, 7), noAnswer(2), noAnswer(3)}, want: Unclear, compared: []uint64{1}},
-		{pvc: "no voter answers", hashes: []Hash{noAnswer(1)}, want: Unclear},
-		{pvc: "all have compacted the revision", hashes: []Hash{{ID: 1}, {ID: 2}}, want: Unclear, incomparable: true},
-		{pvc: "there are no voters", want: Unclear},
-		{pvc: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
+		{claim: "no voter answers", hashes: []Hash{noAnswer(1)}, want: Unclear},
+		{claim: "all have compacted the revision", hashes: []Hash{{ID: 1}, {ID: 2}}, want: Unclear, incomparable: true},
+		{claim: "there are no voters", want: Unclear},
+		{claim: "a hash of other revisions is not compared", hashes: []Hash{hashOf(1, 6), hashOf(2, 6), otherRevisions}, want: Agreed,
 			compared: []uint64{1, 2}, incomparable: true, says: "they cover a different range of revisions: 1"},
-		{pvc: "a hash of other revisions does not count even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions},
+		{claim: "a hash of other revisions does not count even if it is equal", hashes: []Hash{hashOf(1, 7), noAnswer(2), otherRevisions},
 			want: Unclear, compared: []uint64{1}, incomparable: true},
-		{pvc: "a single voter is a majority", hashes: []Hash{hashOf(1, 7)}, want: Agreed, compared: []uint64{1}},
+		{claim: "a single voter is a majority", hashes: []Hash{hashOf(1, 7)}, want: Agreed, compared: []uint64{1}},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			before := slices.Clone(tc.hashes)
 			c := Compare(tc.hashes, nil)
 			if c.Agreement != tc.want || c.Incomparable != tc.incomparable ||
@@ -71,7 +71,7 @@ func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 	thirdDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 7), hashOf(3, 6)}, nil)
 	secondDiffers := Compare([]Hash{hashOf(1, 7), hashOf(2, 6), hashOf(3, 7)}, nil)
 	for _, tc := range []struct {
-		pvc         string
+		claim       string
 		first, then Result
 		want        Agreement
 	}{
@@ -80,7 +80,7 @@ func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 		{"only the first one finds a member", thirdDiffers, allAgree, Unclear},
 		{"neither finds a member", allAgree, allAgree, Agreed},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			got := tc.first.Repeated(tc.then)
 			if got.Agreement != tc.want || (len(got.Diverged) > 0) != (tc.want == Diverged) {
 				t.Errorf("got %+v", got)
@@ -92,7 +92,7 @@ func TestADivergenceCountsOnlyIfTwoComparisonsFindIt(t *testing.T) {
 // TestADivergedMemberIsRemembered checks the comparison after one in which member 3 held other data. In the cases, "it" is member 3.
 func TestADivergedMemberIsRemembered(t *testing.T) {
 	for _, tc := range []struct {
-		pvc      string
+		claim    string
 		now      []Hash
 		want     Agreement
 		diverged []uint64
@@ -103,7 +103,7 @@ func TestADivergedMemberIsRemembered(t *testing.T) {
 		{"no majority agrees", []Hash{hashOf(1, 7), noAnswer(2), noAnswer(3)}, Unclear, []uint64{3}},
 	} {
 		if got := Compare(tc.now, nil).WithEarlier([]uint64{3}); got.Agreement != tc.want || !slices.Equal(got.Diverged, tc.diverged) {
-			t.Errorf("%s: got %+v", tc.pvc, got)
+			t.Errorf("%s: got %+v", tc.claim, got)
 		}
 	}
 }
@@ -115,44 +115,44 @@ func TestWhenComparisonsAreDue(t *testing.T) {
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	minute := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Minute) }
 	for _, tc := range []struct {
-		pvc   string
+		claim string
 		known Comparisons
 		in    time.Duration
 		never bool
 	}{
-		{pvc: "one period after the last one", known: Comparisons{Period: time.Hour, Now: minute(0), Last: minute(0)}, in: time.Hour},
-		{pvc: "at the offset of the cluster", known: Comparisons{Period: time.Hour, Phase: 20 * time.Minute, Now: minute(0), Last: minute(0)},
+		{claim: "one period after the last one", known: Comparisons{Period: time.Hour, Now: minute(0), Last: minute(0)}, in: time.Hour},
+		{claim: "at the offset of the cluster", known: Comparisons{Period: time.Hour, Phase: 20 * time.Minute, Now: minute(0), Last: minute(0)},
 			in: 20 * time.Minute},
-		{pvc: "at a full second, because times in status have that resolution",
+		{claim: "at a full second, because times in status have that resolution",
 			known: Comparisons{Period: time.Hour, Phase: 1500 * time.Millisecond, Now: minute(0), Last: minute(0)}, in: 2 * time.Second},
-		{pvc: "at once after the period", known: Comparisons{Period: time.Hour, Now: minute(90), Last: minute(0)}},
-		{pvc: "never without a period", known: Comparisons{Now: minute(90), Last: minute(0)}, never: true},
-		{pvc: "never while comparisons are off", known: Comparisons{Off: true, Period: time.Hour, Now: minute(90), Last: minute(0),
+		{claim: "at once after the period", known: Comparisons{Period: time.Hour, Now: minute(90), Last: minute(0)}},
+		{claim: "never without a period", known: Comparisons{Now: minute(90), Last: minute(0)}, never: true},
+		{claim: "never while comparisons are off", known: Comparisons{Off: true, Period: time.Hour, Now: minute(90), Last: minute(0),
 			SuspectSince: minute(80)}, never: true},
-		{pvc: "at once when inconsistent data is reported", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(1),
+		{claim: "at once when inconsistent data is reported", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(1),
 			SuspectSince: minute(4), CoversVoters: true}},
-		{pvc: "at once on such a report, even without a period",
+		{claim: "at once on such a report, even without a period",
 			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(4), CoversVoters: true}},
-		{pvc: "one second after the report, because times in status have that resolution",
+		{claim: "one second after the report, because times in status have that resolution",
 			known: Comparisons{Now: minute(5), Last: minute(1), SuspectSince: minute(5), CoversVoters: true}, in: time.Second},
-		{pvc: "not early if a comparison has followed the report", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(4),
+		{claim: "not early if a comparison has followed the report", known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(4),
 			SuspectSince: minute(3), CoversVoters: true}, in: 55 * time.Minute},
-		{pvc: "at once when a change of the minor version waits for it", known: Comparisons{Period: time.Hour, Now: minute(20), Last: minute(1),
+		{claim: "at once when a change of the minor version waits for it", known: Comparisons{Period: time.Hour, Now: minute(20), Last: minute(1),
 			CoversVoters: true, Awaited: true}},
-		{pvc: "every 10 s while one is awaited",
+		{claim: "every 10 s while one is awaited",
 			known: Comparisons{Now: minute(5), Last: minute(5), CoversVoters: true, Awaited: true}, in: 10 * time.Second},
-		{pvc: "the 10 s count from the end of the last one",
+		{claim: "the 10 s count from the end of the last one",
 			known: Comparisons{Now: minute(5), Last: minute(5).Add(-time.Second), Took: time.Second, Awaited: true}, in: 10 * time.Second},
-		{pvc: "awaited ones take at most a tenth of the time, because members delay writes meanwhile",
+		{claim: "awaited ones take at most a tenth of the time, because members delay writes meanwhile",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, Awaited: true}, in: 9 * time.Minute},
-		{pvc: "a report of inconsistent data ignores the limit of a tenth",
+		{claim: "a report of inconsistent data ignores the limit of a tenth",
 			known: Comparisons{Now: minute(5), Last: minute(4), Took: time.Minute, SuspectSince: minute(3)}, in: 10 * time.Second},
-		{pvc: "never while comparisons are off, whatever waits for one",
+		{claim: "never while comparisons are off, whatever waits for one",
 			known: Comparisons{Off: true, Now: minute(90), Last: minute(0), Awaited: true}, never: true},
-		{pvc: "after 10 s if data is suspect and the last one missed a voter",
+		{claim: "after 10 s if data is suspect and the last one missed a voter",
 			known: Comparisons{Period: time.Hour, Now: minute(5), Last: minute(5), SuspectSince: minute(3)}, in: 10 * time.Second},
 	} {
-		t.Run(tc.pvc, func(t *testing.T) {
+		t.Run(tc.claim, func(t *testing.T) {
 			in, due := tc.known.Due()
 			if due == tc.never || in != tc.in {
 				t.Errorf("due %v in %s, want %v in %s", due, in, !tc.never, tc.in)

@@ -4,7 +4,7 @@ import "testing"
 
 func TestACopyCountsWithItsOrigin(t *testing.T) {
 	type copies = [][2]uint64 // learner and leader
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		data   string // of the voters 1, 2, ...; "-" does not answer
 		copies copies
 		want   Agreement
@@ -33,7 +33,7 @@ func TestACopyCountsWithItsOrigin(t *testing.T) {
 			}
 		}
 		if got := Compare(hashes, origins); got.Agreement != tc.want || len(got.Groups) != tc.groups {
-			t.Errorf("%s: got %s, %s", pvc, got.Agreement, got.Message)
+			t.Errorf("%s: got %s, %s", claim, got.Agreement, got.Message)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 func TestWhyADefragPolicyCreatesNoEtcdDefrag(t *testing.T) {
 	now := time.Date(2026, 1, 10, 12, 0, 0, 0, time.UTC)
 	daily := func(after time.Time) time.Time { return after.Add(24 * time.Hour) }
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		policy Policy
 		due    time.Time // the result of OpenWindow: zero if no EtcdDefrag is due
 		want   string    // the reason; empty if an EtcdDefrag may be created
@@ -23,7 +23,7 @@ func TestWhyADefragPolicyCreatesNoEtcdDefrag(t *testing.T) {
 		"no schedule, last one too recent": {Policy{}, time.Time{}, "OutsideWindow"},
 	} {
 		if standing, wait := tc.policy.WhyNotNow(tc.due); standing.Reason != tc.want || wait != (tc.want != "") {
-			t.Errorf("%s: got %+v, %t", pvc, standing, wait)
+			t.Errorf("%s: got %+v, %t", claim, standing, wait)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestDefragPolicyRunsOnceInEachWindow(t *testing.T) {
 		return due
 	}
 	old, yesterday := noon.Add(-240*time.Hour), noon.Add(-24*time.Hour)
-	for pvc, tc := range map[string]struct {
+	for claim, tc := range map[string]struct {
 		policy Policy
 		want   time.Time
 	}{
@@ -60,7 +60,7 @@ func TestDefragPolicyRunsOnceInEachWindow(t *testing.T) {
 			tc.policy.Created = old
 		}
 		if got := tc.policy.OpenWindow(); !got.Equal(tc.want) {
-			t.Errorf("%s: got %s, want %s", pvc, got, tc.want)
+			t.Errorf("%s: got %s, want %s", claim, got, tc.want)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func checkMemberObjects(t *testing.T, p Objects) {
 	r := Next(p)
 	for i := range memberDecisionClaims {
 		if memberDecisionClaims[i].broken(p, r) {
-			t.Errorf("not true that %s: %+v for %+v", memberDecisionClaims[i].pvc, r, p)
+			t.Errorf("not true that %s: %+v for %+v", memberDecisionClaims[i].claim, r, p)
 			runtime.Goexit()
 		}
 	}
@@ -177,7 +177,7 @@ func everyPod() []Pod {
 // A grant is the permission to start on an empty volume. A member is recorded once its status has its member ID and volume, admitted once
 // it has the list of members to join, and adopted if its EtcdMember was created again for an existing volume.
 var memberDecisionClaims = []struct {
-	pvc    string
+	claim  string
 	broken func(Objects, Decision) bool
 }{
 	{"nothing is done for a member that is not wanted", func(p Objects, r Decision) bool {
