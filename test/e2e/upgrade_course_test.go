@@ -37,7 +37,7 @@ func TestUpgradeExerciseOfTheEtcdCourse(t *testing.T) {
 		for i := range operators {
 			logs += testbed.Logs(w.ctx, &operators[i])
 		}
-		w.Expect(logs).To(gomega.MatchRegexp(`etcd 3\.8\.0 is not supported.*` + w.namespace))
+		w.Expect(logs).To(gomega.MatchRegexp(w.namespace + `.*etcd 3\.8\.0 is not supported`))
 	})
 	w.change(withVersion("3.6.16"))
 	w.awaitReady(3)
