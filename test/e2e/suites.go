@@ -42,7 +42,7 @@ var suites = map[string][]string{
 		"TestMemberIsNotReplacedForProblemsOfItsEnvironment",
 		"TestMemberReachableFromOneSideIsNotReplaced",
 		"TestMemberRemovedManuallyFromEtcdIsReplaced",
-		"TestMemberWithADeletedClaimIsReplaced",
+		"TestMemberWithADeletedPVCIsReplaced",
 		"TestMemberWithAMissingImageIsNotReplaced",
 		"TestMemberWithCorruptDataIsReplacedAndTheAlarmDisarmed",
 		"TestMemberWithCorruptDataIsReplacedBeforeItIsCopied",
