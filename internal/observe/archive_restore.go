@@ -72,6 +72,7 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 	}
 }
 
+// isUsableBaseSnapshot reports whether the cluster could be restored by replaying an archive on top of o.
 func (ro *RecoveryObserver) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
 	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
 }

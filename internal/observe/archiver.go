@@ -27,7 +27,8 @@ func (s *State) listArchivePods(ctx context.Context, from client.Reader) error {
 	return listError(&list, err)
 }
 
-// buildArchiving reads the annotations that the archive controller has put on the archiver Pods.
+// buildArchiving reads the annotations that the archive controller has put on the archiver Pods. See resource.ArchiveNotes for Sealed and
+// Synced.
 func (s *State) buildArchiving(now time.Time) (a plan.Archiving) {
 	request := resource.SyncRequest(s.Cluster)
 	for i := range s.archivePods {

@@ -13,8 +13,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// readEarlierBackups reads the schedules of a new cluster that may wait for its initial data. They only improve a message, so a missing
-// RBAC permission is ignored.
+// A new EtcdCluster may replace one that had data, for example after a Velero restore of its namespace. Starting empty would look like
+// data loss. So the planner blocks the bootstrap until the user chooses the initial data with the annotation start-with. This file collects
+// the input for that decision.
+
+// readPreviousSchedules reads the backup schedules if a previous cluster of this name may have had data. The planner only uses them to
+// suggest an archive to restore from, so a missing RBAC permission is ignored.
 func (s *State) readEarlierBackups(ctx context.Context, from client.Reader) error {
 	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.UnusedVolumes) > 0
 	if resource.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
@@ -34,7 +38,7 @@ func (s *State) buildOrigin() plan.Origin {
 		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.UnusedVolumes,
 		StartWith: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
-	if chosen := resource.InitialDataOf(c); chosen != nil {
+	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
 		o.StartWith = plan.StartDecision(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBootstrapStarted(c) {
@@ -59,13 +63,14 @@ func (s *State) buildOrigin() plan.Origin {
 	return o
 }
 
+// bootstrapKind classifies spec.bootstrap: none, a standby, the latest point of an archive, or fixed data such as one snapshot.
 func bootstrapKind(c *v1alpha2.EtcdCluster) plan.BootstrapKind {
 	switch from := resource.BootstrapOf(c); {
 	case from == nil:
 		return plan.BootstrapNothing
 	case c.Spec.Standby:
 		return plan.BootstrapStandby
-	case from.Until != nil && *from.Until == v1alpha2.ArchiveTarget{}:
+	case from.Until != nil && *from.Until == v1alpha2.ArchiveTarget{}: // an empty target means the latest point
 		return plan.BootstrapArchiveEnd
 	}
 	return plan.BootstrapFixedPoint

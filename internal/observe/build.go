@@ -101,8 +101,8 @@ func (s *State) setObjects(c *plan.Cluster) {
 	}
 }
 
-// remainingCopies returns the Pods and EtcdMembers from a backup or an export that are not being deleted yet. It leaves out the others,
-// because a node that is down, or a finalizer, may delay their deletion for long.
+// remainingCopies returns the Pods and EtcdMembers that were recreated from a backup or an export. It skips terminating ones,
+// because a node that is down, or a finalizer, may delay their deletion indefinitely.
 func (s *State) remainingCopies() (copies []plan.Copy) {
 	for _, o := range s.Copies {
 		if o.GetDeletionTimestamp() == nil {
@@ -164,7 +164,7 @@ func progressDeadline(c *v1alpha2.EtcdCluster) time.Duration {
 	return 10 * time.Minute
 }
 
-// InitialCluster returns etcd's member list in the form in which a joining member needs it.
+// InitialCluster formats etcd's member list as --initial-cluster for a joining member.
 func (s *State) InitialCluster() string {
 	var peers []resource.Peer
 	for _, e := range s.MemberList.Members {
@@ -221,7 +221,7 @@ func (s *State) memberWithPeerURL(peerURL string) string {
 	return ""
 }
 
-// hasMembersIn reports whether members of this cluster have their DNS names in a domain. Members that were taken over from version 0.5 of
+// hasMembersIn reports whether members of this cluster have their DNS names in a domain. Members that were adopted from version 0.5 of
 // the operator may have another headless Service.
 func (s *State) hasMembersIn(domain string) bool {
 	isOf := func(service string) bool {

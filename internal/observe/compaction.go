@@ -88,8 +88,8 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 }
 
 func (s *State) hasCompactionsToTrack() bool {
-	isOurs := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isLegacyAdoptionOpen
-	return isOurs && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
+	isFullyManaged := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isLegacyAdoptionOpen
+	return isFullyManaged && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
 		return m.Probe.Status != nil && plan.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
 	})
 }

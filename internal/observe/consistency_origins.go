@@ -17,7 +17,7 @@ import (
 const maxSenders = 16
 
 // raftSnapshots counts the Raft snapshots that a voter has received since its start. A Raft snapshot copies the sender's database with any
-// corruption, so the two members are no independent witnesses in a data comparison.
+// corruption, so the two members do not count as independent when their hashes agree.
 type raftSnapshots struct {
 	voter   uint64 // 0 if its metrics were not read
 	count   int64

@@ -44,7 +44,8 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 	}
 }
 
-// readDeclaredPassword reads root's password from the user's Secret, as version 0.5 of the operator does.
+// readDeclaredPassword reads root's password from the Secret in spec.auth. It is needed during a join or a legacy adoption, before the
+// operator has its own Secret.
 func (o *Observer) readDeclaredPassword(ctx context.Context, c *v1alpha2.EtcdCluster) ([]string, error) {
 	if c.Spec.Auth == nil || c.Spec.Auth.RootCredentialsSecretRef == nil {
 		return nil, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Earlier operator releases report some facts only in messages. This file parses those messages if the status lacks the field. Earlier
+// Older operator versions report some facts only in messages. This file parses those messages if the status lacks the field. Older
 // plugins parse them too, so their wording must not change.
 const (
 	earlierRisks     = "these checks found risks: "

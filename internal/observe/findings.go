@@ -27,7 +27,7 @@ func (s *State) setFindings(m *Member, p *plan.Member, now time.Time) {
 	p.ReplacementRequested = !p.RemovalConfirmed() && !isNegative(asked)
 }
 
-// isNegative reports whether the value of an annotation is empty or withdraws the request, such as "false" or "cancel".
+// isNegative reports whether the value of an annotation is empty or cancels the request, such as "false" or "cancel".
 func isNegative(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "off", "0", "cancel"}, strings.ToLower(strings.TrimSpace(value)))
 }
@@ -106,7 +106,7 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 		}
 	}
 	if p.Stuck != "" && !p.Healthy() {
-		all.Rounds = plan.Finding{Reason: v1alpha2.FailureNotServing, Message: p.Stuck.Explain()}
+		all.Rounds = plan.Finding{Reason: v1alpha2.FailureNotServing, Message: p.Stuck.Explain()} // from the measurement rounds
 	}
 	return all
 }
@@ -212,8 +212,7 @@ func (s *State) setReplacementPolicy(c *plan.Facts, now time.Time) {
 	c.RecentReplacements = s.recentReplacements(now)
 }
 
-// setVolumes sets volumes without a member, volumes that were set aside, and how long those are kept. Volumes that are
-// being deleted do not count.
+// setVolumes describes the orphaned and the set-aside PVCs, and their retention. Terminating PVCs do not count.
 func (s *State) setVolumes(c *plan.Facts, now time.Time) {
 	for _, pvc := range s.Orphans {
 		name := pvc.Labels[v1alpha2.LabelMember]

@@ -6,7 +6,8 @@ import (
 )
 
 // InitialAuth returns how root authenticates in a new cluster from its first start. It is empty if the cluster starts without
-// authentication, or is not new. All members follow the first one: members that bootstrap with different data would never agree.
+// authentication, or is not new. All initial members copy the setting of the first EtcdMember, even if the spec changes: members that
+// bootstrap with different data would never agree.
 func (s *State) InitialAuth() v1alpha2.RootLogin {
 	switch {
 	case !resource.IsFormingFirst(s.Cluster):

@@ -247,8 +247,8 @@ func usesDeclaredPassword(c *v1alpha2.EtcdCluster) bool {
 
 // MovedServices returns the old Services that etcd-migrate has pointed at the members of c. An empty namespace means all namespaces.
 func MovedServices(ctx context.Context, from client.Reader, c *v1alpha2.EtcdCluster, namespace string) ([]corev1.Service, error) {
-	isStopping := c.Spec.Join != nil && c.Spec.Join.Stage == v1alpha2.JoinOwn
-	if !isStopping && !resource.HasJoined(c) {
+	isLastStage := c.Spec.Join != nil && c.Spec.Join.Stage == v1alpha2.JoinOwn
+	if !isLastStage && !resource.HasJoined(c) {
 		return nil, nil
 	}
 	var all corev1.ServiceList

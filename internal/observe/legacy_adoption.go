@@ -27,7 +27,7 @@ func (s *State) inheritedOwner(o metav1.Object) *Member {
 	return s.Members[i]
 }
 
-// buildLegacyAdoption describes how far the operator has taken over a cluster that its version 0.5 has created.
+// buildLegacyAdoption describes the progress of adopting a cluster that operator 0.5 created. The status calls it takeOver.
 func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 	if !s.isLegacyAdoptionOpen {
 		return plan.LegacyAdoption{}
@@ -55,15 +55,15 @@ func (s *State) adoptionConflict() string {
 	for _, m := range s.Members {
 		if resource.IsInherited(m.Object) && !resource.HasDesiredTLS(s.Cluster, m.Object) {
 			return "spec.tls was changed, but " + m.Object.Name + " still runs with the previous settings: change spec.tls back, and " +
-				"repeat the change after the take-over"
+				"repeat the change after the adoption"
 		}
 		if errors.Is(m.Probe.Err, errForeignEtcd) {
 			return fmt.Sprintf("%s does not respond with the recorded cluster ID %s: %s", m.Object.Name, s.Cluster.Status.ClusterID, m.Probe.Err)
 		}
 	}
 	for _, unknown := range s.unknownMembers() {
-		// If somebody has deleted the EtcdMember of a voter, the operator deals with that afterwards, as in any other cluster. But an entry
-		// with the name of an existing EtcdMember, but with another peer URL, has no safe explanation, so the user has to check it.
+		// A voter whose EtcdMember was deleted is no conflict: the operator repairs that after the adoption. The user has to check a voter
+		// with a foreign peer URL, or one that has the name of an existing EtcdMember but another peer URL.
 		if !unknown.Learner && (unknown.Member == "" || s.Find(unknown.Member) != nil) {
 			return fmt.Sprintf("etcd lists the voter %x (%s), which has no EtcdMember", unknown.ID, unknown.PeerURL)
 		}

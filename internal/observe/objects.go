@@ -91,7 +91,7 @@ func listError(into client.ObjectList, err error) error {
 var errKindUnknown = errors.New("the API server does not know this kind of object")
 
 // isOurs reports whether o belongs to the cluster with this UID, and raises LastOrdinal to its ordinal. Objects of a previous cluster of
-// the same name are added to PreviousObjects or LeftBehind.
+// the same name are added to PreviousObjects or PreviousOrphans.
 func (s *State) isOurs(kind string, o client.Object) bool {
 	switch o.GetLabels()[v1alpha2.LabelClusterUID] {
 	case string(s.Cluster.UID):
@@ -220,7 +220,7 @@ func (s *State) readPVCs(ctx context.Context, from client.Reader) error {
 	return nil
 }
 
-// isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to UnusedVolumes.
+// isOwnPVC reports whether a volume belongs to this cluster. It adds retained volumes of a previous cluster to RetainedVolumes.
 func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 	uid := c.Labels[v1alpha2.LabelClusterUID]
 	if !resource.IsRetained(c) || uid == string(s.Cluster.UID) {
@@ -245,7 +245,7 @@ func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) 
 	} {
 		key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: o.name}
 		err := from.Get(ctx, key, o.empty)
-		// The name of the client Service was free when the cluster began to form, and matters again once it has formed.
+		// Save a request during the bootstrap: the client Service's name was checked before, and the Service is only needed afterwards.
 		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFormingFirst(s.Cluster)) {
 			err = apiReader.Get(ctx, key, o.empty)
 		}
@@ -254,7 +254,7 @@ func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) 
 		case err != nil:
 			return fmt.Errorf("get %s %s: %w", o.label, o.name, err)
 		case resource.ControlledBy(o.empty, s.Cluster.UID), // ignore its label: in YAML that a user saved, it may name a previous cluster
-			resource.IsLeftBehind(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster takes it over
+			resource.IsLeftBehind(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster adopts it
 			s.isOurs(o.label, o.empty):
 			s.Objects[o.kind] = o.empty
 		case o.empty.GetLabels()[v1alpha2.LabelClusterUID] == "":

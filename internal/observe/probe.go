@@ -23,8 +23,8 @@ import (
 const (
 	readyTimeout    = 2 * time.Second
 	startingTimeout = 400 * time.Millisecond
-	// slowClusterTimeout applies beside a slow member. Under load, a read waits for several fsyncs of the leader: at 300 ms each, about two
-	// seconds.
+	// slowClusterTimeout applies while a member may be slow. Under load, a read waits for several fsyncs of the leader: at 300 ms each, about
+	// two seconds.
 	slowClusterTimeout = 6 * time.Second
 	// leaderlessTimeout applies if no leader is expected. A read blocks until there is one, which would delay each step of a recovery.
 	leaderlessTimeout = 50 * time.Millisecond

@@ -101,7 +101,7 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 		return r
 	}
 	r.Confirmation = ro.buildConfirmation(active, now)
-	r.Served = active.LostSince == nil
+	r.Served = active.LostSince == nil // the cluster still had a quorum
 	r.Successor = ro.buildSuccessor(now)
 	r.SafetySnapshot = ro.buildSafetySnapshot()
 	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
@@ -117,7 +117,7 @@ func (ro *RecoveryObserver) validateRequest(now time.Time) (requested bool, inac
 	case asked == nil:
 		return false, plan.Condition{}
 	case last != nil && last.Request.Token == asked.Token:
-		if last.Phase == v1alpha2.RecoveryFailed {
+		if last.Phase == v1alpha2.RecoveryFailed { // also if it was canceled or has expired
 			inactive = plan.Condition{Reason: v1alpha2.ReasonRecoveryFailed, Message: "the recovery did not take place: " + last.Message}
 		}
 		return false, inactive
@@ -181,7 +181,7 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 	case r.Data == nil:
 	case resource.IsFinal(r): // the chosen data is the only source now
 		c.Agreed.Complete = false
-	case c.NamesData && r.Data.Kind == "": // earlier operators recorded the newest copy here, whatever the request named
+	case c.NamesData && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
 		c.Agreed = plan.Promise{}
 	}
 	return c
@@ -228,7 +228,7 @@ func (ro *RecoveryObserver) possibleVoters() int {
 		}
 	}
 	if r := resource.ActiveRecovery(ro.cluster); r != nil && r.Phase == v1alpha2.RecoveryStopping && r.LostSince == nil {
-		return n // etcd has responded until the stop, and the operator has adopted every voter since
+		return n // the member list was readable until the members stopped, so every voter is known
 	}
 	return max(n, int(ro.cluster.Status.LastReplicas))
 }

@@ -61,7 +61,7 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 		ro.addChosenData(r)
 	case request.SnapshotRef != nil:
 		return ro.addNamedSnapshot(ctx, from, request.SnapshotRef.Name)
-	case request.Source != nil && request.Until != nil:
+	case request.Source != nil && request.Until != nil: // a restore target means that the source is an archive
 		ro.addArchive(*request.Source, *request.Until)
 	case request.Source != nil:
 		ro.addSource(task.URI(*request.Source), plan.InSnapshot, &v1alpha2.MemberRestore{Source: task.Source(*request.Source)})
@@ -101,7 +101,7 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	switch at := r.Restore; {
 	case at.MemberData && at.Source.PVC != nil:
 		ro.addVolume(r.Data.Name, at.Source.PVC.ClaimName, at.Source.PVC.SubPath)
-	case at.Until != nil:
+	case at.Until != nil: // only an archive has a restore target
 		ro.addSource(r.Data.Name, plan.InArchive, at)
 	case r.Data.Kind != v1alpha2.DataInMember:
 		ro.addSource(r.Data.Name, plan.InSnapshot, at)
@@ -129,8 +129,8 @@ func (ro *RecoveryObserver) addPresentData() {
 	}
 }
 
-// mayHaveData reports whether m is a possible source. A bound volume counts without a sign of a start, because such signs are lost with
-// the Pod.
+// mayHaveData reports whether m is a possible source. A bound PVC is enough, because the evidence that etcd has started may have
+// been deleted with the Pod.
 func (ro *RecoveryObserver) mayHaveData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
@@ -144,8 +144,8 @@ func (ro *RecoveryObserver) mayHaveData(m *Member) bool {
 // soon as it starts, but is recorded only while there is a quorum.
 func (ro *RecoveryObserver) hasStarted(m *Member) bool {
 	answers := cmp.Or(m.Probe.Status, m.survivorStatus) != nil
-	isAgreed := m.PVC != nil && ro.confirmedData().Name == m.PVC.Name // the recovery deletes the Pod
-	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isAgreed
+	isConfirmedSource := m.PVC != nil && ro.confirmedData().Name == m.PVC.Name // still true after the recovery has deleted the Pod
+	return isRecorded(m) || m.Object.Status.NodeName != "" || answers || hasRun(m.Pod) || isConfirmedSource
 }
 
 // confirmedData returns the data source that the active recovery has recorded, or the zero value.
@@ -178,8 +178,8 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 	}
 	source := ro.addSource(m.Object.Name, plan.InMember, &v1alpha2.MemberRestore{})
 	ro.describeMember(source, m)
-	if agreed := ro.confirmedData(); agreed.Name == source.Name {
-		source.Revision = cmp.Or(source.Revision, agreed.Revision) // a missed response does not make its data older
+	if confirmed := ro.confirmedData(); confirmed.Name == source.Name {
+		source.Revision = cmp.Or(source.Revision, confirmed.Revision) // a missed response does not make its data older
 	}
 	switch tls := m.Object.Spec.TLS; {
 	case ro.cluster.Status.AuthEnabled && (tls == nil || !tls.ClientMTLS):
@@ -217,11 +217,11 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	}
 	directory = cmp.Or(directory, resource.DirectoryOf(pvc))
 	source := ro.addSource(name, plan.OnVolume, resource.RestoreMemberData(pvc.Name, directory))
-	isKept := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
+	isSetAside := func(d resource.UnusedData) bool { return d.Directory == directory && !d.SetAsideAt.IsZero() }
 	switch {
 	case directory == resource.DirectoryOf(pvc):
 		ro.describeOwner(source, pvc)
-	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isKept):
+	case !slices.ContainsFunc(resource.UnusedDataOf(pvc), isSetAside):
 		source.reject("the volume has no data that was set aside in this directory")
 	case ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")

@@ -21,6 +21,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// The successor is the member that a recovery bootstraps the new cluster from. Its Pod restores and checks the data before it has an
+// EtcdMember. It gets a new PVC or, if none can be provisioned, a directory on an old one. The field Beside then names that PVC.
+
 // successorState has the facts about the successor that its own Pod and PVC do not show.
 type successorState struct {
 	missingMount string // a certificate that its Pod needs
@@ -121,6 +124,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	return n
 }
 
+// hasUnprovenSettings reports whether the spec differs from the last known good template, which a successor can fall back to.
 func (ro *RecoveryObserver) hasUnprovenSettings() bool {
 	recorded := ro.cluster.Status.Template
 	requested := resource.Template(resource.WithoutFailedSettings(ro.cluster))
@@ -128,9 +132,9 @@ func (ro *RecoveryObserver) hasUnprovenSettings() bool {
 }
 
 func (ro *RecoveryObserver) hasSuccessorVolume(record *v1alpha2.RecoverySuccessor) bool {
-	isOwn := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
+	isSuccessorDirectory := func(d resource.UnusedData) bool { return d.Directory == resource.SharedDirectory(record.Ordinal) }
 	pvc := ro.SuccessorPVC()
-	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isOwn))
+	return pvc != nil && (record.Beside == "" || slices.ContainsFunc(resource.UnusedDataOf(pvc), isSuccessorDirectory))
 }
 
 // lostPart returns what the successor has lost: "volume", "Pod", "node", or an empty string.
@@ -169,10 +173,10 @@ func (ro *RecoveryObserver) compareSuccessorPod(pod *corev1.Pod, wanted *v1alpha
 	given := &v1alpha2.EtcdMember{Spec: p.Member}
 	access, root := ro.RestoredAccess(given.Spec.Restore)
 	// Once the members have stopped, a running successor is kept even if the spec has changed. A normal rollout follows later.
-	isSettled := isRunning(pod) && ro.cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
+	keepsTemplate := isRunning(pod) && ro.cluster.Status.Recovery.Phase != v1alpha2.RecoveryChecking
 	hasOtherAccess := access != given.Spec.Restore.Access || root != p.Root
 	hasOtherTLS := !equality.Semantic.DeepEqual(given.Spec.TLS, wanted.Spec.TLS)
-	needsOtherTemplate := !isSettled && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
+	needsOtherTemplate := !keepsTemplate && !equality.Semantic.DeepEqual(resource.TemplateOf(given), resource.TemplateOf(wanted))
 	return p.Source, hasOtherAccess || !p.Describes(wanted) || hasOtherTLS || needsOtherTemplate
 }
 

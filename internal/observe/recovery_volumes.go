@@ -118,7 +118,7 @@ func hasCleanedUp(pod *corev1.Pod) bool {
 	return kube.ResultOf(pod, resource.AgentContainer).Succeeded()
 }
 
-// isBrokenInspectionPod reports whether an inspection Pod has exited without a report, or although it has data to send.
+// isBrokenInspectionPod reports whether an inspection Pod has exited too early: without a report, or while it should be sending data.
 func isBrokenInspectionPod(pod *corev1.Pod) bool {
 	last := resource.LastInspectionContainer(pod)
 	report, hasResult := inspectionOf(pod)
@@ -172,13 +172,13 @@ func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d reso
 	isWriter := func(pod *corev1.Pod) bool {
 		return resource.IsSuccessor(pod) && slices.Contains(resource.PVCsOf(pod), pvc.Name)
 	}
-	isUnsettled := func(m *Member) bool {
+	isUnscheduled := func(m *Member) bool {
 		return resource.PVCNameOf(m.Object) == pvc.Name && (m.PVC == nil || m.Pod == nil || m.Pod.Spec.NodeName == "")
 	}
-	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(ro.recoveryPods, isWriter) && !slices.ContainsFunc(ro.members, isUnsettled)
+	return pvc.DeletionTimestamp == nil && !slices.ContainsFunc(ro.recoveryPods, isWriter) && !slices.ContainsFunc(ro.members, isUnscheduled)
 }
 
-// hasLeaderCopy reports whether d is from before the last recovery, and another volume has the data of the leader of that time.
+// hasLeaderCopy reports whether d is redundant: the last recovery set it aside, and the old leader's data still exists on another PVC.
 func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := ro.cluster.Status.Recovery
 	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {

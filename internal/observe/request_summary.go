@@ -15,7 +15,7 @@ type RequestState string
 const (
 	RequestWaiting  RequestState = "Waiting"  // no member has stopped yet
 	RequestRunning  RequestState = "Running"  // the members stop, or are replaced
-	RequestFailed   RequestState = "Failed"   // it has failed, has expired or was withdrawn
+	RequestFailed   RequestState = "Failed"   // it has failed, has expired or was canceled
 	RequestNoEffect RequestState = "NoEffect" // the operator refuses it, at least for now
 )
 
@@ -24,9 +24,9 @@ type RequestSummary struct {
 	State RequestState `json:"state"`
 	// Message says what the operator does, or why it does not carry out the request.
 	Message string `json:"message"`
-	// CanCancel is true while the request can take effect, and can be withdrawn.
+	// CanCancel is true while the request can take effect, and can be canceled.
 	CanCancel bool `json:"canCancel,omitempty"`
-	// ExpiresAt is when the operator gives the request up, unless it has reached its next phase.
+	// ExpiresAt is when the request times out, unless it has reached its next phase by then.
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
 }
 
@@ -74,7 +74,7 @@ func SummarizeRequest(c *v1alpha2.EtcdCluster) *RequestSummary {
 		s.setFromCondition(c, condition)
 	case active == nil && !unrecorded:
 		return nil
-	default: // earlier operators report in the condition Ready
+	default: // older operator versions report in the condition Ready
 		if ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady); ready != nil {
 			s.setFromCondition(c, ready)
 		}

@@ -16,12 +16,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// defaultRevisionBump is the API's default, for objects that were created before the API had one. Only with this value, a minimum revision
-// is derived from the clock. The default must not change: spec.bootstrap is immutable, so reapplying an existing manifest would fail.
+// defaultRevisionBump is the API's default, for objects that were created before the API had one. A custom bump is used as it is.
+// With the default, the restore also gets a minimum revision that is derived from the clock. The default must not change: spec.bootstrap is
+// immutable, so reapplying an existing manifest would fail.
 const defaultRevisionBump = 1_000_000_000
 
-// findSnapshot finds the snapshot that the cluster starts from. As soon as there is a member, its EtcdMember records
-// the snapshot, and findSnapshot does not look again.
+// findRestoreSource finds the snapshot, archive, upload or volumes that the cluster bootstraps from. Once the first EtcdMember
+// exists, its spec records the source, and nothing is read again.
 func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *State) error {
 	if resource.IsFormingAgain(s.Cluster) {
 		s.restoreSource.Wanted = true
@@ -67,7 +68,7 @@ func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *Stat
 // sourceName names the initial data in messages. It is empty for a snapshot.
 func sourceName(spec *v1alpha2.RestoreSpec) string {
 	switch {
-	case spec.Until != nil:
+	case spec.Until != nil: // only an archive has a restore target
 		return "the archive"
 	case spec.Volumes != nil:
 		return "the retained volume"

@@ -20,7 +20,8 @@ func (s *State) FindPreviousMember(name string) *v1alpha2.EtcdMember {
 	return findNamed(s.previousMembers, name)
 }
 
-// readRetainedVolumes adds the volumes that a new cluster starts from. It sets s.Restore once all are read, and none can change any more.
+// readRetainedVolumes reads the PVCs of a previous cluster that a new cluster bootstraps from. Once all are inspected and no longer in use,
+// it sets s.Restore to the PVC with the newest data.
 func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader, names []string, found *v1alpha2.MemberRestore) error {
 	s.restoreSource.FromVolumes = true
 	s.restoreSource.PreviousMembers = s.orphanedMembers()
@@ -30,7 +31,7 @@ func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader
 		}
 	}
 	slices.Sort(s.restoreSource.OwnerlessPods)
-	var final plan.Recovery
+	var inspected plan.Recovery
 	for _, name := range names {
 		pvc := &corev1.PersistentVolumeClaim{}
 		err := apiReader.Get(ctx, client.ObjectKey{Namespace: s.Cluster.Namespace, Name: name}, pvc)
@@ -44,11 +45,11 @@ func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader
 		}
 		s.describeRetainedVolume(source, pvc)
 		if source.State == plan.Read && !source.InUse {
-			final.Sources = append(final.Sources, source.DataSource)
+			inspected.Sources = append(inspected.Sources, source.DataSource)
 		}
 	}
-	if len(final.Sources) == len(names) {
-		newest, _ := final.NewestData()
+	if len(inspected.Sources) == len(names) {
+		newest, _ := inspected.NewestData()
 		found.Source = s.Recovery().FindRecoverySource(newest.Name).Restore.Source
 		found.MemberData = true
 		s.Restore = found

@@ -104,7 +104,7 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout
 	return r
 }
 
-// SharedTemplate returns the template that all members have, or false. Some may permanently keep more memory.
+// SharedTemplate returns the template that all members have, or false. Extra memory that a member got after an OOM kill is ignored.
 func SharedTemplate(members []*Member) (shared v1alpha2.MemberTemplate, ok bool) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return isRemoved(m.Object) })
 	for i, m := range members {
@@ -193,7 +193,8 @@ func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *pla
 	}
 }
 
-// templateOf reports whether o has the recorded or the desired template. Memory and volume size may go ahead of the other new settings.
+// templateOf reports whether o has the recorded or the desired template. Memory and volume size may be applied before the other new
+// settings.
 func (t templates) templateOf(o *v1alpha2.EtcdMember) (isRecorded, isNew bool) {
 	hash := resource.StartHash
 	if !o.Status.IsVoter { // its volume was created with this size, which may be why it fails
@@ -235,7 +236,7 @@ func (s *State) setTimes(m *Member, p *plan.Member, now time.Time) {
 		}
 	}
 	f := m.Object.Status.Failure
-	p.ProblemOfEarlierPod = f != nil && f.Times > 0 && f.RestartCount < 0
+	p.ProblemOfEarlierPod = f != nil && f.Times > 0 && f.RestartCount < 0 // -1: no exit of the current Pod was counted
 }
 
 // runningFor returns for how long etcd has been running in pod. If the node's clock is ahead, the age of the Pod

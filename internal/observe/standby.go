@@ -109,7 +109,8 @@ func SiteOf(c *v1alpha2.EtcdCluster) plan.Site {
 	return site
 }
 
-// standbyStatus returns status.standby. Without a response, it keeps the last known point, but clears Ended: the primary may have resumed.
+// standbyStatus returns status.standby. If the Pod does not respond, the last known point is kept. Ended, which says that the primary
+// has stopped writing, is then cleared: the primary may have resumed.
 func standbyStatus(before *v1alpha2.StandbyStatus, answer task.FetchState, now time.Time) *v1alpha2.StandbyStatus {
 	state := cmp.Or(answer.Standby, &task.StandbyState{
 		Reached: before.Reached, Problem: cmp.Or(FetchProgress(answer.SnapshotProgress), "waiting for its Pod to respond"),

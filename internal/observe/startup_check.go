@@ -35,7 +35,7 @@ func (ro *RolloutObserver) needsStartupCheck() bool {
 		resource.NeedsStartupCheck(resource.Target(ro.cluster, false), asked)
 }
 
-// passedStartupCheck reports whether the desired configuration (its "template") have passed the startup check, or need none.
+// passedStartupCheck reports whether the desired template has passed the startup check, or needs none.
 func (ro *RolloutObserver) passedStartupCheck() bool {
 	record := ro.startupCheckRecord()
 	return !ro.needsStartupCheck() || (record != nil && record.Result == v1alpha2.RehearsalPassed)

@@ -29,7 +29,7 @@ type State struct {
 	Objects map[plan.ObjectKind]client.Object
 
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
-	LeftBehind      []string // those of them that have no owner
+	LeftBehind      []string // such objects without an owner, which are never garbage-collected
 	hasPreviousPVC  bool     // PreviousObjects includes a PVC
 	previousMembers []*v1alpha2.EtcdMember
 	PreviousPods    []*corev1.Pod
@@ -38,7 +38,7 @@ type State struct {
 	CopiedVolumes []string
 	NameConflicts map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
 	UnusedVolumes []string                   // volumes that a previous cluster of this name retained
-	// isLegacyAdoptionOpen is true while the operator takes over the cluster from version 0.5.
+	// isLegacyAdoptionOpen is true while the operator adopts the cluster from version 0.5.
 	isLegacyAdoptionOpen bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
@@ -82,8 +82,7 @@ type State struct {
 	// downgrade enabled.
 	clusterVersion string
 	downgrading    plan.Tristate
-	// snapshots (newest first) and schedules of the cluster are read while the minor version changes or a defragmentation is
-	// requested.
+	// snapshots (newest first) and schedules are read only if needed: for a minor upgrade, a defragmentation, a bootstrap or a recovery.
 	snapshots     []*v1alpha2.EtcdSnapshot
 	snapshotsRead bool
 	schedules     []*v1alpha2.EtcdSnapshotSchedule

@@ -317,7 +317,7 @@ func (s *State) UpgradeSnapshot(now time.Time) *v1alpha2.EtcdSnapshot {
 	return nil
 }
 
-// usualSnapshotSpec returns where and how the cluster'snapshots are stored, and false if it has none.
+// usualSnapshotSpec returns where and how the cluster's snapshots are stored, and false if it has none.
 func usualSnapshotSpec(
 	snapshots []*v1alpha2.EtcdSnapshot, schedules []*v1alpha2.EtcdSnapshotSchedule,
 ) (spec v1alpha2.EtcdSnapshotSpec, ok bool) {

@@ -76,7 +76,7 @@ func (p Process) Dependencies() Dependencies {
 	now := clock.RealClock{}
 	pods := &podDialer{pods: p.Manager.GetClient(), tcp: net.Dialer{Timeout: dialTimeout}}
 	members := etcd.Adapter{ConnectPod: pods.connectPod, Connect: pods.connectAddress, SmallWindow: true}
-	gate := &egress.Allowlist{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
+	allowlist := &egress.Allowlist{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Query: helperpod.QueryArchiver}
 	return Dependencies{
 		Client:        p.Manager.GetClient(),
@@ -90,7 +90,7 @@ func (p Process) Dependencies() Dependencies {
 		Dialer:        etcd.NewPool(members, now, idleConnectionTimeout),
 		Peers:         etcd.NewMetrics(members),
 		Certificates:  members,
-		Locator:       gate.For,
+		Locator:       allowlist.For,
 		ReadProgress:  helperpod.QueryProgress,
 		ReadFetch:     helperpod.QueryState,
 		HearArchivers: archivers.Observe,

@@ -47,7 +47,8 @@ type ArchiveNotes struct {
 	Timeline string `json:"timeline,omitempty"`
 	// Synced is the last SyncRequest that an archiver has completed.
 	Synced string `json:"synced,omitempty"`
-	// Sealed is true while the archive may have an end record: from the order to write one until the archiver has deleted it again.
+	// Sealed is true while the archive may have an end record, which states that the stopped cluster has no later writes. That is the
+	// case from the order to write the record until the archiver has deleted it again.
 	Sealed bool `json:"sealed,omitempty"`
 	// WithdrawnAt is when the order to write the end record was canceled.
 	WithdrawnAt time.Time `json:"withdrawnAt,omitzero"`
@@ -119,7 +120,7 @@ func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	return settings
 }
 
-// IsBase reports whether a continuous schedule has taken a snapshot for its archive.
+// IsBase reports whether s is a base snapshot of a continuous backup: a restore replays the archived changes on top of it.
 func IsBase(s *v1alpha2.EtcdSnapshot) bool {
 	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true"
 }

@@ -66,7 +66,7 @@ func notInZones(zones []string) corev1.NodeSelectorRequirement {
 	return corev1.NodeSelectorRequirement{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpNotIn, Values: zones}
 }
 
-// cloneAffinity reavoided a Pod's affinity with a copy that is safe to modify, and returns it. Its NodeAffinity is never nil.
+// cloneAffinity replaces a Pod's affinity with a copy that is safe to modify, and returns it. Its NodeAffinity is never nil.
 func cloneAffinity(pod *corev1.Pod) *corev1.Affinity {
 	affinity := pod.Spec.Affinity.DeepCopy()
 	if affinity == nil {

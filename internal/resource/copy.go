@@ -51,8 +51,7 @@ func IsLeftBehind(o metav1.Object, cluster string, uid types.UID) bool {
 		len(o.GetOwnerReferences()) == 0 && o.GetDeletionTimestamp() == nil
 }
 
-// PrepareOverwrite gives o the UID and the resource version of existing, so that an update with o overwrites an object that was left
-// behind.
+// PrepareOverwrite gives o the UID and the resource version of existing, so that an update replaces a previous cluster's orphan with o.
 func PrepareOverwrite(o, existing metav1.Object) {
 	o.SetUID(existing.GetUID())
 	o.SetResourceVersion(existing.GetResourceVersion())

@@ -16,8 +16,8 @@ func excludeFromBackups(o *metav1.ObjectMeta) {
 	metav1.SetMetaDataLabel(o, "velero.io/exclude-from-backup", "true")
 }
 
-// RefersToOriginal reports whether o has the address or a key of the cluster that c was copied from, or is one of its agents. Keys and
-// agents count only if c is a copy. Otherwise no backup exists, and deleting them could destroy the only instance.
+// RefersToOriginal reports whether o belongs to the cluster that c was copied from: its connection ConfigMap, a Secret with a key, or an
+// agent. Secrets and agents count only if c itself is a copy. Otherwise they may be originals, and deleting a key could be irreversible.
 func RefersToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	switch o := o.(type) {
 	case *corev1.ConfigMap:

@@ -23,7 +23,7 @@ const (
 	listenPeersFlag = "--listen-peer-urls="
 )
 
-// etcdFlags returns the arguments of etcd. If form is true, etcd may form a new cluster; otherwise it only joins an
+// etcdFlags returns the arguments of etcd. If form is true, etcd may bootstrap a new cluster; otherwise it only joins an
 // existing one.
 func etcdFlags(m *v1alpha2.EtcdMember, form bool) []string {
 	tls := m.Spec.TLS

@@ -14,8 +14,8 @@ import (
 )
 
 // EtcdMembers that version 0.5 of the operator created are called inherited. They lack fields and labels that this operator needs, and
-// legacy adoption adds those. If a member came from a still earlier operator, two annotations name its data directory and its headless
-// Service.
+// legacy adoption adds those. If a member came from another operator through a migration, two annotations name its data directory and its
+// headless Service.
 const (
 	inheritedFinalizer           = "etcd-operator.cozystack.io/member-cleanup"
 	inheritedDataDirectory       = "etcd-operator.cozystack.io/data-dir-subpath"

@@ -17,7 +17,7 @@ import (
 type MemberIntent struct {
 	// Ordinal is the number of the member, starting at 1.
 	Ordinal int64
-	// InitialMember is true if the member forms the cluster, together with the other initial members.
+	// InitialMember is true if the member bootstraps the cluster, together with the other initial members.
 	InitialMember bool
 	// InitialAuth turns authentication on in the initial data of an initial member.
 	InitialAuth v1alpha2.RootLogin
@@ -88,7 +88,7 @@ func asLabel(text string) string {
 	return text
 }
 
-// IsAdopted reports whether m was created again for the existing volume of an earlier member. Such a member has only
+// IsAdopted reports whether m was recreated for an orphaned PVC, after its EtcdMember was deleted. Such a member has only
 // itself in its initial cluster, while a joining member has at least one other.
 func IsAdopted(m *v1alpha2.EtcdMember) bool {
 	return !m.Spec.Bootstrap && m.Spec.InitialCluster != "" && !strings.Contains(m.Spec.InitialCluster, ",")

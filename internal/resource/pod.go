@@ -66,7 +66,7 @@ type PodIntent struct {
 	Grant Grant
 	// Certificates are the serial numbers of the certificates that the member mounts.
 	Certificates string
-	// MayFormCluster is true while no cluster ID is recorded. Only then may an initial member form the cluster.
+	// MayFormCluster is true while no cluster ID is recorded. Only then may an initial member bootstrap the cluster.
 	MayFormCluster bool
 	// MayServe is false while the cluster is a standby.
 	MayServe bool

@@ -15,14 +15,20 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// TokenKind is the first word of spec.recovery.token, which has the form KIND-UID-NUMBER. With such a token, users permit one recovery
-// of the cluster with that UID.
+// A user requests a recovery in spec.recovery, and the operator tracks it in status.recovery. This file interprets both. The phases are:
+//
+//	Checking ─► Stopping ─► Replacing ─► Forming ─► Growing
+//
+// Until Replacing, the old members can resume. A recovery that fails, expires or is canceled before then gets the phase Failed.
+
+// TokenKind is the first word of spec.recovery.token, which has the form KIND-UID-NUMBER. A token confirms one recovery of the cluster
+// with that UID. NUMBER must increase, so reapplying an old manifest does not replace the data again.
 type TokenKind string
 
 const (
-	// QuorumToken permits a recovery from one loss of quorum.
+	// QuorumToken is published in status.quorumLoss, and is valid only during that quorum loss.
 	QuorumToken TokenKind = "quorum"
-	// RestoreToken permits a recovery at any time.
+	// RestoreToken requests an in-place restore, and is also valid for a healthy cluster.
 	RestoreToken TokenKind = "restore"
 )
 
@@ -63,13 +69,13 @@ func ActiveRecovery(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryStatus {
 	return r
 }
 
-// IsStoppingMembers reports whether a recovery pauses or retires all members.
+// IsStoppingMembers reports whether a recovery is stopping or removing the old members.
 func IsStoppingMembers(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
 	return r != nil && (r.Phase == v1alpha2.RecoveryStopping || r.Phase == v1alpha2.RecoveryReplacing)
 }
 
-// IsFormingAgain reports whether the cluster forms again from the data of a recovery.
+// IsFormingAgain reports whether a recovery is bootstrapping the new cluster from the recovered data.
 func IsFormingAgain(c *v1alpha2.EtcdCluster) bool {
 	r := ActiveRecovery(c)
 	return r != nil && r.Phase == v1alpha2.RecoveryForming
@@ -91,7 +97,7 @@ func RecoveryConfirmation(c *v1alpha2.EtcdCluster) (nodesOff []string, force boo
 	return nodesOff, force
 }
 
-// NamesData reports whether a request names its snapshot or volumes.
+// NamesData reports whether a request specifies a snapshot, an archive or volumes. Otherwise the operator picks the newest data.
 func NamesData(r v1alpha2.RecoverySpec) bool { return !NamesSameData(r, v1alpha2.RecoverySpec{}) }
 
 // NamesSameData reports whether two requests ask for the same data.
@@ -101,9 +107,11 @@ func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
 		slices.Equal(slices.Sorted(slices.Values(a.Volumes)), slices.Sorted(slices.Values(b.Volumes)))
 }
 
-// RequestOrigin returns the latest time at which spec.recovery can have been written, from managedFields. So a request also expires while
-// the operator is down. followsSpec says whether removing spec.recovery cancels the request. It is false for older plugins, which set no
-// timeout and remove the request as soon as the status shows it.
+// RequestOrigin returns when spec.recovery was written at the latest, according to managedFields. The timeout counts from then, so a
+// request also expires while the operator is down.
+//
+// followsSpec says whether removing spec.recovery cancels the request. It is false for older versions of kubectl-etcd, which remove the
+// request as soon as the status shows it.
 func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
 	at = now
 	followsSpec = true
@@ -114,13 +122,14 @@ func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, follow
 		if f.Time.Time.Before(at) {
 			at = f.Time.Time
 		}
-		followsSpec = !strings.HasPrefix(f.Manager, "kubectl-etcd") || c.Spec.Recovery.TimeoutSeconds != nil
+		isOlderPlugin := strings.HasPrefix(f.Manager, "kubectl-etcd") && c.Spec.Recovery.TimeoutSeconds == nil
+		followsSpec = !isOlderPlugin
 	}
 	return at, followsSpec
 }
 
-// RecoveryDeadline returns when a recovery expires. Older operators did not record that. For their requests, defaultTimeout counts from the
-// start of the recovery, or from now if the members have already stopped.
+// RecoveryDeadline returns when a recovery expires. Older operator versions recorded no deadline. For their requests, defaultTimeout counts
+// from the start of the recovery, or from now if the members have already stopped.
 func RecoveryDeadline(r *v1alpha2.RecoveryStatus, defaultTimeout time.Duration, now time.Time) *metav1.Time {
 	start := now
 	if r.Phase == v1alpha2.RecoveryChecking {
@@ -129,22 +138,22 @@ func RecoveryDeadline(r *v1alpha2.RecoveryStatus, defaultTimeout time.Duration, 
 	return cmp.Or(r.ExpiresAt, &metav1.Time{Time: start.Add(defaultTimeout)})
 }
 
-// IsFinal reports whether a recovery has passed its point of no return.
+// IsFinal reports whether a recovery has reached the phase Replacing, and can no longer be canceled. A Failed one has replaced nothing.
 func IsFinal(r *v1alpha2.RecoveryStatus) bool {
 	return r.Phase != v1alpha2.RecoveryChecking && r.Phase != v1alpha2.RecoveryStopping && r.Phase != v1alpha2.RecoveryFailed
 }
 
-// DataOrigin returns the data source from which a recovery formed the current cluster, or nil.
+// DataOrigin returns the data source of the last recovery that has replaced the cluster's data, or nil.
 func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 	r := c.Status.Recovery
 	switch {
 	case r == nil:
 		return nil
 	case !IsFinal(r) || r.Data == nil:
-		return r.Origin
+		return r.Origin // the source of the recovery before r
 	}
 	origin := r.Data.DeepCopy()
-	if origin.Kind == "" { // an earlier operator has recorded it
+	if origin.Kind == "" { // recorded by an older operator version
 		origin.ClusterID = r.PreviousClusterID
 	}
 	return origin
@@ -158,15 +167,15 @@ func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	switch {
 	case a == nil || s.Status.CompletedAt == nil:
 		return false
-	case a.ClusterID == "" || neverFormed:
+	case a.ClusterID == "" || neverFormed: // no IDs to compare: accept a snapshot that is newer than the EtcdCluster
 		return !s.Status.CompletedAt.Before(&c.CreationTimestamp)
 	}
 	precedesRecovery := origin != nil && a.ClusterID == origin.ClusterID && a.Revision <= origin.Revision
 	return a.ClusterID == c.Status.ClusterID || precedesRecovery
 }
 
-// SnapshotData describes a snapshot as a recovery source. A snapshot has every write that was acknowledged before its creation, so that
-// time is WrittenAt. It stays unset for a snapshot of another cluster, or from before a recovery.
+// SnapshotData describes a snapshot as a recovery source. WrittenAt is the creation time of the EtcdSnapshot, because the snapshot has
+// every write that was acknowledged before then. WrittenAt stays unset for a snapshot of another cluster ID.
 func SnapshotData(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.RecoveryData {
 	data := v1alpha2.RecoveryData{Name: s.Name, Kind: v1alpha2.DataInSnapshot}
 	if a := s.Status.Artifact; a != nil {

@@ -20,7 +20,7 @@ import (
 // because other controllers may have changed them.
 type Resize struct {
 	Pod types.UID `json:"pod"`
-	// Fields are the requests and limits that the member had before, such as limits.cpu. Others in the Pod come from a LimitRange.
+	// Fields lists the requests and limits that the operator has set in the Pod, such as limits.cpu. Any others come from a LimitRange.
 	Fields  []string  `json:"fields,omitempty"`
 	Asked   time.Time `json:"asked,omitzero"`
 	Refusal string    `json:"refusal,omitempty"`

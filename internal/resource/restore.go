@@ -25,7 +25,7 @@ func fetchedPath(from *v1alpha2.MemberRestore) string {
 	return task.ScratchRoot + "/snapshot.db"
 }
 
-// RestoreOf returns which snapshot a cluster starts from, or nil if it starts without one.
+// RestoreOf returns the data source that a cluster bootstraps from, or nil. The annotation start-with overrides spec.bootstrap.
 func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	if chosen := InitialDataOf(c); chosen != nil {
 		return chosen.Restore
@@ -33,7 +33,7 @@ func RestoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return BootstrapOf(c)
 }
 
-// BootstrapOf returns the snapshot that the manifest names, or nil.
+// BootstrapOf returns spec.bootstrap.restore, or nil.
 func BootstrapOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	if c.Spec.Bootstrap == nil {
 		return nil
@@ -41,14 +41,15 @@ func BootstrapOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return c.Spec.Bootstrap.Restore
 }
 
-// IsRestored reports whether the cluster's data comes from a backup. With orEmpty, a formed cluster counts only if the status confirms it.
+// IsRestored reports whether the cluster's data comes from a backup. With orEmpty, the cluster may have started empty for lack of
+// a backup, so status.restoredFrom decides after the bootstrap.
 func IsRestored(c *v1alpha2.EtcdCluster) bool {
 	spec := RestoreOf(c)
 	return spec != nil && (!spec.OrEmpty || c.Status.ClusterID == "" || c.Status.RestoredFrom != nil)
 }
 
-// StartsWithData reports whether a cluster that has not formed yet starts with existing data, from a snapshot or a recovery. That data
-// may contain users and passwords.
+// StartsWithData reports whether a cluster that has not bootstrapped yet starts with existing data, from a snapshot or a recovery. That
+// data may contain users and passwords.
 func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil || IsFormingAgain(c) }
 
 // startsFromSnapshot reports whether a Pod of m fetches the snapshot. This is not limited to the first Pod, which has the grant to
@@ -221,7 +222,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	if from.Artifact != nil {
 		t.Expect = *from.Artifact
 	}
-	if from.Until != nil { // the size of a point-in-time restore is unknown until the archive is replayed
+	if from.Until != nil { // the source is an archive; the restored size is unknown until it is replayed
 		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
 		t.Until.OrEmpty = from.OrEmpty
 		t.Until.Plain = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)

@@ -38,7 +38,7 @@ type AgentIntent struct {
 	Earlier *corev1.PodSpec
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which the agent reaches the store.
 	Proxy []corev1.EnvVar
-	// Adopt means that a Save only reads the snapshot that is stored already.
+	// Adopt means that a Save takes no new snapshot, and only reads the stored one. It is for an EtcdSnapshot that a backup tool recreated.
 	Adopt bool
 	// Archive is set if the snapshot belongs to the archive of a continuous backup.
 	Archive *task.ArchiveSettings

@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
+// A standby has one member, whose fetch init container keeps replaying the primary's archive, so etcd does not start. To promote the
+// standby, the operator annotates the Pod. The container sees that through the downward API, finishes, and etcd starts.
+
 const volumePromotion = "promotion"
 
 // IsStandby reports whether a cluster follows an archive instead of serving. It stays one until the operator has recorded its promotion.
@@ -85,7 +88,7 @@ func RenewStandby(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) {
 }
 
 // ComparesAccess reports whether a standby's Pod compares spec.auth with the primary's users, and keeps the primary's root password. Pods
-// of older operators overwrite the password.
+// of older operator versions overwrite the password.
 func ComparesAccess(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
 		return v.Name == volumePromotion && v.Projected != nil && len(v.Projected.Sources) > 1

@@ -36,7 +36,7 @@ func StartupCheckHash(c *v1alpha2.EtcdCluster) string {
 	all := []any{
 		c.Spec.Version, OptionsOf(c), c.Spec.ImagePullSecrets, nodeAffinity(c.Spec.Affinity), c.Spec.Resources.Limits, restartedAt(c),
 	}
-	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // only if set, so that hashes of earlier operators stay valid
+	if len(c.Spec.Tolerations) > 0 || c.Spec.PriorityClassName != "" { // only if set, so that existing hashes stay valid
 		all = append(all, c.Spec.Tolerations, c.Spec.PriorityClassName)
 	}
 	if extras := extrasHash(Template(c), isChecked); extras != TemplateHash(v1alpha2.MemberTemplate{}) {
@@ -103,7 +103,7 @@ func StartupCheck(c *v1alpha2.EtcdCluster, in StartupCheckIntent) *corev1.Pod {
 	meta := clusterHelperMeta(c, StartupCheckName(c.Name), componentStartupCheck)
 	pod := helperPod(meta, helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, startupCheckContainer(c, in))
 	pod.Spec.InitContainers = []corev1.Container{startupCheckInstaller(c, in)}
-	if len(c.Spec.Env) > 0 { // a wrong variable of Go ends the launcher before it can write a report
+	if len(c.Spec.Env) > 0 { // an invalid Go runtime variable crashes the launcher before it can write a report
 		pod.Spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 	}
 	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeData), emptyDir(volumeLauncher)}

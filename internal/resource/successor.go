@@ -161,7 +161,7 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 		t.ClusterID = in.Survivor.ClusterID
 		return t, func(pod *corev1.PodSpec) { addEtcdAccess(pod, AgentIntent{Source: in.Survivor}) }
 	}
-	if t.Until != nil {
+	if t.Until != nil { // the source is an archive
 		t.Until.AtLeast = in.Revision
 		t.Until.Own = c.Status.ClusterID
 	}

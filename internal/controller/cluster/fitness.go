@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan/fitness"
 )
 
-// relieveLeader transfers leadership away from a slow leader. It records the attempt first.
+// relieveLeader transfers leadership away from a slow leader. It first records the attempt in status.lastHandover.
 func (r *Reconciler) relieveLeader(ctx context.Context, s *observe.State, step plan.RelieveLeader) error {
 	attempt := &v1alpha2.Handover{From: step.From.Name, Time: metav1.NewTime(r.Now())}
 	if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.LastHandover = attempt }); err != nil {

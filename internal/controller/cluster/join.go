@@ -37,8 +37,8 @@ func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 // setJoin sets status.join. If the user has removed spec.join after quorum loss, the external members stay recorded until etcd lists none
 // of them: a recovery has to count their votes, and the join resumes if they return.
 func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
-	hasOutside := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.External })
-	isAlone := (observed.Listed && !hasOutside) || st.ClusterID == ""
+	hasExternal := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.External })
+	isAlone := (observed.Listed && !hasExternal) || st.ClusterID == ""
 	switch c := s.Cluster; {
 	case resource.IsJoining(c):
 		before := ptr.Deref(st.Join, v1alpha2.JoinStatus{})

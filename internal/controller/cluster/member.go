@@ -23,8 +23,8 @@ var (
 	errNoSnapshot = errors.New("the cluster has to start from existing data, but the snapshot or volume with that data is not known")
 )
 
-// createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that form the cluster. The name is derived
-// from the member's ordinal, so the ordinal is found by trying all that were given out.
+// createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that bootstrap the cluster. The name is
+// derived from the member's ordinal, so the ordinal is found by trying all that were given out.
 func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
 	if resource.IsFormingAgain(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
@@ -116,7 +116,8 @@ func (r *Reconciler) patchMember(ctx context.Context, m *v1alpha2.EtcdMember, ch
 	return nil
 }
 
-// grantEmptyStart records that the member may start once on an empty volume. The first member of a recovery has done that already.
+// grantEmptyStart records that the member may start once on an empty volume. A recovery's successor has already started, so it gets its
+// used grant from the status.
 func (r *Reconciler) grantEmptyStart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	return r.patchMemberStatus(ctx, m, func(st *v1alpha2.EtcdMemberStatus) {
 		st.Grant = &v1alpha2.StartGrant{State: v1alpha2.GrantOpen}

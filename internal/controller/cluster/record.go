@@ -44,7 +44,7 @@ func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluste
 	c.ObjectMeta = marked.ObjectMeta
 }
 
-// nameInitialMembers records the names of the members that form a new cluster, with the cluster token and the version of etcd.
+// nameInitialMembers records the names of the members that bootstrap a new cluster, with the cluster token and the version of etcd.
 func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, count int) error {
 	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step p
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.ClusterID = observe.FormatID(step.ClusterID)
 		st.RestoredFrom, st.Ancestors = s.RestoredFrom()
-		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator has begun the promotion
+		if st.Promotion == nil && s.WasStandby() { // the status was lost, or an older operator version began the promotion
 			st.Promotion = &v1alpha2.PromotionStatus{Time: metav1.NewTime(r.Now()), KeepsAccess: true}
 		}
 	})

@@ -31,7 +31,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	if phase == plan.RecoveryChecking {
 		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.ValidityOf(c, recovery.Request))}
 	}
-	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery formed no cluster
+	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery never bootstrapped
 		recovery.PreviousClusterID = before.PreviousClusterID
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
@@ -43,8 +43,8 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Recovery = recovery })
 }
 
-// beginStop enters the phase Stopping. The newest data found so far becomes the confirmed source, so that its volume is never skipped
-// because the second inspection is slow.
+// beginStop enters the phase Stopping, and records the newest data found so far as the confirmed source. Volumes are inspected again
+// once their members have stopped. The recovery then waits for the confirmed source, even if its inspection is slow.
 func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	observed := observe.BuildCluster(s, r.Now())
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -65,7 +65,7 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// recordRecovery records that a recovery has failed, or starts over. Both discard its successor.
+// recordRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its successor.
 func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
@@ -117,8 +117,8 @@ func (r *Reconciler) retireMember(ctx context.Context, s *observe.State, name st
 	})
 }
 
-// formAgain gives the cluster a new identity: the token of the successor, that one initial member, and no cluster ID yet. It takes one
-// write, so that a crash cannot leave a mix of the old and the new identity.
+// formAgain gives the cluster a new identity: the successor's cluster token, the successor as the only initial member, and no cluster ID
+// yet. It takes one write, so that a crash cannot leave a mix of the old and the new identity.
 func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 	pod := s.Recovery().SuccessorPod()
 	given, _ := resource.SuccessorPlanOf(pod)
@@ -141,12 +141,13 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		st.Replacements = nil
 		st.Remedies = nil
 		if st.Promotion != nil {
-			st.Promotion.KeepsAccess = false // all else in the spec is at least as new as the restored data
+			st.Promotion.KeepsAccess = false // apart from the deferred declarations, spec.auth is at least as new as the restored data
 		}
 	})
 }
 
-// deferredAuth returns what a recovery keeps of status.auth: the declarations that are not applied because the data is newer, or nil.
+// deferredAuth returns what a recovery keeps of status.auth, or nil. Held lists the entries of spec.auth that a promoted standby
+// does not apply, because the primary's users and roles are newer.
 func deferredAuth(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
 	if auth == nil || len(auth.Held) == 0 {
 		return nil

@@ -82,7 +82,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 	}
 	switch source.Kind {
 	case plan.OnVolume:
-		p.Source = ""
+		p.Source = "" // connectSuccessor names the volume later
 	case plan.InMember:
 		in.Survivor = resource.SurvivorAccess(s.Cluster, s.Find(source.Member).Object)
 		in.Proxy = nil
@@ -107,6 +107,7 @@ func (r *Reconciler) checkStoreAccess(ctx context.Context, m *v1alpha2.EtcdMembe
 	return nil
 }
 
+// recordSuccessor ties the successor's grant to its Pod and volume. For an in-memory member, the Pod's UID identifies the volume.
 func (r *Reconciler) recordSuccessor(ctx context.Context, s *observe.State) error {
 	pod := s.Recovery().SuccessorPod()
 	grant := &v1alpha2.StartGrant{State: v1alpha2.GrantUsed, PodUID: string(pod.UID), VolumeUID: string(pod.UID)}
@@ -126,7 +127,8 @@ func (r *Reconciler) connectSuccessor(ctx context.Context, s *observe.State, sou
 	return nil
 }
 
-// createSuccessorMember creates the EtcdMember for the Pod of the successor. The member controller then adopts and releases that Pod.
+// createSuccessorMember creates the EtcdMember for the Pod of the successor. The member controller then adopts and labels the Pod, which
+// lets etcd start.
 func (r *Reconciler) createSuccessorMember(ctx context.Context, s *observe.State) error {
 	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
 	m := s.Recovery().SuccessorMember()
@@ -146,8 +148,8 @@ func (r *Reconciler) createInspectionPod(ctx context.Context, s *observe.State, 
 		}
 	}
 	source := s.Recovery().FindRecoverySource(name)
-	reader := resource.InspectionPodName(s.Cluster, name, source.InUse)
-	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, reader, source.Restore, r.agentIntent()))
+	podName := resource.InspectionPodName(s.Cluster, name, source.InUse)
+	return r.createVolumeHelper(ctx, s, resource.InspectionPod(s.Cluster, podName, source.Restore, r.agentIntent()))
 }
 
 // ensureTransferSecret creates the certificate for the transfer from inspection Pods to the successor. Its CA key is used once, and
@@ -214,8 +216,8 @@ func (r *Reconciler) deleteLeftover(ctx context.Context, o client.Object) error 
 
 func (r *Reconciler) forgetData(ctx context.Context, s *observe.State, step plan.ForgetData) error {
 	pvc := s.FindPVC(step.Volume)
-	isSwept := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
-	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(resource.UnusedDataOf(pvc), isSwept))
+	isDeleted := func(d resource.UnusedData) bool { return d.Directory == step.Directory }
+	return r.recordUnusedData(ctx, pvc, slices.DeleteFunc(resource.UnusedDataOf(pvc), isDeleted))
 }
 
 func (r *Reconciler) recordUnusedData(ctx context.Context, pvc *corev1.PersistentVolumeClaim, all []resource.UnusedData) error {

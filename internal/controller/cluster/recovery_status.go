@@ -47,13 +47,13 @@ func recoveryAfterStatusLoss(c *v1alpha2.EtcdCluster, now metav1.Time) *v1alpha2
 	}
 }
 
-// recoveryProgress returns the recovery with its current phase, once the cluster has formed again.
+// recoveryProgress returns status.recovery with the phase that the cluster has reached. During the re-bootstrap, it changes nothing.
 func recoveryProgress(st *v1alpha2.EtcdClusterStatus, observed plan.Cluster, now metav1.Time) *v1alpha2.RecoveryStatus {
 	r := st.Recovery
 	if r == nil || st.ClusterID == "" {
 		return r
 	}
-	// The step of this reconcile may have changed these two.
+	// observed is from before the step of this reconcile, which may have changed the phase and the cluster ID.
 	observed.Recovery.Phase = plan.RecoveryPhase(r.Phase)
 	observed.ClusterID = observe.ParseID(st.ClusterID)
 	r = r.DeepCopy()
@@ -122,7 +122,8 @@ func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClust
 	return !observed.Recovery.HasStopped() && (observed.IsQuorumGone() || (observed.HasLostQuorum() && isReported))
 }
 
-// setPlannedData lists the data sources in loss, and reports whether a confirmation of the previous plan also covers the new one.
+// setPlannedData lists the data sources in loss. It reports whether the best source is as good as the one that the status showed
+// before. If not, the token must change, so that the user has to confirm the larger data loss.
 func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
 	shown := observe.PromiseOf(loss.Data)
 	planned, ok := observed.PlannedData()

@@ -39,12 +39,12 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observe
 		}
 	}
 	err := r.Client.Create(ctx, resource.Pod(m, r.podIntent()), client.DryRunAll)
-	givingWay := slices.Clone(s.PreviousPods)
+	deletable := slices.Clone(s.PreviousPods)
 	for _, spare := range s.Spares {
-		givingWay = append(givingWay, spare.Pod)
+		deletable = append(deletable, spare.Pod)
 	}
-	makesRoom := func(pod *corev1.Pod) bool { return pod != nil && kube.FitsInPlaceOf(pod, kube.Message(err)) }
-	if err != nil && slices.ContainsFunc(givingWay, makesRoom) {
+	freesQuota := func(pod *corev1.Pod) bool { return pod != nil && kube.FitsInPlaceOf(pod, kube.Message(err)) }
+	if err != nil && slices.ContainsFunc(deletable, freesQuota) {
 		return nil
 	}
 	return err

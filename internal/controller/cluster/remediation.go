@@ -16,7 +16,7 @@ import (
 
 // recordAndApply records a remediation before its step, so that a crash cannot hide an attempt. It adds the record to observed.
 func (r *Reconciler) recordAndApply(ctx context.Context, s *observe.State, observed *plan.Cluster, step plan.Step) error {
-	if attempts, isRemedy := plan.WithAttempt(*observed, step, r.Now()); isRemedy {
+	if attempts, isRemediation := plan.WithAttempt(*observed, step, r.Now()); isRemediation {
 		before := s.Cluster.DeepCopy()
 		if err := r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.Remedies = remediationRecords(attempts) }); err != nil {
 			return err

@@ -43,7 +43,7 @@ func (r *Reconciler) limiter(kind plan.Slot) *slot.Limiter {
 func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) plan.Decision {
 	observed.NoSlot = map[plan.Slot]string{}
 	next := plan.Next(observed)
-	askAgain := progress.IdleDelay
+	retryAfter := progress.IdleDelay
 	for next.Slot != 0 && observed.NoSlot[next.Slot] == "" {
 		delay := r.acquireSlot(ctx, c, observed, next.Slot)
 		if delay == 0 {
@@ -51,9 +51,9 @@ func (r *Reconciler) decide(ctx context.Context, c *v1alpha2.EtcdCluster, observ
 		}
 		observed.NoSlot[next.Slot] = fmt.Sprintf("concurrency limit reached (%s=%d)",
 			limitNames[next.Slot], r.limiter(next.Slot).MaxConcurrent)
-		askAgain = min(askAgain, delay)
+		retryAfter = min(retryAfter, delay)
 		next = plan.Next(observed)
-		next.RequeueAfter = min(next.RequeueAfter, askAgain)
+		next.RequeueAfter = min(next.RequeueAfter, retryAfter)
 	}
 	for kind := range limitNames {
 		if observed.NoSlot[kind] == "" {
@@ -107,8 +107,8 @@ func RunningReplacements(ctx context.Context, cached client.Reader, shard string
 	return runningWork(ctx, cached, shard, replacingSince)
 }
 
-// replacingSince returns when the oldest unfinished replacement began. With the newest, repeatedly failing learners would hold the slot
-// forever.
+// replacingSince returns when the oldest unfinished replacement began. If the newest counted, repeatedly failing learners would hold the
+// slot forever.
 func replacingSince(st *v1alpha2.EtcdClusterStatus) time.Time {
 	ready := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionReady)
 	if ready == nil || ready.Status == metav1.ConditionTrue || ready.Reason == reasons.AwaitingTurn {

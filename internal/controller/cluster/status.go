@@ -118,8 +118,8 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	return st
 }
 
-// selectorOf returns the selector for the Pods of the members. While a cluster of version 0.5 of the operator is taken over, some Pods may
-// lack the new labels, so the old selector stays.
+// selectorOf returns the selector for the Pods of the members. While a cluster of version 0.5 of the operator is being adopted, some Pods
+// may lack the new labels, so the old selector stays.
 func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
 	if observed.LegacyAdoption.Open {
 		return c.Status.Selector

@@ -117,9 +117,10 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 		return r.formAgain(ctx, s)
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
-	case plan.CreateHeir:
-		heir := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: observe.AvoidedPlaces(observed), ReusableVolume: s.FindPVC(step.Volume)}
-		return r.createMember(ctx, s, observed, heir)
+	case plan.CreateHeir: // a new member that reuses a set-aside PVC
+		avoid := observe.AvoidedPlaces(observed)
+		intent := resource.MemberIntent{Ordinal: s.LastOrdinal + 1, Avoid: avoid, ReusableVolume: s.FindPVC(step.Volume)}
+		return r.createMember(ctx, s, observed, intent)
 	case plan.SweepData:
 		return r.createVolumeHelper(ctx, s, resource.CleanupPod(s.Cluster, step.Volume, step.Directory, r.agentIntent()))
 	case plan.ForgetData:

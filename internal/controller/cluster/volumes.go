@@ -37,8 +37,8 @@ func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed
 func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
 	reason := reasons.Orphaned
-	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) { // it may have been a voter's
-		reason = v1alpha2.SetAsideRecovered
+	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) {
+		reason = v1alpha2.SetAsideRecovered // it may have a voter's data
 	}
 	resource.SetAside(changed, reason, r.Now())
 	changed.Annotations[v1alpha2.AnnotationClusterToken] = s.Cluster.Status.ClusterToken
@@ -48,7 +48,7 @@ func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1
 	return nil
 }
 
-// setRetention sets or removes the owner of a volume, so that it is deleted with the cluster or retained.
+// setRetention sets or removes the ownerReference of a PVC, so that it is deleted with the cluster or retained.
 func (r *Reconciler) setRetention(ctx context.Context, s *observe.State, step plan.SetVolumeRetention) error {
 	pvc := s.FindPVC(step.Volume)
 	changed := pvc.DeepCopy()

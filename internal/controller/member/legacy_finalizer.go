@@ -18,7 +18,7 @@ import (
 // run. If the cluster stays, removeLegacyFinalizer first labels the volume: once the EtcdMember is gone, only the labels show whose data
 // the volume holds.
 //
-// A member of version 0.5 that is not taken over yet keeps the finalizer while its cluster exists, because the member first has to be
+// A member of version 0.5 that is not adopted yet keeps the finalizer while its cluster exists, because the member first has to be
 // removed from etcd. It is checked again later: when a namespace is deleted, a member may be deleted before its cluster.
 func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.NamespacedName) (reconcile.Result, error) {
 	s, err := readState(ctx, r.APIReader, key)
@@ -46,7 +46,7 @@ func (r *Reconciler) removeLegacyFinalizer(ctx context.Context, key types.Namesp
 }
 
 // mayRemoveFinalizer reports whether a deleted member may lose the finalizer now. It may if its cluster is deleted too. Otherwise this
-// operator must have created the member or taken it over, and the member must not be waiting for its removal from etcd.
+// operator must have created or adopted the member, and the member must not be waiting for its removal from etcd.
 func (s *memberState) mayRemoveFinalizer() bool {
 	return s.isClusterGone() || (!resource.IsInherited(s.member) && !resource.AwaitsRemoval(s.member))
 }

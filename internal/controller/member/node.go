@@ -318,5 +318,5 @@ func matchesRequirements(wanted []corev1.NodeSelectorRequirement, have labels.Se
 
 func isDeclaredOff(c *v1alpha2.EtcdCluster, node string) bool {
 	nodesOff, _ := resource.RecoveryConfirmation(c)
-	return slices.Contains(nodesOff, node) && c.Status.Recovery.Phase != v1alpha2.RecoveryChecking // which stops no member
+	return slices.Contains(nodesOff, node) && c.Status.Recovery.Phase != v1alpha2.RecoveryChecking // Checking must not stop members
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// isRestoring reports whether the member gets its initial data from a snapshot. Once the cluster has formed, no member restores any
+// isRestoring reports whether the member gets its initial data from a snapshot. Once the cluster has bootstrapped, no member restores any
 // more.
 func (s *memberState) isRestoring() bool {
 	return s.cluster != nil && s.cluster.Status.ClusterID == "" && resource.NeedsRestore(s.member)
