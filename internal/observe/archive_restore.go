@@ -48,7 +48,7 @@ func (ro *RecoveryObserver) addArchives() {
 	}
 	// An archive outlives its schedule, and stays behind when the destination changes. Its snapshots still show where it is.
 	for _, o := range ro.snapshots {
-		if at := o.Spec.Destination; ro.isUsableBase(o) && !isKnown(at) {
+		if at := o.Spec.Destination; ro.isUsableBaseSnapshot(o) && !isKnown(at) {
 			known = append(known, at)
 			ro.addLatestPoint(at, nil)
 		}
@@ -65,7 +65,7 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 	}
 	for _, o := range ro.snapshots {
 		data := resource.SnapshotData(ro.cluster, o)
-		if ro.isUsableBase(o) && task.SameLocation(o.Spec.Destination, at) && data.Revision > source.Revision {
+		if ro.isUsableBaseSnapshot(o) && task.SameLocation(o.Spec.Destination, at) && data.Revision > source.Revision {
 			source.Revision = data.Revision
 			source.CurrentAt = PromiseOf(&data).CurrentAt
 		}
@@ -73,18 +73,19 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 }
 
 // isUsableBaseSnapshot reports whether the cluster could be restored by replaying an archive on top of o.
-func (ro *RecoveryObserver) isUsableBase(o *v1alpha2.EtcdSnapshot) bool {
-	return resource.IsBase(o) && task.InBucket(o.Spec.Destination) && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
+func (ro *RecoveryObserver) isUsableBaseSnapshot(o *v1alpha2.EtcdSnapshot) bool {
+	isInArchive := resource.IsBaseSnapshot(o) && task.InBucket(o.Spec.Destination)
+	return isInArchive && isRestorable(ro.cluster, o) && SnapshotObstacle(ro.cluster, o) == ""
 }
 
 // FetchedPoint returns the archive point that the fetch container of pod has restored, or nil. pod may be nil.
 func FetchedPoint(pod *corev1.Pod) *v1alpha2.ArchivePoint {
-	point, _ := FetchedOrigin(pod)
+	point, _ := FetchedLineage(pod)
 	return point
 }
 
-// FetchedOrigin is like FetchedPoint, but also returns the ancestors of that point's timeline.
-func FetchedOrigin(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
+// FetchedLineage is like FetchedPoint, but also returns the ancestors of that point's timeline.
+func FetchedLineage(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
 	if pod == nil {
 		return nil, nil
 	}
@@ -95,7 +96,7 @@ func FetchedOrigin(pod *corev1.Pod) (point *v1alpha2.ArchivePoint, ancestors []v
 // RestoredFrom returns the archive point that the members bootstrap from, or nil, and the ancestors of its timeline.
 func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alpha2.ArchivePoint) {
 	for _, m := range s.Members {
-		point, ancestors = FetchedOrigin(m.Pod)
+		point, ancestors = FetchedLineage(m.Pod)
 		if point != nil && !isRemoved(m.Object) {
 			return point, ancestors
 		}
@@ -103,8 +104,8 @@ func (s *State) RestoredFrom() (point *v1alpha2.ArchivePoint, ancestors []v1alph
 	return s.Cluster.Status.RestoredFrom, s.Cluster.Status.Ancestors
 }
 
-// PlainDataNotice returns the fetch container's warning that it restored unencrypted objects although encryption keys are configured.
-func (s *State) PlainDataNotice() string {
+// UnencryptedDataNotice returns the fetch container's warning that it restored unencrypted objects although encryption keys are configured.
+func (s *State) UnencryptedDataNotice() string {
 	for _, m := range s.Members {
 		if m.Pod == nil || isRemoved(m.Object) {
 			continue

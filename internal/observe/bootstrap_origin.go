@@ -19,8 +19,8 @@ import (
 
 // readPreviousSchedules reads the backup schedules if a previous cluster of this name may have had data. The planner only uses them to
 // suggest an archive to restore from, so a missing RBAC permission is ignored.
-func (s *State) readEarlierBackups(ctx context.Context, from client.Reader) error {
-	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.UnusedVolumes) > 0
+func (s *State) readPreviousSchedules(ctx context.Context, from client.Reader) error {
+	hasPredecessor := resource.IsCopiedCluster(s.Cluster) || len(s.CopiedVolumes)+len(s.RetainedVolumes) > 0
 	if resource.HasBootstrapStarted(s.Cluster) || !hasPredecessor {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (s *State) buildOrigin() plan.Origin {
 	c := s.Cluster
 	o := plan.Origin{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
-		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.UnusedVolumes,
+		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.RetainedVolumes,
 		StartWith: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
 	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
@@ -50,7 +50,7 @@ func (s *State) buildOrigin() plan.Origin {
 		o.StartWithError = err.Error()
 	}
 	for _, object := range s.Objects {
-		o.Orphaned = o.Orphaned || resource.IsLeftBehind(object, c.Name, c.UID)
+		o.Orphaned = o.Orphaned || resource.IsPreviousOrphan(object, c.Name, c.UID)
 	}
 	for _, schedule := range s.schedules {
 		if schedule.Spec.Continuous == nil {

@@ -127,7 +127,7 @@ func lacksCapacity(f *v1alpha2.MemberFailure) bool {
 func (s *State) isUnrecordedVoter(m *Member, p *plan.Member) bool {
 	votes := s.Cluster.Status.ClusterID != "" && p.Role == plan.Voter && m.Entry != nil && !p.NeverServed
 	return votes && m.Pod == nil && !p.StartGranted && !p.Recorded &&
-		!resource.IsAdopted(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
+		!resource.IsRecreated(m.Object) && (m.PVC == nil || m.PVC.Annotations[v1alpha2.AnnotationMemberID] == "")
 }
 
 // recordedFinding returns the failure that the member controller recorded.

@@ -19,7 +19,7 @@ func TestOrEmptyDoesNotApplyIfThereAreSignsOfEarlierData(t *testing.T) {
 		"unprotected volumes":   {retained: []string{"data-a"}, orEmpty: true},
 	} {
 		s := &State{Cluster: &v1alpha2.EtcdCluster{}}
-		s.Cluster.Spec.DeletionProtection, s.CopiedVolumes, s.UnusedVolumes = c.protected, c.copied, c.retained
+		s.Cluster.Spec.DeletionProtection, s.CopiedVolumes, s.RetainedVolumes = c.protected, c.copied, c.retained
 		s.restoreSource.Wanted = true
 		intent := resource.MemberIntent{InitialMember: true, Ordinal: 1, Restore: &v1alpha2.MemberRestore{OrEmpty: true}}
 		if got := specRollout(s).NewMember(intent, BuildCluster(s, noon)).Spec.Restore.OrEmpty; got != c.orEmpty {

@@ -10,9 +10,9 @@ import (
 // bootstrap with different data would never agree.
 func (s *State) InitialAuth() v1alpha2.RootLogin {
 	switch {
-	case !resource.IsFormingFirst(s.Cluster):
+	case !resource.IsFirstBootstrap(s.Cluster):
 		return ""
-	case len(s.Members) > 0 && !s.IsUnstarted():
+	case len(s.Members) > 0 && !s.IsUnstartedStandby():
 		return s.Members[0].Object.Spec.InitialAuth
 	}
 	return resource.RootLoginOf(s.Cluster)

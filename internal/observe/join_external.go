@@ -53,7 +53,7 @@ type externalMember struct {
 // queryExternal queries the known client URLs of the running cluster that the members join.
 func (o *Observer) queryExternal(ctx context.Context, jo *JoinObserver) {
 	c := jo.cluster
-	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.CanSecure(c)) {
+	if o.Locator == nil || !resource.IsJoining(c) || (c.Status.ClusterID == "" && !resource.HasReachedTLSStage(c)) {
 		return
 	}
 	urls := slices.Clone(c.Spec.Join.Endpoints)

@@ -164,7 +164,7 @@ func (s *State) isExpectedMember(m *Member, p *plan.Member) bool {
 	if inc := m.Object.Status.Incarnation; inc != nil {
 		return st.MemberID == ParseID(inc.MemberID) && m.VolumeUID() == inc.VolumeUID
 	}
-	if resource.IsAdopted(m.Object) || resource.IsInherited(m.Object) { // it can start only on its existing data
+	if resource.IsRecreated(m.Object) || resource.IsInherited(m.Object) { // it can start only on its existing data
 		return p.ID != 0 && p.ID == st.MemberID
 	}
 	grant := m.Object.Status.Grant

@@ -38,7 +38,7 @@ func readCluster(ctx context.Context, from, apiReader client.Reader, key types.N
 		func() error { return s.readObjects(ctx, from, apiReader) },
 		func() error { return s.readDefragRequests(ctx, apiReader) },
 		func() error { return s.readSnapshotsIfNeeded(ctx, from) },
-		func() error { return s.readEarlierBackups(ctx, from) },
+		func() error { return s.readPreviousSchedules(ctx, from) },
 	} {
 		if err := read(); err != nil {
 			return nil, err
@@ -50,7 +50,7 @@ func readCluster(ctx context.Context, from, apiReader client.Reader, key types.N
 	s.recovery.recoveryPods = ofCluster(s.Cluster, s.recovery.recoveryPods)
 	s.recovery.successorPVCs = ofCluster(s.Cluster, s.recovery.successorPVCs)
 	slices.Sort(s.CopiedVolumes)
-	slices.Sort(s.UnusedVolumes)
+	slices.Sort(s.RetainedVolumes)
 	slices.SortFunc(s.Copies, func(a, b client.Object) int { return cmp.Compare(a.GetUID(), b.GetUID()) })
 	// A cache lists objects in a different order each time. Before a step, the operator observes again without the cache, and takes the
 	// step only if both observations choose the same volume.
@@ -106,8 +106,8 @@ func (s *State) isOurs(kind string, o client.Object) bool {
 	case *corev1.Pod:
 		s.PreviousPods = append(s.PreviousPods, o)
 	}
-	if resource.IsLeftBehind(o, s.Cluster.Name, s.Cluster.UID) {
-		s.LeftBehind = append(s.LeftBehind, kind+" "+o.GetName())
+	if resource.IsPreviousOrphan(o, s.Cluster.Name, s.Cluster.UID) {
+		s.PreviousOrphans = append(s.PreviousOrphans, kind+" "+o.GetName())
 	} else {
 		s.PreviousObjects = append(s.PreviousObjects, kind+" "+o.GetName())
 		_, isPVC := o.(*corev1.PersistentVolumeClaim)
@@ -227,7 +227,7 @@ func (s *State) isOwnPVC(c *corev1.PersistentVolumeClaim) bool {
 		return s.isOurs("PersistentVolumeClaim", c)
 	}
 	if uid != "" {
-		s.UnusedVolumes = append(s.UnusedVolumes, c.Name)
+		s.RetainedVolumes = append(s.RetainedVolumes, c.Name)
 	}
 	return false
 }
@@ -246,7 +246,7 @@ func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) 
 		key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: o.name}
 		err := from.Get(ctx, key, o.empty)
 		// Save a request during the bootstrap: the client Service's name was checked before, and the Service is only needed afterwards.
-		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFormingFirst(s.Cluster)) {
+		if apierrors.IsNotFound(err) && (o.kind != plan.ClientService || !resource.IsFirstBootstrap(s.Cluster)) {
 			err = apiReader.Get(ctx, key, o.empty)
 		}
 		switch {
@@ -254,7 +254,7 @@ func (s *State) readObjects(ctx context.Context, from, apiReader client.Reader) 
 		case err != nil:
 			return fmt.Errorf("get %s %s: %w", o.label, o.name, err)
 		case resource.ControlledBy(o.empty, s.Cluster.UID), // ignore its label: in YAML that a user saved, it may name a previous cluster
-			resource.IsLeftBehind(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster adopts it
+			resource.IsPreviousOrphan(o.empty, s.Cluster.Name, s.Cluster.UID), // it has no owner: the cluster adopts it
 			s.isOurs(o.label, o.empty):
 			s.Objects[o.kind] = o.empty
 		case o.empty.GetLabels()[v1alpha2.LabelClusterUID] == "":

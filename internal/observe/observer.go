@@ -78,7 +78,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 	}
 	s.limitCustomization(o.AllowCustomization)
 	s.restoreLastOrdinal(o.Now())
-	if err := o.findSnapshot(ctx, from, s); err != nil {
+	if err := o.findRestoreSource(ctx, from, s); err != nil {
 		return nil, plan.Cluster{}, err
 	}
 	s.readClasses(ctx, unwatched)

@@ -152,8 +152,8 @@ func (ro *RecoveryObserver) tokenProblem(asked *v1alpha2.RecoverySpec, now time.
 	return ""
 }
 
-// ValidityOf returns how long a request is valid.
-func ValidityOf(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) time.Duration {
+// RecoveryTimeout returns how long a request is valid.
+func RecoveryTimeout(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) time.Duration {
 	if seconds := request.TimeoutSeconds; seconds != nil {
 		return time.Duration(*seconds) * time.Second
 	}
@@ -170,16 +170,17 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Confirmation{
-		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.NamesData(r.Request), Detached: !r.FollowsSpec,
-		Expired: now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Withdrawn: r.FollowsSpec,
+		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.HasDataSource(r.Request),
+		Detached: !r.FollowsSpec,
+		Expired:  now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Withdrawn: r.FollowsSpec,
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
-		c.Withdrawn = asked.Cancel || !resource.NamesSameData(*asked, r.Request)
+		c.Withdrawn = asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
 	}
 	switch {
 	case r.Data == nil:
-	case resource.IsFinal(r): // the chosen data is the only source now
+	case resource.IsIrreversible(r): // the chosen data is the only source now
 		c.Agreed.Complete = false
 	case c.NamesData && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
 		c.Agreed = plan.Promise{}
@@ -261,12 +262,12 @@ func (ro *RecoveryObserver) buildSafetySnapshot() plan.SafetySnapshot {
 // snapshots, or else beside the one that is restored. The result is nil if no destination is known.
 func (ro *RecoveryObserver) SafetySnapshot() *v1alpha2.EtcdSnapshot {
 	if spec, ok := usualSnapshotSpec(ro.snapshots, ro.schedules); ok {
-		return resource.RestoreSnapshot(ro.cluster, spec)
+		return resource.SafetySnapshot(ro.cluster, spec)
 	}
 	if len(ro.Sources) != 1 || !ro.Sources[0].IsBackup() || ro.Sources[0].Restore == nil {
 		return nil
 	}
 	at := ro.Sources[0].Restore.Source
 	folder, _ := path.Split(task.KeyOf(at))
-	return resource.RestoreSnapshot(ro.cluster, v1alpha2.EtcdSnapshotSpec{Destination: task.WithKey(at, folder)})
+	return resource.SafetySnapshot(ro.cluster, v1alpha2.EtcdSnapshotSpec{Destination: task.WithKey(at, folder)})
 }

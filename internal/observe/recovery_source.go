@@ -40,7 +40,7 @@ func (ro *RecoveryObserver) FindRecoverySource(name string) *RecoverySource {
 // readRecoverySources finds the data sources, if a recovery may need them.
 func (s *State) readRecoverySources(ctx context.Context, from client.Reader) (err error) {
 	r := resource.ActiveRecovery(s.Cluster)
-	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || resource.IsFormingAgain(s.Cluster) {
+	if (r == nil && (s.MemberList != nil || s.Cluster.Status.ClusterID == "")) || resource.IsRebootstrapping(s.Cluster) {
 		return nil
 	}
 	if err = s.ReadSnapshots(ctx, from); err == nil {
@@ -71,7 +71,7 @@ func (ro *RecoveryObserver) addSources(ctx context.Context, from client.Reader, 
 			ro.addVolume(name, pvc, directory)
 		}
 	default:
-		ro.addPresentData()
+		ro.addMemberData()
 		ro.addArchives()
 		ro.addSnapshots()
 	}
@@ -108,9 +108,9 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 	}
 }
 
-// addPresentData adds the data of voters, learners and spares, and the volumes without an EtcdMember. If no voter has any, it also adds the
+// addMemberData adds the data of voters, learners and spares, and the volumes without an EtcdMember. If no voter has any, it also adds the
 // volume that the last recovery used, if that still exists.
-func (ro *RecoveryObserver) addPresentData() {
+func (ro *RecoveryObserver) addMemberData() {
 	for _, m := range ro.membersAndSpares {
 		switch {
 		case !ro.mayHaveData(m):
@@ -124,8 +124,9 @@ func (ro *RecoveryObserver) addPresentData() {
 	for _, pvc := range ro.orphans {
 		ro.addVolume(pvc.Name, pvc.Name, "")
 	}
-	if origin := resource.DataOrigin(ro.cluster); origin != nil && !hasVoter && slices.Contains(ro.setAside, findNamed(ro.pvcs, origin.Name)) {
-		ro.addVolume(origin.Name, origin.Name, "")
+	last := resource.LastRecoverySource(ro.cluster)
+	if last != nil && !hasVoter && slices.Contains(ro.setAside, findNamed(ro.pvcs, last.Name)) {
+		ro.addVolume(last.Name, last.Name, "")
 	}
 }
 
@@ -234,7 +235,7 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 
 // describeOwner adds what is known about the member of a volume. That member may write to it until a recovery has stopped it.
 func (ro *RecoveryObserver) describeOwner(source *RecoverySource, pvc *corev1.PersistentVolumeClaim) {
-	if resource.IsAside(pvc) {
+	if resource.IsSetAside(pvc) {
 		return
 	}
 	r := resource.ActiveRecovery(ro.cluster)

@@ -90,7 +90,7 @@ func TestDataIsUnreadableOnlyIfItsReaderReportsThat(t *testing.T) {
 // use them.
 func TestVolumesWithoutMembersCountAsPresentData(t *testing.T) {
 	s := &State{Cluster: &v1alpha2.EtcdCluster{}, Orphans: []*corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}}
-	if s.Recovery().addPresentData(); len(s.recovery.Sources) != 1 {
+	if s.Recovery().addMemberData(); len(s.recovery.Sources) != 1 {
 		t.Errorf("got %d copies of the data", len(s.recovery.Sources))
 	}
 }
@@ -117,7 +117,7 @@ func TestSilentMemberWithoutARecordIsASourceOnlyIfItMayHaveData(t *testing.T) {
 			m := &Member{Object: &v1alpha2.EtcdMember{}, PVC: &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data-a"}}}
 			c.change(m)
 			s := &State{Cluster: &v1alpha2.EtcdCluster{}, Members: []*Member{m}}
-			s.Recovery().addPresentData()
+			s.Recovery().addMemberData()
 			if got := len(s.recovery.Sources) == 1 && s.recovery.Sources[0].Restore != nil; got != c.want {
 				t.Errorf("is a source: %v", got)
 			}

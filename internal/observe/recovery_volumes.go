@@ -181,7 +181,7 @@ func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d reso
 // hasLeaderCopy reports whether d is redundant: the last recovery set it aside, and the old leader's data still exists on another PVC.
 func (ro *RecoveryObserver) hasLeaderCopy(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := ro.cluster.Status.Recovery
-	if r == nil || !resource.IsFinal(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
+	if r == nil || !resource.IsIrreversible(r) || r.LeaderVolume == pvc.Name || d.SetAsideAt.Before(r.StartedAt.Time) {
 		return false
 	}
 	leader := findNamed(ro.pvcs, r.LeaderVolume)

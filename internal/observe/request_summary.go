@@ -54,7 +54,7 @@ func CanCancel(r *v1alpha2.RecoveryStatus) bool {
 // operator reports that, it may still be setting the previous volumes aside.
 func AwaitsOtherData(c *v1alpha2.EtcdCluster) bool {
 	r := resource.ActiveRecovery(c)
-	return r != nil && resource.IsFinal(r) && recoveryObstacle(c, SummarizeRequest(c).Message) == v1alpha2.RecoveryLacksData
+	return r != nil && resource.IsIrreversible(r) && recoveryObstacle(c, SummarizeRequest(c).Message) == v1alpha2.RecoveryLacksData
 }
 
 // SummarizeRequest describes the request of a cluster, also if the operator has not seen it. It returns nil if there is none.

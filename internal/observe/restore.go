@@ -23,8 +23,8 @@ const defaultRevisionBump = 1_000_000_000
 
 // findRestoreSource finds the snapshot, archive, upload or volumes that the cluster bootstraps from. Once the first EtcdMember
 // exists, its spec records the source, and nothing is read again.
-func (o *Observer) findSnapshot(ctx context.Context, from client.Reader, s *State) error {
-	if resource.IsFormingAgain(s.Cluster) {
+func (o *Observer) findRestoreSource(ctx context.Context, from client.Reader, s *State) error {
+	if resource.IsRebootstrapping(s.Cluster) {
 		s.restoreSource.Wanted = true
 		s.restoreSource.Name = s.Cluster.Status.Recovery.Data.Name
 		return nil
@@ -134,7 +134,7 @@ func snapshotSource(s *v1alpha2.EtcdSnapshot) plan.Source {
 // holdsSnapshotVolume reports whether the Pod of m still mounts the volume with the snapshot, and a new Pod would not.
 // In-memory members do not count, because a restart would delete their data.
 func holdsSnapshotVolume(cluster *v1alpha2.EtcdCluster, m *Member) bool {
-	return cluster.Status.ClusterID != "" && m.Pod != nil && resource.HoldsSource(m.Pod) &&
+	return cluster.Status.ClusterID != "" && m.Pod != nil && resource.MountsSnapshotPVC(m.Pod) &&
 		m.Object.Spec.Storage.Medium != v1alpha2.StorageMediumMemory
 }
 

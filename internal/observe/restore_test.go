@@ -40,7 +40,7 @@ func restoringState() *State {
 func (s *State) mustFindSnapshot(t *testing.T, objects ...client.Object) {
 	t.Helper()
 	from := kubetest.NewClient(objects...)
-	if err := (&Observer{Now: func() time.Time { return noon }}).findSnapshot(t.Context(), from, s); err != nil {
+	if err := (&Observer{Now: func() time.Time { return noon }}).findRestoreSource(t.Context(), from, s); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -59,7 +59,7 @@ func (s *State) readRetainedVolumes(ctx context.Context, apiReader client.Reader
 
 func (s *State) orphanedMembers() (all []plan.PreviousMember) {
 	for _, m := range s.previousMembers {
-		if resource.IsLeftBehind(m, s.Cluster.Name, s.Cluster.UID) {
+		if resource.IsPreviousOrphan(m, s.Cluster.Name, s.Cluster.UID) {
 			all = append(all, plan.PreviousMember{Name: m.Name, Volume: resource.PVCNameOf(m), Voter: m.Status.IsVoter})
 		}
 	}

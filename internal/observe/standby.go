@@ -35,7 +35,7 @@ func (o *Observer) readStandby(ctx context.Context, s *State) {
 		answer = o.queryFetch(ctx, s.Members[0].Pod)
 	}
 	s.standbyState = answer
-	if s.IsUnstarted() && resource.CannotRestart(s.Members[0].Object) {
+	if s.IsUnstartedStandby() && resource.CannotRestart(s.Members[0].Object) {
 		s.standbyDistrusts = o.rejectsOperatorCertificate(ctx, s, s.Members[0]) || o.rejectsAllPeers(ctx, s, s.Members[0])
 	}
 	if answer.Standby != nil {
@@ -62,15 +62,15 @@ func (s *State) hasOldStandbyPod() bool {
 	return len(s.Members) > 0 && s.Members[0].Pod != nil && !resource.ComparesAccess(s.Members[0].Pod)
 }
 
-// IsUnstarted reports whether the cluster is a standby whose member has never started etcd.
-func (s *State) IsUnstarted() bool {
+// IsUnstartedStandby reports whether the cluster is a standby whose member has never started etcd.
+func (s *State) IsUnstartedStandby() bool {
 	return len(s.Members) == 1 && resource.IsUnstarted(s.Cluster, s.Members[0].Object)
 }
 
 // WasStandby reports whether the spec or a member shows that the cluster began as a standby.
 func (s *State) WasStandby() bool {
 	followed := func(m *Member) bool { return m.Object.Spec.Restore != nil && m.Object.Spec.Restore.Standby }
-	return !resource.IsFormingAgain(s.Cluster) && (s.Cluster.Spec.Standby || slices.ContainsFunc(s.Members, followed))
+	return !resource.IsRebootstrapping(s.Cluster) && (s.Cluster.Spec.Standby || slices.ContainsFunc(s.Members, followed))
 }
 
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
@@ -98,7 +98,7 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 // SiteOf returns the settings that are compared between a standby and its primary.
 func SiteOf(c *v1alpha2.EtcdCluster) plan.Site {
 	options, _ := json.Marshal(cmp.Or(c.Spec.Options, &v1alpha2.EtcdOptions{})) //nolint:errchkjson // API types can always be encoded
-	size := resource.StorageLike(c).Size
+	size := resource.StorageForRestore(c).Size
 	site := plan.Site{Version: resource.WantedVersion(c), Options: string(options), VolumeSize: size.Value()}
 	site.TLS, site.ClientCertificates = resource.WantsTLS(c, resource.ClientPlane)
 	site.OwnCA = site.TLS && c.Spec.TLS.Client.Auto != nil
@@ -133,8 +133,8 @@ func (s *State) buildStandby() plan.Standby {
 	st := cmp.Or(s.Standby, &v1alpha2.StandbyStatus{})
 	comparison := cmp.Or(st.Comparison, &v1alpha2.StandbyComparison{})
 	standby := plan.Standby{
-		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstarted(),
-		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFormingFirst(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
+		Wanted: resource.IsStandby(s.Cluster), Unstarted: s.IsUnstartedStandby(),
+		Promoted: s.Cluster.Status.Promotion != nil && resource.IsFirstBootstrap(s.Cluster), Paused: ptr.Deref(s.Cluster.Spec.Replicas, 1) == 0,
 		HasData: st.Reached != nil, Lag: time.Duration(st.LagSeconds) * time.Second, Problem: st.Message, DBSize: s.standbySize,
 		Compared: comparison.Since != nil, Obstacle: comparison.Obstacle, AuthOff: comparison.AuthOff,
 	}
@@ -142,7 +142,7 @@ func (s *State) buildStandby() plan.Standby {
 		changed := resource.FirstStartChanges(s.Cluster, s.Members[0].Object)
 		standby.Lacks = strings.Join(changed, ", ")
 		standby.SourceChanged = slices.Contains(changed, "bootstrap")
-		standby.Unsecured = !resource.CanSecure(s.Cluster)
+		standby.Unsecured = !resource.HasReachedTLSStage(s.Cluster)
 		standby.OldPod = s.hasOldStandbyPod()
 		standby.Distrusts = s.standbyDistrusts
 	}

@@ -29,15 +29,15 @@ type State struct {
 	Objects map[plan.ObjectKind]client.Object
 
 	PreviousObjects []string // objects of a previous cluster of this name, as "Kind name"
-	LeftBehind      []string // such objects without an owner, which are never garbage-collected
+	PreviousOrphans []string // such objects without an owner, which are never garbage-collected
 	hasPreviousPVC  bool     // PreviousObjects includes a PVC
 	previousMembers []*v1alpha2.EtcdMember
 	PreviousPods    []*corev1.Pod
 	// Copies are Pods and EtcdMembers that were created from a backup or an export. CopiedVolumes are such volumes that no member uses.
-	Copies        []client.Object
-	CopiedVolumes []string
-	NameConflicts map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
-	UnusedVolumes []string                   // volumes that a previous cluster of this name retained
+	Copies          []client.Object
+	CopiedVolumes   []string
+	NameConflicts   map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
+	RetainedVolumes []string                   // volumes that a previous cluster of this name retained
 	// isLegacyAdoptionOpen is true while the operator adopts the cluster from version 0.5.
 	isLegacyAdoptionOpen bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.

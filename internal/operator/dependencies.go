@@ -54,8 +54,8 @@ type Dependencies struct {
 	// ReadProgress and ReadFetch query the agent in a Pod. If they are nil, agents are not queried.
 	ReadProgress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 	ReadFetch    func(ctx context.Context, ip string) (task.FetchState, error)
-	// HearArchivers returns the latest responses of a schedule's archivers, by Pod name.
-	HearArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Observation
+	// ObserveArchivers returns the latest responses of a schedule's archivers, by Pod name.
+	ObserveArchivers func(types.NamespacedName, []schedule.Target) map[string]schedule.Observation
 
 	process   Process       // empty in the simulation
 	archivers source.Source // only for Register
@@ -79,22 +79,22 @@ func (p Process) Dependencies() Dependencies {
 	allowlist := &egress.Allowlist{Rules: p.JoinRules, APIReader: p.Manager.GetAPIReader(), Resolver: net.DefaultResolver}
 	archivers := &schedule.Monitor{Clock: now, Query: helperpod.QueryArchiver}
 	return Dependencies{
-		Client:        p.Manager.GetClient(),
-		Cache:         p.Manager.GetCache(),
-		APIReader:     p.Manager.GetAPIReader(),
-		SecretNames:   p.SecretNames,
-		Clock:         now,
-		Random:        rand.Reader,
-		Recorder:      NewRecorder(p.Manager),
-		Metrics:       p.Metrics,
-		Dialer:        etcd.NewPool(members, now, idleConnectionTimeout),
-		Peers:         etcd.NewMetrics(members),
-		Certificates:  members,
-		Locator:       allowlist.For,
-		ReadProgress:  helperpod.QueryProgress,
-		ReadFetch:     helperpod.QueryState,
-		HearArchivers: archivers.Observe,
-		process:       p,
-		archivers:     archivers,
+		Client:           p.Manager.GetClient(),
+		Cache:            p.Manager.GetCache(),
+		APIReader:        p.Manager.GetAPIReader(),
+		SecretNames:      p.SecretNames,
+		Clock:            now,
+		Random:           rand.Reader,
+		Recorder:         NewRecorder(p.Manager),
+		Metrics:          p.Metrics,
+		Dialer:           etcd.NewPool(members, now, idleConnectionTimeout),
+		Peers:            etcd.NewMetrics(members),
+		Certificates:     members,
+		Locator:          allowlist.For,
+		ReadProgress:     helperpod.QueryProgress,
+		ReadFetch:        helperpod.QueryState,
+		ObserveArchivers: archivers.Observe,
+		process:          p,
+		archivers:        archivers,
 	}
 }

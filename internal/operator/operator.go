@@ -127,7 +127,7 @@ func (o *Operator) wireBackups(s Settings, d Dependencies) {
 		Client: d.Client, APIReader: d.APIReader, Names: d.SecretNames, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 	}
 	o.Archive = &schedule.ArchiveReconciler{
-		Reconciler: o.Schedule, ObserveArchivers: d.HearArchivers,
+		Reconciler: o.Schedule, ObserveArchivers: d.ObserveArchivers,
 		Agent: resource.AgentIntent{OperatorImage: s.OperatorImage, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy},
 	}
 	o.SplitBrainDetector = &splitbrain.Reconciler{

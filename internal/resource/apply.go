@@ -70,8 +70,8 @@ func RefreshPod(desired, pod metav1.Object) {
 	pod.SetAnnotations(mergeMaps(pod.GetAnnotations(), annotations))
 }
 
-// IsFresh reports whether RefreshPod would change nothing.
-func IsFresh(desired, pod *corev1.Pod) bool {
+// HasCurrentMetadata reports whether RefreshPod would change nothing.
+func HasCurrentMetadata(desired, pod *corev1.Pod) bool {
 	refreshed := pod.ObjectMeta.DeepCopy()
 	RefreshPod(desired, refreshed)
 	return equality.Semantic.DeepEqual(refreshed, &pod.ObjectMeta)

@@ -111,7 +111,7 @@ func SyncRequest(c *v1alpha2.EtcdCluster) string {
 func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := &task.ArchiveSettings{Namespace: c.Namespace, Cluster: c.Name, ClusterUID: string(c.UID), Parent: c.Status.RestoredFrom}
 	settings.Ancestors = c.Status.Ancestors
-	if origin := DataOrigin(c); settings.Parent == nil && origin != nil {
+	if origin := LastRecoverySource(c); settings.Parent == nil && origin != nil {
 		timeline := cmp.Or(origin.ClusterID, c.Status.Recovery.PreviousClusterID)
 		if timeline != "" && timeline != c.Status.ClusterID {
 			settings.Parent = &v1alpha2.ArchivePoint{Timeline: timeline, Revision: origin.Revision}
@@ -120,13 +120,13 @@ func timelineSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	return settings
 }
 
-// IsBase reports whether s is a base snapshot of a continuous backup: a restore replays the archived changes on top of it.
-func IsBase(s *v1alpha2.EtcdSnapshot) bool {
+// IsBaseSnapshot reports whether s is a base snapshot of a continuous backup: a restore replays the archived changes on top of it.
+func IsBaseSnapshot(s *v1alpha2.EtcdSnapshot) bool {
 	return s.Annotations[v1alpha2.AnnotationArchiveBase] == "true"
 }
 
-// BaseSettings returns what an agent needs to register a snapshot of c as a base snapshot of the archive.
-func BaseSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
+// BaseSnapshotSettings returns what an agent needs to register a snapshot of c as a base snapshot of the archive.
+func BaseSnapshotSettings(c *v1alpha2.EtcdCluster) *task.ArchiveSettings {
 	settings := timelineSettings(c)
 	settings.Spec = ArchivedSpec(c)
 	return settings
@@ -141,7 +141,7 @@ func ArchivedSpec(c *v1alpha2.EtcdCluster) json.RawMessage {
 	spec.Join = nil
 	spec.Standby = false
 	spec.Version = WantedVersion(c)
-	spec.Storage = StorageLike(c)
+	spec.Storage = StorageForRestore(c)
 	if text := encodeJSON(spec); len(text) <= maxRecordedSpec {
 		return json.RawMessage(text)
 	}
@@ -164,7 +164,7 @@ func Archiver(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, in Agen
 		}}},
 	}}})
 	addReloadableEtcdAccess(&pod.Spec, in)
-	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
+	addRotatableStoreAccess(&pod.Spec, s.Spec.Destination)
 	allowEviction(pod)
 	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16), Timeline: c.Status.ClusterID})
 	return pod
@@ -216,7 +216,7 @@ func Pruner(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, settings 
 	pod := archivePod(s, c, componentPruner, task.Task{Location: s.Spec.Destination, Archive: &settings}, in)
 	pod.Name = s.Name + "-archive-pruner"
 	pod.Spec.ActiveDeadlineSeconds = new(int64(pruneTimeout.Seconds()))
-	addLastingStoreAccess(&pod.Spec, s.Spec.Destination)
+	addRotatableStoreAccess(&pod.Spec, s.Spec.Destination)
 	return pod
 }
 

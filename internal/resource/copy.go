@@ -44,8 +44,8 @@ func IsCopiedMember(m *v1alpha2.EtcdMember) bool {
 		m.Status.MemberID == "" && m.Status.Incarnation == nil && m.Status.Grant == nil
 }
 
-// IsLeftBehind reports whether o belonged to a previous cluster of this name, and has no owner, so it is never garbage-collected.
-func IsLeftBehind(o metav1.Object, cluster string, uid types.UID) bool {
+// IsPreviousOrphan reports whether o belonged to a previous cluster of this name, and has no owner, so it is never garbage-collected.
+func IsPreviousOrphan(o metav1.Object, cluster string, uid types.UID) bool {
 	previous := o.GetLabels()[v1alpha2.LabelClusterUID]
 	return previous != "" && previous != string(uid) && o.GetLabels()[v1alpha2.LabelCluster] == cluster &&
 		len(o.GetOwnerReferences()) == 0 && o.GetDeletionTimestamp() == nil

@@ -22,10 +22,10 @@ func RefersToOriginal(o metav1.Object, c *v1alpha2.EtcdCluster) bool {
 	switch o := o.(type) {
 	case *corev1.ConfigMap:
 		hasFormed := c.Status.ClusterID != ""
-		return o.Name == ConnectionName(c.Name) && IsLeftBehind(o, c.Name, c.UID) && !hasFormed
+		return o.Name == ConnectionName(c.Name) && IsPreviousOrphan(o, c.Name, c.UID) && !hasFormed
 	case *corev1.Secret:
 		isKey := IsTokenKeySecret(o) || o.Labels[v1alpha2.LabelMember] != "" || o.Name == OperatorRootName(c.Name)
-		return isKey && IsLeftBehind(o, c.Name, c.UID) && IsCopiedCluster(c)
+		return isKey && IsPreviousOrphan(o, c.Name, c.UID) && IsCopiedCluster(c)
 	case *corev1.Pod, *batchv1.Job:
 		return isStrayAgent(o, c) && IsCopiedCluster(c)
 	}

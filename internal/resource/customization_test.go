@@ -110,7 +110,7 @@ func TestAllPodsFollowTheSchedulerAndTheNodeSelector(t *testing.T) {
 	pods["member"] = resource.Pod(member(c), resource.PodIntent{})
 	for name, pod := range pods {
 		follows := maps.Equal(pod.Spec.NodeSelector, c.Spec.NodeSelector)
-		if resource.HoldsSource(pod) { // that volume may be on any node
+		if resource.MountsSnapshotPVC(pod) { // that volume may be on any node
 			follows = pod.Spec.NodeSelector == nil && strings.Contains(pod.Spec.Affinity.String(), "fast")
 		}
 		if !follows || pod.Spec.SchedulerName != "own" {

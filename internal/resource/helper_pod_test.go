@@ -116,7 +116,7 @@ func TestAllHelperPodsInheritThePlacementAndSettingsOfMembers(t *testing.T) {
 	isUnlimited := func(c corev1.Container) bool { return c.Resources.Limits.Memory().IsZero() }
 	for name, pod := range helperPods(t) {
 		spec, nodes := pod.Spec, required
-		if resource.HoldsSource(pod) { // that volume may be on any node
+		if resource.MountsSnapshotPVC(pod) { // that volume may be on any node
 			nodes = preferred
 		}
 		for setting, has := range map[string]bool{

@@ -12,9 +12,9 @@ import (
 // AuthContainer is the init container that creates an initial member's database with authentication already enabled.
 const AuthContainer = "enable-auth"
 
-// IsFormingFirst reports whether a new cluster is bootstrapping: its initial members are recorded, but it has no cluster ID yet.
-func IsFormingFirst(c *v1alpha2.EtcdCluster) bool {
-	return c.Status.ClusterID == "" && len(c.Status.InitialMembers) > 0 && !IsFormingAgain(c)
+// IsFirstBootstrap reports whether a new cluster is bootstrapping: its initial members are recorded, but it has no cluster ID yet.
+func IsFirstBootstrap(c *v1alpha2.EtcdCluster) bool {
+	return c.Status.ClusterID == "" && len(c.Status.InitialMembers) > 0 && !IsRebootstrapping(c)
 }
 
 // RootLoginOf returns how root authenticates according to the spec. It is empty if the spec does not enable authentication.

@@ -88,9 +88,9 @@ func asLabel(text string) string {
 	return text
 }
 
-// IsAdopted reports whether m was recreated for an orphaned PVC, after its EtcdMember was deleted. Such a member has only
+// IsRecreated reports whether m was recreated for an orphaned PVC, after its EtcdMember was deleted. Such a member has only
 // itself in its initial cluster, while a joining member has at least one other.
-func IsAdopted(m *v1alpha2.EtcdMember) bool {
+func IsRecreated(m *v1alpha2.EtcdMember) bool {
 	return !m.Spec.Bootstrap && m.Spec.InitialCluster != "" && !strings.Contains(m.Spec.InitialCluster, ",")
 }
 

@@ -19,7 +19,7 @@ func TestPodsNameLocalVolumesThatAnAutoscalerMayDelete(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	delete(pod.Annotations, annotation)
-	if !resource.IsFresh(resource.Pod(m, resource.PodIntent{}), pod) {
+	if !resource.HasCurrentMetadata(resource.Pod(m, resource.PodIntent{}), pod) {
 		t.Error("an existing Pod without the annotation would be changed")
 	}
 	m.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
@@ -37,7 +37,7 @@ func TestKubectlUsesTheContainerOfEtcdInNewPods(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	delete(pod.Annotations, annotation)
-	if !resource.IsFresh(resource.Pod(m, resource.PodIntent{}), pod) || resource.IsStale(m, pod) {
+	if !resource.HasCurrentMetadata(resource.Pod(m, resource.PodIntent{}), pod) || resource.IsStale(m, pod) {
 		t.Error("an existing Pod without the annotation would be changed or restarted")
 	}
 	m.Spec.AdditionalMetadata = &v1alpha2.AdditionalMetadata{Annotations: map[string]string{annotation: "mesh"}}

@@ -75,8 +75,8 @@ func IsStoppingMembers(c *v1alpha2.EtcdCluster) bool {
 	return r != nil && (r.Phase == v1alpha2.RecoveryStopping || r.Phase == v1alpha2.RecoveryReplacing)
 }
 
-// IsFormingAgain reports whether a recovery is bootstrapping the new cluster from the recovered data.
-func IsFormingAgain(c *v1alpha2.EtcdCluster) bool {
+// IsRebootstrapping reports whether a recovery is bootstrapping the new cluster from the recovered data.
+func IsRebootstrapping(c *v1alpha2.EtcdCluster) bool {
 	r := ActiveRecovery(c)
 	return r != nil && r.Phase == v1alpha2.RecoveryForming
 }
@@ -97,22 +97,24 @@ func RecoveryConfirmation(c *v1alpha2.EtcdCluster) (nodesOff []string, force boo
 	return nodesOff, force
 }
 
-// NamesData reports whether a request specifies a snapshot, an archive or volumes. Otherwise the operator picks the newest data.
-func NamesData(r v1alpha2.RecoverySpec) bool { return !NamesSameData(r, v1alpha2.RecoverySpec{}) }
+// HasDataSource reports whether a request specifies a snapshot, an archive or volumes. Otherwise the operator picks the newest data.
+func HasDataSource(r v1alpha2.RecoverySpec) bool {
+	return !HasSameDataSource(r, v1alpha2.RecoverySpec{})
+}
 
-// NamesSameData reports whether two requests ask for the same data.
-func NamesSameData(a, b v1alpha2.RecoverySpec) bool {
+// HasSameDataSource reports whether two requests ask for the same data.
+func HasSameDataSource(a, b v1alpha2.RecoverySpec) bool {
 	return equality.Semantic.DeepEqual(a.SnapshotRef, b.SnapshotRef) && equality.Semantic.DeepEqual(a.Source, b.Source) &&
 		equality.Semantic.DeepEqual(a.Until, b.Until) &&
 		slices.Equal(slices.Sorted(slices.Values(a.Volumes)), slices.Sorted(slices.Values(b.Volumes)))
 }
 
-// RequestOrigin returns when spec.recovery was written at the latest, according to managedFields. The timeout counts from then, so a
+// RecoveryRequestTime returns when spec.recovery was written at the latest, according to managedFields. The timeout counts from then, so a
 // request also expires while the operator is down.
 //
 // followsSpec says whether removing spec.recovery cancels the request. It is false for older versions of kubectl-etcd, which remove the
 // request as soon as the status shows it.
-func RequestOrigin(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
+func RecoveryRequestTime(c *v1alpha2.EtcdCluster, now time.Time) (at time.Time, followsSpec bool) {
 	at = now
 	followsSpec = true
 	for _, f := range c.ManagedFields {
@@ -138,18 +140,19 @@ func RecoveryDeadline(r *v1alpha2.RecoveryStatus, defaultTimeout time.Duration, 
 	return cmp.Or(r.ExpiresAt, &metav1.Time{Time: start.Add(defaultTimeout)})
 }
 
-// IsFinal reports whether a recovery has reached the phase Replacing, and can no longer be canceled. A Failed one has replaced nothing.
-func IsFinal(r *v1alpha2.RecoveryStatus) bool {
+// IsIrreversible reports whether a recovery has reached the phase Replacing, and can no longer be canceled. A Failed one has replaced
+// nothing.
+func IsIrreversible(r *v1alpha2.RecoveryStatus) bool {
 	return r.Phase != v1alpha2.RecoveryChecking && r.Phase != v1alpha2.RecoveryStopping && r.Phase != v1alpha2.RecoveryFailed
 }
 
-// DataOrigin returns the data source of the last recovery that has replaced the cluster's data, or nil.
-func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
+// LastRecoverySource returns the data source of the last recovery that has replaced the cluster's data, or nil.
+func LastRecoverySource(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 	r := c.Status.Recovery
 	switch {
 	case r == nil:
 		return nil
-	case !IsFinal(r) || r.Data == nil:
+	case !IsIrreversible(r) || r.Data == nil:
 		return r.Origin // the source of the recovery before r
 	}
 	origin := r.Data.DeepCopy()
@@ -162,7 +165,7 @@ func DataOrigin(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 // IsAncestor reports whether a snapshot is an earlier state of the current data of c. A recovery changes the cluster ID. If it restored
 // revision 100, older snapshots up to revision 100 still count. Later ones contain discarded writes.
 func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
-	a, origin := s.Status.Artifact, DataOrigin(c)
+	a, origin := s.Status.Artifact, LastRecoverySource(c)
 	neverFormed := c.Status.ClusterID == "" && origin == nil
 	switch {
 	case a == nil || s.Status.CompletedAt == nil:

@@ -28,7 +28,7 @@ func TestManagedFieldsShowWhoAskedForARecoveryAndWhen(t *testing.T) {
 		if err := json.Unmarshal(fmt.Appendf(nil, object, tc.timeout, tc.manager), c); err != nil {
 			t.Fatal(err)
 		}
-		if at, follows := RequestOrigin(c, asked.Add(time.Hour)); !at.Equal(asked) || follows != tc.follows {
+		if at, follows := RecoveryRequestTime(c, asked.Add(time.Hour)); !at.Equal(asked) || follows != tc.follows {
 			t.Errorf("%+v: got %v, %v", tc, at, follows)
 		}
 	}
@@ -70,7 +70,7 @@ func TestAVolumeThatIsTakenOverKeepsItsPreviousData(t *testing.T) {
 	m.Name, m.Spec.Subdirectory = "n", subdirectory(4)
 	SetUnusedData(shared, []UnusedData{{Directory: SharedDirectory(4)}})
 	ReassignPVC(m, shared)
-	if unused := UnusedDataOf(shared); len(unused) != 1 || DirectoryOf(shared) != "member-4/data" || IsAside(shared) {
+	if unused := UnusedDataOf(shared); len(unused) != 1 || DirectoryOf(shared) != "member-4/data" || IsSetAside(shared) {
 		t.Errorf("got %+v", shared.ObjectMeta)
 	}
 	if names, _ := PreviousData(pvcs); !slices.Equal(names, []string{"a/data", "b"}) {

@@ -50,7 +50,7 @@ func IsRestored(c *v1alpha2.EtcdCluster) bool {
 
 // StartsWithData reports whether a cluster that has not bootstrapped yet starts with existing data, from a snapshot or a recovery. That
 // data may contain users and passwords.
-func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil || IsFormingAgain(c) }
+func StartsWithData(c *v1alpha2.EtcdCluster) bool { return RestoreOf(c) != nil || IsRebootstrapping(c) }
 
 // startsFromSnapshot reports whether a Pod of m fetches the snapshot. This is not limited to the first Pod, which has the grant to
 // start on an empty volume: that Pod may disappear before the data is restored, and a later Pod must not start with an empty database.
@@ -80,8 +80,8 @@ func Restores(pod *corev1.Pod) bool {
 	})
 }
 
-// HoldsSource reports whether a Pod mounts the volume with the snapshot, which may keep other Pods from using it.
-func HoldsSource(pod *corev1.Pod) bool {
+// MountsSnapshotPVC reports whether a Pod mounts the volume with the snapshot, which may keep other Pods from using it.
+func MountsSnapshotPVC(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == volumeStore && v.PersistentVolumeClaim != nil })
 }
 

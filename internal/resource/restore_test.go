@@ -48,8 +48,8 @@ func TestSnapshotIsRestoredOnlyBeforeClusterHasFormed(t *testing.T) {
 			tc.change(m, &in)
 			pod := resource.Pod(m, in)
 			fetches := slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return c.Name == resource.FetchContainer })
-			if resource.Restores(pod) != tc.want || fetches != tc.want || resource.HoldsSource(pod) != tc.want {
-				t.Errorf("restores %v, fetches %v, holds the claim %v", resource.Restores(pod), fetches, resource.HoldsSource(pod))
+			if resource.Restores(pod) != tc.want || fetches != tc.want || resource.MountsSnapshotPVC(pod) != tc.want {
+				t.Errorf("restores %v, fetches %v, holds the claim %v", resource.Restores(pod), fetches, resource.MountsSnapshotPVC(pod))
 			}
 		})
 	}

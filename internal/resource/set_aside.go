@@ -23,8 +23,8 @@ func MarkEmpty(pvc metav1.Object) {
 	pvc.SetAnnotations(mergeMaps(pvc.GetAnnotations(), map[string]string{v1alpha2.AnnotationEmpty: "true"}))
 }
 
-// IsAside reports whether a PVC was set aside.
-func IsAside(pvc metav1.Object) bool { return pvc.GetLabels()[v1alpha2.LabelSetAside] != "" }
+// IsSetAside reports whether a PVC was set aside.
+func IsSetAside(pvc metav1.Object) bool { return pvc.GetLabels()[v1alpha2.LabelSetAside] != "" }
 
 // SetAsideAt returns when a PVC was set aside. If the annotation is missing, the creation time counts, so that no volume stays forever.
 func SetAsideAt(pvc metav1.Object) time.Time {

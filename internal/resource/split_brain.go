@@ -36,7 +36,7 @@ func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, i
 	excludeFromBackups(&meta)
 	pod := helperPod(meta, helperIntent{members: &c.Spec, platformUserIDs: in.PlatformUserIDs}, agent)
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
-	addLastingStoreAccess(&pod.Spec, at)
+	addRotatableStoreAccess(&pod.Spec, at)
 	allowEviction(pod)
 	SetNotes(pod, ArchiveNotes{Digest: digest(encodeJSON(pod), 16)})
 	return pod

@@ -103,7 +103,7 @@ func addFetchAccess(pod *corev1.PodSpec, m *v1alpha2.EtcdMember) {
 		addStoreAccess(pod, from.Source, true)
 		return
 	}
-	addLastingStoreAccess(pod, from.Source)
+	addRotatableStoreAccess(pod, from.Source)
 	addPrivateKeys(pod, from.Source)
 	field := &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.annotations['" + v1alpha2.AnnotationPromoted + "']"}
 	promoted := corev1.DownwardAPIVolumeFile{Path: path.Base(task.PromotedPath), FieldRef: field}

@@ -29,7 +29,7 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 		pod.ServiceAccountName = task.ServiceAccountOf(at)
 		addStoreCAs(pod, at)
 	default:
-		addLastingStoreAccess(pod, at)
+		addRotatableStoreAccess(pod, at)
 	}
 	addPrivateKeys(pod, at)
 }
@@ -50,8 +50,8 @@ func credentialKeys(at v1alpha2.SnapshotLocation) []string {
 	return keys
 }
 
-// addLastingStoreAccess mounts bucket credentials as files. The kubelet updates them, so a long-running Pod survives a rotation.
-func addLastingStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
+// addRotatableStoreAccess mounts bucket credentials as files. The kubelet updates them, so a long-running Pod survives a rotation.
+func addRotatableStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
 	pod.ServiceAccountName = task.ServiceAccountOf(at) // for S3, the cloud's webhook mounts its own token
 	if ref := task.CredentialsOf(at); ref != nil {
 		// Mount only these keys, because the same Secret may also contain the age private keys.

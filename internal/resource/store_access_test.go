@@ -34,7 +34,7 @@ func TestEveryStoreGetsItsSecretsMounted(t *testing.T) {
 		shortLived.Containers = []corev1.Container{{}}
 		longRunning.Containers = []corev1.Container{{}}
 		addStoreAccess(&shortLived, s.At, true)
-		addLastingStoreAccess(&longRunning, s.At)
+		addRotatableStoreAccess(&longRunning, s.At)
 		for kind, pod := range map[string]corev1.PodSpec{"short-lived": shortLived, "long-running": longRunning} {
 			text, _ := json.Marshal(pod)
 			for _, name := range slices.Concat(s.Secrets, task.StoreOf(s.At).Keys) {

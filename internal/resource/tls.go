@@ -81,9 +81,9 @@ func WantsTLS(c *v1alpha2.EtcdCluster, p Plane) (wanted, mutual bool) {
 	return true, tls.Client.OperatorClientSecretRef != nil
 }
 
-// CanSecure reports whether both planes have reached the TLS stage that the spec asks for. The certificates and CAs that the members
-// of a new cluster need are then ready.
-func CanSecure(c *v1alpha2.EtcdCluster) bool {
+// HasReachedTLSStage reports whether both planes have reached the TLS stage that the spec asks for. The certificates and CAs that the
+// members of a new cluster need are then ready.
+func HasReachedTLSStage(c *v1alpha2.EtcdCluster) bool {
 	for _, p := range []Plane{ClientPlane, PeerPlane} {
 		final := v1alpha2.TLSPlain
 		switch wanted, mutual := WantsTLS(c, p); {
@@ -143,18 +143,18 @@ func StageOf(c *v1alpha2.EtcdCluster, p Plane) v1alpha2.TLSStage {
 
 // DesiredPeerURL returns the URL at which a new member of the cluster should listen for other members.
 func DesiredPeerURL(c *v1alpha2.EtcdCluster, member string) string {
-	return fmt.Sprintf("%s://%s:%d", scheme(peersListenSecured(c)), HostIn(c, member), PeerPort)
+	return fmt.Sprintf("%s://%s:%d", scheme(peersRequireTLS(c)), HostIn(c, member), PeerPort)
 }
 
-// peersListenSecured reports whether members should accept only TLS connections from each other.
-func peersListenSecured(c *v1alpha2.EtcdCluster) bool {
+// peersRequireTLS reports whether members should accept only TLS connections from each other.
+func peersRequireTLS(c *v1alpha2.EtcdCluster) bool {
 	stage := StageOf(c, PeerPlane)
 	return stage == v1alpha2.TLSSecured || stage == v1alpha2.TLSSelfSigned
 }
 
 // DesiredPeerURLOf returns the URL at which m should listen for other members. Only its scheme ever changes, never its host and port.
 func DesiredPeerURLOf(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) string {
-	return peerURLWith(m, peersListenSecured(c))
+	return peerURLWith(m, peersRequireTLS(c))
 }
 
 // formerPeerURL returns the peer URL that m had before its EtcdMember was deleted, or the desired one if the PVC does not record it.
@@ -163,11 +163,11 @@ func formerPeerURL(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, pvc *corev1.
 	if pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "" || !hasCertificate {
 		return DesiredPeerURLOf(c, m)
 	}
-	return peerURLWith(m, ListenedSecured(pvc))
+	return peerURLWith(m, HadPeerTLS(pvc))
 }
 
-// ListenedSecured reports whether the member of a volume accepted only TLS connections from other members.
-func ListenedSecured(pvc *corev1.PersistentVolumeClaim) bool {
+// HadPeerTLS reports whether the member of a volume accepted only TLS connections from other members.
+func HadPeerTLS(pvc *corev1.PersistentVolumeClaim) bool {
 	return pvc.Annotations[v1alpha2.AnnotationPeerScheme] == "https"
 }
 

@@ -63,7 +63,7 @@ func SharedDirectory(ordinal int64) string {
 
 // AwaitsReassignment reports whether m reuses a PVC that still has the labels of a previous member.
 func AwaitsReassignment(m *v1alpha2.EtcdMember, pvc metav1.Object) bool {
-	return m.Spec.Subdirectory != "" && IsAside(pvc) && pvc.GetLabels()[v1alpha2.LabelMember] != m.Name
+	return m.Spec.Subdirectory != "" && IsSetAside(pvc) && pvc.GetLabels()[v1alpha2.LabelMember] != m.Name
 }
 
 // ReassignPVC gives m a volume that was set aside. The data on it stays, and is recorded as unused.

@@ -149,9 +149,9 @@ func annotateStart(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	}
 }
 
-// IsOrphaned reports whether an earlier EtcdMember was deleted without its Pod (kubectl delete --cascade=orphan), and m
+// CanAdoptPod reports whether an earlier EtcdMember was deleted without its Pod (kubectl delete --cascade=orphan), and m
 // can adopt the Pod: it uses the volume of m and was created with the same settings.
-func IsOrphaned(m *v1alpha2.EtcdMember, pod *corev1.Pod, volume types.UID) bool {
+func CanAdoptPod(m *v1alpha2.EtcdMember, pod *corev1.Pod, volume types.UID) bool {
 	return metav1.GetControllerOf(pod) == nil && pod.Labels[v1alpha2.LabelMember] == m.Name &&
 		pod.Labels[v1alpha2.LabelClusterUID] == string(ClusterUID(m)) &&
 		runningTemplate(pod) == StartHash(TemplateOf(m)) && StartsOn(pod, volume)

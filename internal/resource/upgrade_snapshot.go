@@ -24,8 +24,8 @@ func UpgradeSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec, at
 	}
 }
 
-// RestoreSnapshot returns the safety snapshot that is taken before a recovery stops in-memory members. Only users delete it.
-func RestoreSnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec) *v1alpha2.EtcdSnapshot {
+// SafetySnapshot returns the safety snapshot that is taken before a recovery stops in-memory members. Only users delete it.
+func SafetySnapshot(c *v1alpha2.EtcdCluster, spec v1alpha2.EtcdSnapshotSpec) *v1alpha2.EtcdSnapshot {
 	s := UpgradeSnapshot(c, spec, metav1.Time{})
 	s.Name = c.Name + "-before-restore-" + strconv.FormatInt(LastRecoveryNumber(c), 10)
 	delete(s.Labels, v1alpha2.LabelBeforeVersion)

@@ -118,7 +118,7 @@ func IsRetained(pvc metav1.Object) bool {
 // (set aside), only those from scaling down and from recoveries are worth keeping: the latter may have the only copy of the data.
 func Retains(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool {
 	policy := c.Spec.Storage.PersistentVolumeClaimRetentionPolicy
-	useful := !IsAside(pvc) || HasPreviousData(pvc) ||
+	useful := !IsSetAside(pvc) || HasPreviousData(pvc) ||
 		slices.Contains([]string{v1alpha2.SetAsideScaledDown, v1alpha2.SetAsideRecovered}, pvc.GetLabels()[v1alpha2.LabelSetAside])
 	policyRetains := policy != nil && policy.WhenDeleted == v1alpha2.VolumeRetain
 	return useful && (c.Spec.DeletionProtection || policyRetains)

@@ -38,8 +38,8 @@ func grownSize(s v1alpha2.StorageSpec, grown *resource.Quantity) resource.Quanti
 	return grown.DeepCopy()
 }
 
-// StorageLike returns the storage for a new cluster that has to hold the data of c.
-func StorageLike(c *v1alpha2.EtcdCluster) v1alpha2.StorageSpec {
+// StorageForRestore returns the storage for a new cluster that has to hold the data of c.
+func StorageForRestore(c *v1alpha2.EtcdCluster) v1alpha2.StorageSpec {
 	s := *c.Spec.Storage.DeepCopy()
 	s.Size = NewVolumeSize(c)
 	if s.MaxSize != nil && s.MaxSize.Cmp(s.Size) < 0 {

@@ -26,7 +26,7 @@ func TestTheQuotaFollowsOnlyGrowthThatWasGranted(t *testing.T) {
 func TestGrowthCarriesOverToVolumesButNotToMemory(t *testing.T) {
 	c := grownCluster()
 	c.Spec.Storage.MaxSize = new(resource.MustParse("1500Mi"))
-	if s := StorageLike(c); s.Size.String() != "2Gi" || s.MaxSize.String() != "2Gi" {
+	if s := StorageForRestore(c); s.Size.String() != "2Gi" || s.MaxSize.String() != "2Gi" {
 		t.Errorf("a copy of the cluster gets %s of at most %s", &s.Size, s.MaxSize)
 	}
 	c.Spec.Storage.Medium = v1alpha2.StorageMediumMemory

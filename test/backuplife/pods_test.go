@@ -165,8 +165,8 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	}
 	cluster, key := w.cluster(), must(prerequisite.PublicKey(w.ctx, w.kube, namespace, at))
 	var settings *task.ArchiveSettings
-	if schedule := w.schedule().Spec; resource.IsBase(s) || schedule.Continuous != nil && !schedule.Suspend {
-		settings = resource.BaseSettings(cluster)
+	if schedule := w.schedule().Spec; resource.IsBaseSnapshot(s) || schedule.Continuous != nil && !schedule.Suspend {
+		settings = resource.BaseSnapshotSettings(cluster)
 	}
 	w.present.change(func() { w.present.model.SetVersion(cluster.Status.Version) })
 	artifact, err := w.storeSnapshot(w.present, w.stores.connect(at), storedName(s), key, settings)
@@ -179,7 +179,7 @@ func (w *world) save(s *v1alpha2.EtcdSnapshot) {
 	w.setStatus(s)
 	switch {
 	case s.Labels[v1alpha2.LabelSchedule] == "", s.Annotations[v1alpha2.AnnotationExtraBase] != "":
-	case resource.IsBase(s):
+	case resource.IsBaseSnapshot(s):
 		w.windowStarts = append(w.windowStarts, time.Now())
 	default: // it counts for keepLast, but no window begins with it
 		w.windowStarts = append(w.windowStarts, forever)

@@ -94,7 +94,7 @@ func (w *world) verifyVolumes() {
 	w.must(w.store.List(context.Background(), &claims))
 	used := 0
 	for i := range claims.Items {
-		if !resource.IsAside(&claims.Items[i]) {
+		if !resource.IsSetAside(&claims.Items[i]) {
 			used++
 		}
 	}

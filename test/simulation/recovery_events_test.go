@@ -36,7 +36,7 @@ func (w *world) acceptLoss() bool {
 }
 
 func (h *history) requestRestore(r v1alpha2.RecoverySpec) {
-	if resource.NamesData(r) {
+	if resource.HasDataSource(r) {
 		r.Token = resource.RecoveryToken(resource.RestoreToken, h.cluster().UID, h.clock.Now().Unix())
 		h.logf("a restore is requested: volumes %v, snapshot %v", r.Volumes, r.SnapshotRef)
 		h.change(func(s *v1alpha2.EtcdClusterSpec) { s.Recovery = &r })
@@ -70,7 +70,7 @@ func (h *history) withdraw(*v1alpha2.EtcdMember) {
 // deletePodOfRecovery spares a successor in memory after the point of no return: it may have the only copy of the data.
 func (h *history) deletePodOfRecovery(*v1alpha2.EtcdMember) {
 	pods := slices.DeleteFunc(h.livePods(), func(p corev1.Pod) bool { return !resource.IsRecoveryPod(&p) })
-	if r := h.cluster().Status.Recovery; len(pods) == 0 || h.inMemory && r != nil && resource.IsFinal(r) {
+	if r := h.cluster().Status.Recovery; len(pods) == 0 || h.inMemory && r != nil && resource.IsIrreversible(r) {
 		return
 	}
 	pod := &pods[h.rng.IntN(len(pods))]

@@ -104,7 +104,7 @@ func TestSuccessorKeepsItsSettingsWhileItStartsAgain(t *testing.T) {
 	x := newSequence(t, networkDisks)
 	x.startThree()
 	x.restorePresent(nil)
-	x.waitFor("the successor is a member", func() bool { return resource.IsFormingAgain(x.cluster()) && len(x.members()) == 1 })
+	x.waitFor("the successor is a member", func() bool { return resource.IsRebootstrapping(x.cluster()) && len(x.members()) == 1 })
 	x.kubelet.startDelay, x.kubelet.crashingVersion = 20*time.Second, crashingVersion
 	x.stopPod(x.members()[0].Name)
 	x.setVersion(crashingVersion)

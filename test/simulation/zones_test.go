@@ -20,7 +20,7 @@ func TestMemberOfALostZoneIsReplacedAfterTheGracePeriod(t *testing.T) {
 			w.runTurns(100)
 			w.verifySameMembers()
 			w.waitFor("the member is replaced", func() bool { return isOneReplaced(w) })
-			if !resource.IsAside(w.claimOf(lost)) {
+			if !resource.IsSetAside(w.claimOf(lost)) {
 				t.Error("the volume in the lost zone is not set aside")
 			}
 			w.verify()

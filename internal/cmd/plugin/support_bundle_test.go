@@ -68,7 +68,7 @@ func TestSupportBundleHasNoValueOfAVariable(t *testing.T) {
 	pod := resource.Pod(m.Object, resource.PodIntent{})
 	m.Pod.Annotations = pod.Annotations
 	m.Pod.Spec.Containers = pod.Spec.Containers
-	m.Pod.Spec.Containers[0].Args = []string{"--task=" + string(resource.BaseSettings(s.Cluster).Spec)}
+	m.Pod.Spec.Containers[0].Args = []string{"--task=" + string(resource.BaseSnapshotSettings(s.Cluster).Spec)}
 	for name, content := range bundleOf(t, testEnv{state: s}) {
 		if strings.Contains(strings.ReplaceAll(content, "password", ""), "sword") {
 			t.Errorf("%s has a value:\n%s", name, content)

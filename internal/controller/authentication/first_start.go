@@ -18,7 +18,7 @@ import (
 
 // mayStartWithAuth reports whether the spec of a new cluster enables authentication, or did so earlier.
 func mayStartWithAuth(c *v1alpha2.EtcdCluster) bool {
-	return resource.IsFormingFirst(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
+	return resource.IsFirstBootstrap(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
 }
 
 // chooseWork decides whether a reconcile connects to etcd, or prepares the first start. denied means that etcd rejects the operator.
@@ -32,7 +32,7 @@ func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) 
 		return true, false
 	}
 	isBeforeFirstMember := mayStartWithAuth(c) && len(observed.Members) == 0
-	isStandbyWithAuth := observed.IsUnstarted() && (c.Spec.Auth != nil || c.Status.Auth != nil)
+	isStandbyWithAuth := observed.IsUnstartedStandby() && (c.Spec.Auth != nil || c.Status.Auth != nil)
 	return false, hasInitialAuth || isBeforeFirstMember || isStandbyWithAuth
 }
 
@@ -44,7 +44,7 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 	}
 	method := observed.InitialAuth()
 	s.auth.Observed.Enabled = len(observed.Members) > 0 // existing members start with authentication enabled
-	first := auth.FirstStart{Enabled: method != "", Password: method == v1alpha2.RootWithPassword, Standby: observed.IsUnstarted()}
+	first := auth.FirstStart{Enabled: method != "", Password: method == v1alpha2.RootWithPassword, Standby: observed.IsUnstartedStandby()}
 	if first.Standby {
 		s.auth.Observed = auth.Observed{Enabled: first.Enabled, Authenticated: true}
 	}
@@ -61,7 +61,7 @@ func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observ
 // declaredAccess returns spec.auth with its passwords as JSON, for the standby Pod. It is nil for other clusters, and once etcd runs.
 func (s *authState) declaredAccess() []byte {
 	c, want := s.cluster, s.auth.Want
-	isStarting := s.auth.Promoted && resource.IsFormingFirst(c)
+	isStarting := s.auth.Promoted && resource.IsFirstBootstrap(c)
 	isNeeded := resource.IsStandby(c) || isStarting
 	if c.Spec.Auth == nil || !isNeeded {
 		return nil

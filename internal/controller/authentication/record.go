@@ -36,7 +36,7 @@ func (s *authState) ownsSecret() (owned, foreign bool) {
 // isSecretLeftBehind reports whether a previous cluster of this name has left the Secret behind without an owner. The operator replaces
 // such a Secret.
 func (s *authState) isSecretLeftBehind() bool {
-	return s.secret != nil && resource.IsLeftBehind(s.secret, s.cluster.Name, s.cluster.UID)
+	return s.secret != nil && resource.IsPreviousOrphan(s.secret, s.cluster.Name, s.cluster.UID)
 }
 
 // ensureDigestKey generates the password digest key and writes it to the operator's Secret. It creates a missing Secret and

@@ -104,7 +104,8 @@ func TestInheritedMembersAreNotCutOffWhenTheCAChanges(t *testing.T) {
 }
 
 // An earlier release wrote status.tls for clusters of version 0.5 without giving certificates to their members. The stages in
-// such a status say that TLS is ready. After one reconcile, CanSecure must be false: the members still have no Secrets of their own.
+// such a status say that TLS is ready. After one reconcile, HasReachedTLSStage must be false: the members still have no Secrets of their
+// own.
 func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 	t.Parallel()
 	w, _ := newInheritedCluster(t, secretTLS(), nil)
@@ -113,7 +114,7 @@ func TestRecordedTLSStageDoesNotAllowRestartsWithoutCertificates(t *testing.T) {
 			Client: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSMutual}, Peer: &v1alpha2.PlaneTLSStatus{Stage: v1alpha2.TLSSecured},
 		}
 	})
-	if _, err := w.pass(); err != nil || resource.CanSecure(w.cluster()) {
+	if _, err := w.pass(); err != nil || resource.HasReachedTLSStage(w.cluster()) {
 		t.Errorf("members may restart without certificates: %v", err)
 	}
 	w.takeOver()
@@ -194,7 +195,7 @@ func TestTakeOverWaitsWhileASecretLacksItsCAOrKey(t *testing.T) {
 		w.putSecret("theirs", data)
 		w.settle()
 		w.expectCondition(v1alpha2.ReasonCertificateInvalid, "Secret theirs", key+" is missing")
-		if resource.CanSecure(w.cluster()) {
+		if resource.HasReachedTLSStage(w.cluster()) {
 			t.Errorf("members may restart without %s", key)
 		}
 		ca.putSecrets()

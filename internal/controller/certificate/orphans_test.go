@@ -47,7 +47,7 @@ func TestOrphanedMembersKeepTheirClients(t *testing.T) {
 	}
 	w.mayReject = false
 	w.mustAccept()
-	if !resource.CanSecure(w.cluster()) {
+	if !resource.HasReachedTLSStage(w.cluster()) {
 		t.Error("the new cluster has no certificates")
 	}
 }
@@ -81,7 +81,7 @@ func TestMembersOrphanedDuringACARotationKeepTheirClients(t *testing.T) {
 	if !equalData(application, w.secret("shop").Data) || !equalData(ca, w.secret("demo-ca").Data) {
 		t.Error("clients have another certificate or CA bundle")
 	}
-	if !resource.CanSecure(w.cluster()) {
+	if !resource.HasReachedTLSStage(w.cluster()) {
 		t.Error("the new cluster has no certificates")
 	}
 

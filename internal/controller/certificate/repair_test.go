@@ -174,7 +174,7 @@ func TestNameConflictIsReported(t *testing.T) {
 	left.OwnerReferences = nil // as if a backup tool had restored the Secret
 	kubetest.Must(t, w.store.Update(t.Context(), left))
 	w.settle()
-	if now := w.secret("demo-ca"); !resource.ControlledBy(now, "u1") || now.Data["x"] != nil || !resource.CanSecure(w.cluster()) {
+	if now := w.secret("demo-ca"); !resource.ControlledBy(now, "u1") || now.Data["x"] != nil || !resource.HasReachedTLSStage(w.cluster()) {
 		t.Errorf("the Secret is not replaced: %v", now)
 	}
 }

@@ -69,7 +69,7 @@ func (w *world) startInherited(name string) {
 func (w *world) convert() {
 	w.t.Helper()
 	c := w.cluster()
-	if !resource.CanSecure(c) {
+	if !resource.HasReachedTLSStage(c) {
 		w.t.Fatalf("the certificates are not ready: %+v", c.Status)
 	}
 	for n := range c.Status.LastOrdinal {

@@ -20,7 +20,7 @@ import (
 func (w *world) startMembers() {
 	w.t.Helper()
 	c := w.cluster()
-	if !resource.CanSecure(c) {
+	if !resource.HasReachedTLSStage(c) {
 		w.t.Fatalf("the certificates are not ready: %+v", c.Status.TLS)
 	}
 	for n := range c.Status.LastOrdinal {

@@ -40,7 +40,7 @@ func TestCertManagerIssuesCertificatesForMembersAndOperator(t *testing.T) {
 			t.Errorf("Certificate %s is %+v", name, c)
 		}
 	}
-	if resource.CanSecure(m.cluster()) {
+	if resource.HasReachedTLSStage(m.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	m.issueInitial()
@@ -190,7 +190,7 @@ func TestCertManagerMessageIsReported(t *testing.T) {
 	m := newCertManager(t, certManagerTLS("missing", "one", "one"))
 	m.issueInitial()
 	m.expectCondition(v1alpha2.ReasonCertificatePending, "Certificate demo-server-tls: Referenced issuer not found")
-	if resource.CanSecure(m.cluster()) {
+	if resource.HasReachedTLSStage(m.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	m.replaceCA("missing")
@@ -300,7 +300,7 @@ func TestRejectedServerCertificateIsReportedAndDoesNotBlockThePeerCA(t *testing.
 	}
 	m.refusals = nil
 	m.issueInitial()
-	if !resource.CanSecure(m.cluster()) {
+	if !resource.HasReachedTLSStage(m.cluster()) {
 		t.Error("members still cannot start")
 	}
 }

@@ -224,19 +224,19 @@ func TestMembersDoNotStartWithoutValidSecrets(t *testing.T) {
 	w := newWorld(t, secretTLS())
 	w.settle()
 	w.expectCondition(v1alpha2.ReasonSecretMissing, "Secret theirs (spec.tls.client.serverSecretRef) does not exist")
-	if resource.CanSecure(w.cluster()) {
+	if resource.HasReachedTLSStage(w.cluster()) {
 		t.Error("members may start without certificates")
 	}
 	newUserCA(t, w, 1).putSecrets()
 	w.deleteSecret("theirs-operator")
 	w.settle()
 	w.expectCondition(v1alpha2.ReasonSecretMissing, "Secret theirs-operator")
-	if resource.CanSecure(w.cluster()) {
+	if resource.HasReachedTLSStage(w.cluster()) {
 		t.Error("members may start although the operator could not connect to them")
 	}
 	newUserCA(t, w, 1).putSecrets()
 	w.settle()
-	if !resource.CanSecure(w.cluster()) {
+	if !resource.HasReachedTLSStage(w.cluster()) {
 		t.Error("members still cannot start")
 	}
 }

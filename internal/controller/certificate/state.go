@@ -124,9 +124,9 @@ func (s *clusterState) addAdoptable(ctx context.Context, from client.Reader) err
 	for i := range pvcs.Items {
 		pvc := &pvcs.Items[i]
 		name := pvc.Labels[v1alpha2.LabelMember]
-		isKept := !resource.IsAside(pvc) && pvc.DeletionTimestamp == nil
+		isKept := !resource.IsSetAside(pvc) && pvc.DeletionTimestamp == nil
 		if resource.IsPVCOf(name, pvc) && isKept && s.findMember(name) == nil {
-			s.members = append(s.members, &member{name: name, returnsWithTLS: resource.ListenedSecured(pvc)})
+			s.members = append(s.members, &member{name: name, returnsWithTLS: resource.HadPeerTLS(pvc)})
 		}
 	}
 	return nil
@@ -142,7 +142,7 @@ func (s *clusterState) readSuccessor(ctx context.Context, from client.Reader) er
 	switch err := from.Get(ctx, types.NamespacedName{Namespace: s.cluster.Namespace, Name: m.name}, &pod); {
 	case err == nil:
 		s.pods = append(s.pods, pod)
-		if resource.IsFinal(s.cluster.Status.Recovery) { // until then, a successor with other CAs is replaced
+		if resource.IsIrreversible(s.cluster.Status.Recovery) { // until then, a successor with other CAs is replaced
 			m.pod = &pod
 		}
 	case !apierrors.IsNotFound(err):

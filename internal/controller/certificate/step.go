@@ -367,7 +367,7 @@ func (r *Reconciler) create(ctx context.Context, o client.Object) error {
 			return fmt.Errorf("get %s %s: %w", kindOf(o), o.GetName(), err)
 		}
 		labels, cluster := existing.GetLabels(), o.GetLabels()[v1alpha2.LabelCluster]
-		if resource.IsLeftBehind(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
+		if resource.IsPreviousOrphan(existing, cluster, types.UID(o.GetLabels()[v1alpha2.LabelClusterUID])) {
 			resource.PrepareOverwrite(o, existing)
 			return r.update(ctx, o)
 		}

@@ -21,7 +21,7 @@ func (p *plane) transportState() trust.Transport {
 		Peers: p.kind == resource.PeerPlane, Wanted: p.enabled, Mutual: p.mutual, UsesPasswords: usesPasswords(p.cluster),
 		TrustPublished: p.decided && p.isBundlePublished(), OperatorAccepted: p.isOperatorAccepted(),
 		Now: trust.Stage(resource.StageOf(p.cluster, p.kind)), LacksPassword: p.lacksPassword(),
-		Restoring: resource.IsFormingFirst(p.cluster) && resource.IsRestored(p.cluster),
+		Restoring: resource.IsFirstBootstrap(p.cluster) && resource.IsRestored(p.cluster),
 	}
 	if p.isPreparingAdoption() && t.Now != trust.StageSelfSigned {
 		t.Now = trust.StagePlain // an earlier release recorded a stage without giving certificates to the members

@@ -23,7 +23,7 @@ func (r *Reconciler) confirmingReader(c *v1alpha2.EtcdCluster, step plan.Step) c
 	mostlyLive := kube.Mix(live, cached, &corev1.Service{}, &policyv1.PodDisruptionBudget{}, &corev1.ConfigMap{})
 	switch step.(type) {
 	case plan.CreateInitialMember:
-		if resource.IsFormingFirst(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
+		if resource.IsFirstBootstrap(c) { // the member starts only after GrantEmptyStart, which reads Pods and volumes
 			return kube.Mix(mostlyLive, cached, &corev1.PodList{}, &corev1.PersistentVolumeClaimList{})
 		}
 		return mostlyLive

@@ -26,7 +26,7 @@ var (
 // createInitialMember creates the EtcdMember for a name in status.initialMembers, the members that bootstrap the cluster. The name is
 // derived from the member's ordinal, so the ordinal is found by trying all that were given out.
 func (r *Reconciler) createInitialMember(ctx context.Context, s *observe.State, observed plan.Cluster, name string) error {
-	if resource.IsFormingAgain(s.Cluster) {
+	if resource.IsRebootstrapping(s.Cluster) {
 		return r.createSuccessorMember(ctx, s)
 	}
 	intent := resource.MemberIntent{InitialMember: true, Restore: s.Restore, InitialAuth: s.InitialAuth()}

@@ -49,7 +49,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 	if err := r.checkCRDKeepsInitialData(ctx, s.Cluster); err != nil {
 		return err
 	}
-	r.warnUnusedVolumes(s)
+	r.warnRetainedVolumes(s)
 	chosen := resource.InitialDataOf(s.Cluster)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		st.InitialMembers = nil // an in-memory standby may have had an initial member before
@@ -92,7 +92,7 @@ func (r *Reconciler) recordPromotion(ctx context.Context, s *observe.State, step
 // recordCluster records the cluster ID, and the archive point that the data was restored from. That point is the parent of the new
 // timeline.
 func (r *Reconciler) recordCluster(ctx context.Context, s *observe.State, step plan.RecordCluster) error {
-	if notice := s.PlainDataNotice(); notice != "" {
+	if notice := s.UnencryptedDataNotice(); notice != "" {
 		r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.PlainDataRestored, "Restore", "%s", notice)
 	}
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {

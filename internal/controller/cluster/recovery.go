@@ -22,21 +22,21 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 // beginRecovery records the request, with its deadline and the data source that the user has confirmed.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
 	c := s.Cluster
-	askedAt, followsSpec := resource.RequestOrigin(c, r.Now())
+	askedAt, followsSpec := resource.RecoveryRequestTime(c, r.Now())
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
-		FollowsSpec: followsSpec, PreviousClusterID: c.Status.ClusterID, Origin: resource.DataOrigin(c),
+		FollowsSpec: followsSpec, PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c),
 		ProvenSettings: plan.MayRecoverWithProven(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == plan.RecoveryChecking {
-		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.ValidityOf(c, recovery.Request))}
+		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.RecoveryTimeout(c, recovery.Request))}
 	}
 	if before := c.Status.Recovery; before != nil && recovery.PreviousClusterID == "" { // the last recovery never bootstrapped
 		recovery.PreviousClusterID = before.PreviousClusterID
 	}
 	if loss := c.Status.QuorumLoss; loss != nil {
 		recovery.LostSince = &loss.Since
-		if !resource.NamesData(recovery.Request) {
+		if !resource.HasDataSource(recovery.Request) {
 			recovery.Data = loss.Data
 		}
 	}
@@ -57,7 +57,7 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 		recovery.LostSince = nil
 		if st.QuorumLoss != nil && !observed.Listed {
 			recovery.LostSince = &st.QuorumLoss.Since
-			limit = max(limit, observe.ValidityOf(s.Cluster, recovery.Request))
+			limit = max(limit, observe.RecoveryTimeout(s.Cluster, recovery.Request))
 		}
 		recovery.Phase = v1alpha2.RecoveryStopping
 		recovery.ExpiresAt = &metav1.Time{Time: r.Now().Add(limit)}
@@ -117,9 +117,9 @@ func (r *Reconciler) retireMember(ctx context.Context, s *observe.State, name st
 	})
 }
 
-// formAgain gives the cluster a new identity: the successor's cluster token, the successor as the only initial member, and no cluster ID
+// rebootstrap gives the cluster a new identity: the successor's cluster token, the successor as the only initial member, and no cluster ID
 // yet. It takes one write, so that a crash cannot leave a mix of the old and the new identity.
-func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
+func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 	pod := s.Recovery().SuccessorPod()
 	given, _ := resource.SuccessorPlanOf(pod)
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
@@ -127,7 +127,7 @@ func (r *Reconciler) formAgain(ctx context.Context, s *observe.State) error {
 		st.ClusterToken = given.Member.ClusterToken
 		st.InitialMembers = []string{pod.Name}
 		st.HighestRevision = max(st.HighestRevision, given.Member.Restore.MinRevision)
-		st.RestoredFrom, st.Ancestors = observe.FetchedOrigin(pod)
+		st.RestoredFrom, st.Ancestors = observe.FetchedLineage(pod)
 		recovery := st.Recovery
 		recovery.Phase = v1alpha2.RecoveryForming
 		recovery.ReusesVolumes = recovery.Successor.Beside != ""

@@ -114,7 +114,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RetireMember:
 		return r.retireMember(ctx, s, step.Name)
 	case plan.FormAgain:
-		return r.formAgain(ctx, s)
+		return r.rebootstrap(ctx, s)
 	case plan.RecordReuse:
 		return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) { recovery.ReusesVolumes = true })
 	case plan.CreateHeir: // a new member that reuses a set-aside PVC

@@ -37,7 +37,7 @@ func (r *Reconciler) adoptVolume(ctx context.Context, s *observe.State, observed
 func (r *Reconciler) setAside(ctx context.Context, s *observe.State, pvc *corev1.PersistentVolumeClaim) error {
 	changed := pvc.DeepCopy()
 	reason := reasons.Orphaned
-	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsFinal(recovery) {
+	if recovery := resource.ActiveRecovery(s.Cluster); recovery != nil && resource.IsIrreversible(recovery) {
 		reason = v1alpha2.SetAsideRecovered // it may have a voter's data
 	}
 	resource.SetAside(changed, reason, r.Now())
@@ -72,11 +72,11 @@ func (r *Reconciler) deleteVolume(ctx context.Context, pvc *corev1.PersistentVol
 	return nil
 }
 
-// warnUnusedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
+// warnRetainedVolumes records an Event that names the volumes of a previous cluster of the same name, because users may expect the new
 // cluster to use them.
-func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
+func (r *Reconciler) warnRetainedVolumes(s *observe.State) {
 	copiesVolume := s.Restore != nil && s.Restore.MemberData
-	if len(s.UnusedVolumes) == 0 || copiesVolume {
+	if len(s.RetainedVolumes) == 0 || copiesVolume {
 		return
 	}
 	start := "starts empty"
@@ -85,5 +85,5 @@ func (r *Reconciler) warnUnusedVolumes(s *observe.State) {
 	}
 	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeWarning, reasons.VolumesNotUsed, "Found",
 		"the cluster %s, and does not use the volumes of a previous cluster with the same name: %s; "+
-			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.UnusedVolumes, ", "))
+			"docs/operations/storage.md explains how to recover their data", start, strings.Join(s.RetainedVolumes, ", "))
 }

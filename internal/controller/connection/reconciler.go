@@ -92,7 +92,7 @@ func (s *connectionState) isCurrent() bool {
 // isOurs reports whether the ConfigMap belongs to this cluster, and not to a previous one of the same name or to something else. A
 // ConfigMap that a previous cluster has left behind without an owner belongs to this cluster from now on.
 func (s *connectionState) isOurs() bool {
-	return resource.ControlledBy(s.have, s.cluster.UID) || resource.IsLeftBehind(s.have, s.cluster.Name, s.cluster.UID)
+	return resource.ControlledBy(s.have, s.cluster.UID) || resource.IsPreviousOrphan(s.have, s.cluster.Name, s.cluster.UID)
 }
 
 // isOfPreviousCluster reports whether the ConfigMap belongs to a previous cluster of the same name. It is deleted together with that one.

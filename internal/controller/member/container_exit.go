@@ -129,22 +129,22 @@ func launcherFailure(end *corev1.ContainerStateTerminated) (reason, message stri
 	return report.Reason, report.Message
 }
 
-// refusal is the launcher's report that a member must not start.
-type refusal struct {
+// launcherRefusal is the launcher's report that a member must not start.
+type launcherRefusal struct {
 	Reason, Message, Volume string
 	Empty                   bool
 }
 
 // launcherReport returns the report of the launcher. It is empty if the exit came from etcd itself.
-func launcherReport(end *corev1.ContainerStateTerminated) refusal {
+func launcherReport(end *corev1.ContainerStateTerminated) launcherRefusal {
 	reason, known := launcherExitCodes[end.ExitCode]
 	if !known {
-		return refusal{}
+		return launcherRefusal{}
 	}
 	lines := strings.Split(strings.TrimSpace(end.Message), "\n")
-	var report refusal
+	var report launcherRefusal
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &report); err != nil || report.Reason != reason {
-		return refusal{}
+		return launcherRefusal{}
 	}
 	return report
 }

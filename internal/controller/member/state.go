@@ -134,7 +134,7 @@ func (s *memberState) planObjects() provision.Objects {
 		Recorded:         m.Status.Incarnation != nil,
 		Admitted:         m.Spec.InitialCluster != "",
 		ShouldPause:      m.Spec.Dormant,
-		Adopted:          resource.IsAdopted(m),
+		Adopted:          resource.IsRecreated(m),
 		RemovalConfirmed: m.Spec.Removal != nil && m.Spec.Removal.Confirmed,
 		StopsForRecovery: s.stopsForRecovery(),
 		KeepVolume:       s.keepsVolume(),
@@ -179,7 +179,7 @@ func (s *memberState) planVolume() provision.Volume {
 	p.MadeForMember = c.Annotations[v1alpha2.AnnotationMemberUID] == string(m.UID)
 	p.Known = string(c.UID) == s.recordedVolumeUID()
 	p.Lost = c.Status.Phase == corev1.ClaimLost
-	p.SetAside = resource.IsAside(c)
+	p.SetAside = resource.IsSetAside(c)
 	p.Reusable = resource.AwaitsReassignment(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().NeedsRequest()
@@ -196,7 +196,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Exists = true
 	p.Ours = s.ownsPod()
 	p.OfPreviousMember = !p.Ours && s.previousOwnsPod()
-	p.Orphaned = resource.IsPreparedFor(m, pod) || (s.ownsPVC() && isEtcdRunning(pod) && resource.IsOrphaned(m, pod, s.pvc.UID))
+	p.Orphaned = resource.IsPreparedFor(m, pod) || (s.ownsPVC() && isEtcdRunning(pod) && resource.CanAdoptPod(m, pod, s.pvc.UID))
 	p.NodeDead = s.placement.isNodeDead()
 	p.NodeDown = s.placement.state == nodeDown
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
@@ -207,7 +207,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)
 	p.OnVolume = s.inMemory() || (s.pvc != nil && resource.StartsOn(pod, s.pvc.UID))
 	p.HasOldList = resource.HasOldMemberList(m, pod)
-	p.Labelled = resource.IsFresh(s.refreshedPod(), pod) || s.labelsRefused[provision.LabelPod] != ""
+	p.Labelled = resource.HasCurrentMetadata(s.refreshedPod(), pod) || s.labelsRefused[provision.LabelPod] != ""
 	return p
 }
 

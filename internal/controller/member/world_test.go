@@ -158,7 +158,7 @@ func (w *world) checkGrant() {
 	if pod == nil || !resource.HoldsGrant(pod) || resource.IsGated(pod) || !resource.ControlledBy(pod, w.member().UID) {
 		return
 	}
-	if resource.IsAdopted(w.member()) && isEtcdRunning(pod) {
+	if resource.IsRecreated(w.member()) && isEtcdRunning(pod) {
 		return // it started under an earlier EtcdMember
 	}
 	w.grantedPods[pod.UID] = true

@@ -34,7 +34,7 @@ func stall(reason, format string, args ...any) decision {
 }
 
 func (s *state) isOurs(p *networkingv1.NetworkPolicy) bool {
-	return resource.ControlledBy(p, s.cluster.UID) || resource.IsLeftBehind(p, s.cluster.Name, s.cluster.UID)
+	return resource.ControlledBy(p, s.cluster.UID) || resource.IsPreviousOrphan(p, s.cluster.Name, s.cluster.UID)
 }
 
 func (s *state) decide() decision {

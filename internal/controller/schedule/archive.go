@@ -130,7 +130,7 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	for i := range snapshots.Items {
 		o := &snapshots.Items[i]
 		isUnreadable := slices.ContainsFunc(s.plan.Snapshots, func(p backup.ScheduledSnapshot) bool { return p.Name == o.Name && p.Unreadable })
-		isManual := !resource.IsBase(o) // users can delete these at any time
+		isManual := !resource.IsBaseSnapshot(o) // users can delete these at any time
 		if (isUnreadable || isManual) && prerequisite.IsStoredAt(o, s.schedule.Spec.Destination) {
 			settings.Avoid = append(settings.Avoid, storedName(o))
 		}

@@ -17,13 +17,13 @@ import (
 // archiveSettings tells the agent to register the snapshot as a base of a continuous backup, or to verify that archive. It is nil for a
 // snapshot that belongs to no archive.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
-	isInArchive := resource.IsBase(s.snapshot) || s.prerequisites.inArchivePrefix
+	isInArchive := resource.IsBaseSnapshot(s.snapshot) || s.prerequisites.inArchivePrefix
 	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {
 		return nil
 	}
 	switch c := s.prerequisites.cluster; {
 	case kind == task.Save && c != nil && !s.input.Adopts:
-		return resource.BaseSettings(c)
+		return resource.BaseSnapshotSettings(c)
 	case kind == task.Verify:
 		return &task.ArchiveSettings{}
 	}

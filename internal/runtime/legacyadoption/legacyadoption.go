@@ -27,7 +27,7 @@ func Settling(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.Take
 // Securing is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because the
 // converted EtcdMembers refer to them, and again in the phase Settling.
 func Securing(c *v1alpha2.EtcdCluster) bool {
-	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.CanSecure(c)
+	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.HasReachedTLSStage(c)
 	return needsCertificates || Settling(c)
 }
 

@@ -8,7 +8,7 @@ import (
 
 // IsBaseAt reports whether a snapshot belongs to the archive under a prefix.
 func IsBaseAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
-	return resource.IsBase(s) && IsStoredAt(s, prefix)
+	return resource.IsBaseSnapshot(s) && IsStoredAt(s, prefix)
 }
 
 // IsStoredAt reports whether a snapshot is stored directly under the prefix of a bucket.
@@ -24,7 +24,7 @@ func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1al
 	}
 	if spec.Source != nil {
 		directory := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // see RestoresFrom
-		mayBeRead := resource.IsBase(s) || spec.Until != nil
+		mayBeRead := resource.IsBaseSnapshot(s) || spec.Until != nil
 		return mayBeRead && task.InBucket(*spec.Source) && directory(s.Spec.Destination) == directory(*spec.Source)
 	}
 	r := resource.ActiveRecovery(c)

@@ -190,8 +190,8 @@ var bugs = []bug{
 		name:   "recovery-without-spare",
 		breaks: "A recovery ignores the data of the spare.",
 		edits: []edit{
-			{"internal/observe/recovery_source.go", "addPresentData() {\n\tfor _, m := range ro.membersAndSpares",
-				"addPresentData() {\n\tfor _, m := range ro.members"},
+			{"internal/observe/recovery_source.go", "addMemberData() {\n\tfor _, m := range ro.membersAndSpares",
+				"addMemberData() {\n\tfor _, m := range ro.members"},
 		},
 		suite: trials("4"), caughtBy: "test/simulation: a property of random histories",
 		message: `a recovery loses.*`,

@@ -226,7 +226,7 @@ func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.Sn
 	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	for i := range list.Items {
 		s := &list.Items[i]
-		if dir := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBase(s) && r.isListed(dir) {
+		if dir := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBaseSnapshot(s) && r.isListed(dir) {
 			return dir, nil
 		}
 	}

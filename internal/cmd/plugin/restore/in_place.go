@@ -108,7 +108,7 @@ func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
 	switch active := resource.ActiveRecovery(c); {
 	case current == nil:
 		return false, nil
-	case resource.IsFormingAgain(c), observe.AwaitsOtherData(c): // another restore is the way out if no new member starts
+	case resource.IsRebootstrapping(c), observe.AwaitsOtherData(c): // another restore is the way out if no new member starts
 		plan.notes = append(plan.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
 		return false, nil
 	case active != nil && !observe.CanCancel(active):

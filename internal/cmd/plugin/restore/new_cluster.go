@@ -316,7 +316,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
-	r.cluster.Spec.Storage = resource.StorageLike(model)
+	r.cluster.Spec.Storage = resource.StorageForRestore(model)
 	r.cluster.Spec.Version = resource.WantedVersion(model)
 	r.cluster.Spec.Recovery = nil
 	r.cluster.Spec.Join = nil

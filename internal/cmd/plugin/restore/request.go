@@ -225,7 +225,7 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
 	last := c.Status.Recovery
 	targetsLast := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
-	if targetsLast && resource.IsFinal(last) {
+	if targetsLast && resource.IsIrreversible(last) {
 		return tooLate(c)
 	}
 	return r.PrintDryRun("cancel the request of %s", c.Name)

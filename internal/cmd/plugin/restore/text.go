@@ -139,7 +139,7 @@ func (r *recoverRequest) stillActiveText(c *v1alpha2.EtcdCluster, token string) 
 	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
 	validity := r.validFor.of(c)
 	if isInSpec(c, token) {
-		validity = observe.ValidityOf(c, *c.Spec.Recovery)
+		validity = observe.RecoveryTimeout(c, *c.Spec.Recovery)
 	}
 	until := ui.Seconds(int64(validity/time.Second)) + " after the operator has accepted it"
 	switch recovery := recorded(c, token); {

@@ -106,7 +106,7 @@ func lastVolumes(
 	byUID := map[string][]corev1.PersistentVolumeClaim{}
 	for _, pvc := range all {
 		hasServed := pvc.Annotations[v1alpha2.AnnotationMemberID] != ""
-		if pvc.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsAside(&pvc) {
+		if pvc.Labels[v1alpha2.LabelCluster] == cluster && hasServed && !resource.IsSetAside(&pvc) {
 			uid := pvc.Labels[v1alpha2.LabelClusterUID]
 			byUID[uid] = append(byUID[uid], pvc)
 		}
