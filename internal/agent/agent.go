@@ -104,10 +104,10 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	return report, err
 }
 
-// fetchAny fetches the data from wherever the task says. It reports the point, if it knows the cluster that the data is from.
+// fetchAny fetches the data from the task's source. The report names the data's cluster ID and revision, if they are known.
 func (a *Agent) fetchAny(ctx context.Context, t task.Task) (report task.Report, err error) {
 	switch {
-	case t.Until != nil:
+	case t.IsFromArchive():
 		return a.fetchPoint(ctx, t)
 	case t.Upload != "":
 		err = a.receive(ctx, t)

@@ -27,7 +27,8 @@ func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archi
 	return in, name, err
 }
 
-// recordBase registers a saved snapshot as a base, if the task has an archive. If that fails, the next attempt reuses the stored snapshot.
+// recordBase registers a saved snapshot as a base snapshot, on which a restore can replay the archived changes. It does nothing if the
+// task has no archive. If the registration fails, the next attempt reuses the stored snapshot.
 func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.SnapshotArtifact, takenAt time.Time) error {
 	if t.Archive == nil || !task.InBucket(t.Location) {
 		return nil
@@ -110,7 +111,8 @@ func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *tas
 	return &proof
 }
 
-// compareWithArchive replays and compares. from describes the base snapshot, for messages.
+// compareWithArchive replays the archive on the previous snapshot, and compares the result with file. from describes that previous
+// snapshot, for messages.
 func (a *Agent) compareWithArchive(ctx context.Context, t task.Task, file string) (from string, err error) {
 	from = "the previous snapshot"
 	in, _, err := a.archiveBeside(t.Location)

@@ -93,7 +93,8 @@ func (a *Agent) readOrders(at v1alpha2.SnapshotLocation) (orders task.Orders, er
 	return orders, nil
 }
 
-// connectFeed tries both passwords, because etcd may have either one during a rotation.
+// connectFeed connects to a member for watching. It tries the current and the next password, because etcd may have either one during
+// a rotation.
 func (a *Agent) connectFeed(ctx context.Context, t task.Task, clusterID uint64, at task.Endpoint) (m archiver.Member, err error) {
 	target := etcd.Target{Endpoint: at.URL, Username: a.Getenv(task.EnvEtcdUser), MinPingInterval: at.MinPingInterval}
 	if strings.HasPrefix(at.URL, "https:") {

@@ -73,7 +73,7 @@ func tuneRuntime(kind task.Kind) {
 
 func tuneForTask(t task.Task) {
 	switch {
-	case t.Until != nil: // a merge tracks every key, and runs with the etcd container's memory limit
+	case t.IsFromArchive(): // a merge tracks every key, and runs with the etcd container's memory limit
 		debug.SetMemoryLimit(math.MaxInt64)
 		debug.SetGCPercent(100)
 	case t.MemberData: // each WAL entry becomes garbage immediately, so gcPercent would mean a collection for every megabyte

@@ -20,7 +20,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// pointFetch turns a point of an archive into a snapshot file.
+// pointFetch is the Fetch task of a point-in-time restore. It downloads a base snapshot, replays the archived changes up to the
+// target (the merge), and writes the result as an ordinary snapshot file. The launcher then restores that file.
 type pointFetch struct {
 	*Agent
 	task   task.Task
@@ -99,7 +100,8 @@ func (f pointFetch) startEmpty() error {
 
 func (f pointFetch) temporary() string { return f.task.File + ".tmp" }
 
-// pinFile records the point on the member's volume, so that later attempts get the same data although the archive grows.
+// pinFile returns the file on the member's volume that records the restored point. Later attempts restore the same point, even if the
+// archive has grown.
 func (f pointFetch) pinFile() string {
 	return filepath.Join(filepath.Dir(f.task.DataDir), "restored.json")
 }
@@ -109,7 +111,7 @@ func (f pointFetch) pinned() (point *v1alpha2.ArchivePoint, err error) {
 	return point, err
 }
 
-// readRecord reads what launcher.WriteRecord has written. It leaves into as it is if there is no such file.
+// readRecord decodes a file that launcher.WriteRecord has written. A missing file is not an error, and decodes nothing.
 func readRecord(file string, into any) error {
 	text, err := readOptional(file)
 	if err != nil || text == nil {
@@ -253,7 +255,8 @@ func (f pointFetch) publish(point archive.Point, timelines []archive.Outline) er
 	return os.Rename(f.temporary(), f.task.File)
 }
 
-// firstRevision returns a revision that no client has seen in any timeline. With ClockFloor, two restores of one point also differ.
+// firstRevision returns the revision at which the restored cluster starts: above all revisions that clients may have seen in any
+// timeline. With ClockFloor, it also grows with time, so two restores of one point start at different revisions.
 func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
 	until := f.task.Until
 	if until.RevisionBump == 0 {

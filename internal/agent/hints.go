@@ -27,8 +27,9 @@ var hints = map[task.Reason]string{
 	task.VerificationFailed: "do not rely on this snapshot: take another one",
 }
 
-// nameTakenHint is unconditional, because objects in a copied bucket or from operator 0.5 may not name the EtcdSnapshot that stored them.
-const nameTakenHint = "it stays unchanged, and may be a backup that you can restore by its location; give new snapshots another name, " +
+// nameTakenHint always mentions that the object may be a backup. The agent cannot tell: snapshots in a copied bucket, or from
+// operator 0.5, may lack the owner metadata.
+const nameTakenHint = "it stays unchanged, and may be a backup that you can restore by its URI; give new snapshots another name, " +
 	`or replace metadata.name by metadata.generateName and use "kubectl create"`
 
 // hintFor returns the hint for a failed task. An EtcdSnapshot's destination is immutable, so only a schedule's can be corrected.

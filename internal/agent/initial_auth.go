@@ -9,18 +9,28 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// enableAuth turns authentication on in the database of a new cluster. If it is on already, root keeps its password, except in data
-// from an archive: users cannot be expected to know the password at an arbitrary point in time.
+// enableAuth edits the database file db before a new cluster first starts from it, so that the operator can authenticate as root.
+// The change depends on the data source, and on whether authentication is already enabled in the data:
+//
+//	Source               Auth is disabled                 Auth is enabled
+//	snapshot             enable it, set root's password   no change
+//	archive              enable it, set root's password   set root's password
+//	member's directory   no change                        set root's password
 func enableAuth(db string, t task.Task, password string) error {
 	if t.InitialAuth == v1alpha2.RootWithCertificate {
-		password = rand.Text() // never used, but etcd cannot add a password later to a user without one
+		// Root authenticates with a client certificate. It gets an unused password anyway, because etcd cannot add a password later to
+		// a user that was created without one.
+		password = rand.Text()
 	}
 	if password == "" {
 		return withReason(task.BadTask, fmt.Errorf("%w: the password of root is missing", errTask))
 	}
 	enabled, err := database.IsAuthEnabled(db)
-	setsRoot := !enabled || t.Until != nil
-	if t.MemberData { // the old password was deleted with its cluster; see database.ReplaceRoot for why auth is not enabled here
+	// Users cannot be expected to know which password root had at an arbitrary point of an archive.
+	setsRoot := !enabled || t.IsFromArchive()
+	if t.MemberData {
+		// Root's old password was deleted with the old cluster, so it is replaced. But disabled authentication must stay disabled: the
+		// WAL has writes without a user, which etcd would reject on replay.
 		setsRoot = enabled
 	}
 	if err == nil && setsRoot {

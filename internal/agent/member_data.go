@@ -81,7 +81,7 @@ func (a *Agent) copyMember(ctx context.Context, t task.Task) error {
 }
 
 func (a *Agent) copyData(ctx context.Context, t task.Task, to string) error {
-	if !t.FromSender { // members created by an older operator mount the source volume directly
+	if !t.FromSender { // members created by older operator versions mount the source volume directly
 		from, err := a.memberDir(t)
 		if err != nil {
 			return err

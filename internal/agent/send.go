@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// This file moves data from a volume to the first new member of a recovery. It goes over the network, because no node may be able to mount
-// both volumes. Both Pods have the same certificate, and accept no other.
+// This file moves data from a volume to the first new member of a recovery. The data goes over the network, because the two volumes may
+// be bound to different nodes. The sender Pod and the member Pod share one certificate, and accept no other.
 
 // send serves a snapshot or a member's data directory until ctx is canceled.
 func (a *Agent) send(ctx context.Context, t task.Task) error {

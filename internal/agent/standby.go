@@ -34,11 +34,11 @@ type standby struct {
 	access  accessCheck
 	merging *mergeJob // nil unless the copy is being merged
 
-	ended      bool
+	ended      bool      // the copy ends with an end record: the primary has stopped cleanly
 	isListed   bool      // the last listing succeeded
 	changedAt  time.Time // when a poll last brought a revision
 	currentAt  time.Time // when the copy was last caught up with the archive
-	nextSearch time.Time // for a snapshot that the standby's version can read
+	nextSearch time.Time // earliest time to search again for a snapshot that the standby's version can read
 	nextReload time.Time
 	failure    error // of the last reload
 }
@@ -195,7 +195,7 @@ func (s *standby) catchUp(ctx context.Context) error {
 	return s.survey(ctx, from, obstacle)
 }
 
-// needsFirstLoad reports whether the copy is empty, or has plain data from before requireEncryption was set.
+// needsFirstLoad reports whether the copy is empty, or has unencrypted data from before requireEncryption was set.
 func (s *standby) needsFirstLoad() bool {
 	hasForbiddenData := s.task.Location.RequireEncryption && s.local.Plain.Count > 0
 	return !s.local.hasData() || hasForbiddenData

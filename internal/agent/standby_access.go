@@ -142,7 +142,7 @@ func (s *standby) ensureOperatorAccess(file string) error {
 	return changeSnapshot(file, func() error { return enableAuth(file, s.task, want.Root) })
 }
 
-// describePrimary returns nil until the access was compared.
+// describePrimary returns what the archive shows about the primary. It returns nil until checkAccess has succeeded once.
 func (s *standby) describePrimary() *task.Primary {
 	if s.access.version == nil {
 		return nil

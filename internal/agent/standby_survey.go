@@ -42,7 +42,7 @@ type surveys struct {
 	watch   archive.Watch
 	spec    archive.RecordedSpec
 	finding error // the problem that the last survey found
-	isFinal bool  // the standby is promoted
+	isFinal bool  // this is the last catch-up before a promotion, which needs a full listing
 
 	state                                followState
 	since, lastAt, dormantAt, fullListAt time.Time
@@ -124,7 +124,7 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 			return s.poll(ctx, from)
 		}
 	}
-	if isFullList && v.state.isDegraded() { // even after a finding, so that a promotion gets the whole followed timeline
+	if isFullList && v.state.isDegraded() { // even if the survey found a problem, so that a promotion gets the whole followed timeline
 		obstacle = s.recoverFromGap(ctx, from, all, obstacle)
 	}
 	return cmp.Or(v.finding, obstacle)
@@ -208,6 +208,7 @@ func comesAfter(o, earlier archive.Outline) bool {
 	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.MaxClockSkew)) && (earlier.Ended || outlives(o, earlier))
 }
 
+// outlives reports whether o kept writing long after the earlier timeline's last segment.
 func outlives(o, earlier archive.Outline) bool {
 	return o.End.Time.Sub(earlier.End.Time) > archive.SilenceLimit
 }

@@ -73,7 +73,7 @@ func buildSnapshot(schedule *v1alpha2.EtcdSnapshotSchedule, due time.Time) *v1al
 // not deleted soon afterwards, the snapshot controller sets deletionPolicy back to Retain.
 func (r *Reconciler) markForDeletion(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot) error {
 	return r.patch(ctx, snapshot, func() {
-		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // a Delete that users have set gets no annotation, and so stays
+		if snapshot.Spec.DeletionPolicy != v1alpha2.SnapshotDelete { // a user's own Delete gets no annotation, so it is never reverted
 			metav1.SetMetaDataAnnotation(&snapshot.ObjectMeta, v1alpha2.AnnotationCondemnedAt, r.Now().UTC().Format(time.RFC3339))
 		}
 		snapshot.Spec.DeletionPolicy = v1alpha2.SnapshotDelete

@@ -143,7 +143,8 @@ func (r *ArchiveReconciler) startPruner(ctx context.Context, s *archiveState, st
 	return helperpod.Create(ctx, r.Client, pod)
 }
 
-// sharesArchiveWith ignores the endpoint, because an object store can have several host names. A false match only keeps segments longer.
+// sharesArchiveWith reports whether another schedule archives the same cluster to the same prefix. It ignores the endpoint, because an
+// object store can have several host names. A false match only keeps segments longer.
 func (s *archiveState) sharesArchiveWith(other v1alpha2.EtcdSnapshotSchedule) bool {
 	return other.Name != s.schedule.Name && other.Status.Continuous != nil && other.Spec.ClusterRef.Name == s.schedule.Spec.ClusterRef.Name &&
 		task.URI(task.FolderOf(other.Spec.Destination)) == task.URI(task.FolderOf(s.schedule.Spec.Destination))
@@ -181,7 +182,8 @@ func (s *archiveState) newestBase() string {
 	return ""
 }
 
-// writeOrders writes orders and notes into the annotations of an archiver.
+// writeOrders updates two annotations of an archiver Pod: the orders, which the archiver reads, and the notes, which only the
+// operator's controllers read.
 func (s *archiveState) writeOrders(pod *corev1.Pod, given backup.Orders) {
 	orders, notes := s.desiredOrders(pod), resource.NotesOf(pod)
 	if orders.EndAt != 0 && given.EndAt == 0 {

@@ -72,7 +72,7 @@ func (s *scheduleState) neededKeys() (keys []string) {
 	if complete := s.plan.Completed(); len(complete) > 0 {
 		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.PrefixKeys)
 	}
-	if len(keys) == 0 { // no snapshot has listed the prefix yet, as with older operators
+	if len(keys) == 0 { // no snapshot has listed the prefix yet, for example because an older operator version took them
 		keys = slices.Clone(s.reader.Keys)
 	}
 	for _, snapshot := range s.snapshots {

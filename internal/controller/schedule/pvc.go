@@ -54,8 +54,8 @@ func (r *Reconciler) enlargePVC(ctx context.Context, s *scheduleState) {
 	}
 	pvc := &corev1.PersistentVolumeClaim{}
 	err := r.APIReader.Get(ctx, client.ObjectKey{Namespace: s.schedule.Namespace, Name: pvcName(s.schedule)}, pvc)
-	size, enough := s.plan.PVCSize(databaseSize(s.cluster)) // a PVC that requests less than enough is enlarged to size
-	if err == nil && pvc.Spec.Resources.Requests.Storage().Value() < enough {
+	size, minimum := s.plan.PVCSize(databaseSize(s.cluster))
+	if err == nil && pvc.Spec.Resources.Requests.Storage().Value() < minimum {
 		larger := pvc.DeepCopy()
 		larger.Spec.Resources.Requests[corev1.ResourceStorage] = *resource.NewQuantity(size, resource.BinarySI)
 		err = r.Client.Patch(ctx, larger, client.MergeFrom(pvc))

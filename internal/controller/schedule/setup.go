@@ -30,7 +30,7 @@ func (r *Reconciler) Builder(mgr ctrl.Manager, workers int) *ctrl.Builder {
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: requeue.RateLimiter()})
 }
 
-// Builder watches schedules, their snapshots, Pods and clusters, and the answers of their archivers.
+// Builder watches schedules, their snapshots, Pods and clusters, and the responses of their archivers.
 func (r *ArchiveReconciler) Builder(mgr ctrl.Manager, workers int, monitor source.Source) *ctrl.Builder {
 	bySchedule := handler.EnqueueRequestsFromMapFunc(watch.ByLabel(v1alpha2.LabelSchedule))
 	return ctrl.NewControllerManagedBy(mgr).

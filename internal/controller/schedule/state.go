@@ -29,7 +29,7 @@ type scheduleState struct {
 	schedule  *v1alpha2.EtcdSnapshotSchedule
 	snapshots map[string]*v1alpha2.EtcdSnapshot
 	cluster   *v1alpha2.EtcdCluster // nil if it does not exist
-	reader    task.Reader
+	reader    task.Reader           // the keys and the etcd version that a restore would have now
 	plan      backup.Schedule
 }
 

@@ -108,7 +108,7 @@ func (r *Reconciler) awaitExistingJob(
 		"delete the Job, or use another name for the snapshot", job.Name)), nil
 }
 
-// readNamespaceDeletion sets s.input.Ending if a dry run of the next Job shows that the namespace is being deleted. No Job can be
+// readNamespaceDeletion sets NamespaceTerminating if a dry run of the next Job shows that the namespace is being deleted. No Job can be
 // created in such a namespace, and the Secrets that a Job needs may be gone.
 func (r *Reconciler) readNamespaceDeletion(ctx context.Context, s *snapshotState, last *backup.Attempt) error {
 	next := backup.RunAgent{Kind: backup.DeleteAgent, Number: 1}

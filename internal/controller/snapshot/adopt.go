@@ -15,8 +15,11 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// readAdoption determines whether an unfinished EtcdSnapshot should adopt a stored snapshot instead of taking a new one. This applies to an
-// object that a backup tool has recreated. It also applies if the cluster bootstraps from this very snapshot, which would deadlock.
+// readAdoption determines whether an unfinished EtcdSnapshot adopts the snapshot that is already stored under its name, instead of
+// taking a new one. There are two cases:
+//
+//   - A backup tool such as Velero has recreated the EtcdSnapshot without its status.
+//   - The cluster bootstraps from this EtcdSnapshot. Without adoption, each would wait for the other.
 func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) error {
 	if s.input.Record.Final() || s.clusterUID() != "" {
 		return nil
@@ -40,8 +43,9 @@ func (s *snapshotState) setAdopted(st *v1alpha2.EtcdSnapshotStatus) {
 	st.StartedAt = cmp.Or(origin.StartedAt, st.CompletedAt)
 }
 
-// recordOrigin updates the annotation with which a copy of the EtcdSnapshot adopts the stored data. A policy that rejects it must not delay
-// the attempts, so the error is returned only for a finished snapshot, which would otherwise not be reconciled again.
+// recordOrigin updates the origin annotation, which describes the stored data so that a recreated EtcdSnapshot can adopt it.
+// An admission policy that rejects the annotation must not delay the snapshot, so the error is only logged. For a finished snapshot it
+// is returned, because nothing else would trigger a retry.
 func (r *Reconciler) recordOrigin(ctx context.Context, s *snapshotState) error {
 	marked := s.snapshot.DeepCopy()
 	if err := resource.RecordOrigin(marked); err != nil || s.input.Deleting || maps.Equal(marked.Annotations, s.snapshot.Annotations) {

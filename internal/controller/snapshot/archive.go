@@ -14,31 +14,35 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveSettings tells the agent to register the snapshot as a base of a continuous backup, or to verify that archive. It is nil for a
-// snapshot that belongs to no archive.
+// A continuous backup keeps an archive under a bucket prefix: base snapshots, and segments with all changes between them. An
+// EtcdSnapshot in that prefix has two additional jobs. When it is saved, it is registered as a base snapshot. When it is verified, the
+// archive is verified too: replaying the segments on the previous base snapshot must reproduce it.
+
+// archiveSettings returns the settings that make the agent do the additional job for this kind of task, or nil if there is none.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 	isInArchive := resource.IsBaseSnapshot(s.snapshot) || s.prerequisites.inArchivePrefix
 	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {
 		return nil
 	}
 	switch c := s.prerequisites.cluster; {
-	case kind == task.Save && c != nil && !s.input.Adopts:
+	case kind == task.Save && c != nil && !s.input.Adopts: // only a newly taken snapshot is registered
 		return resource.BaseSnapshotSettings(c)
 	case kind == task.Verify:
-		return &task.ArchiveSettings{}
+		return &task.ArchiveSettings{} // any non-nil value enables archive verification
 	}
 	return nil
 }
 
-// isInArchivePrefix reports whether a snapshot is stored in the prefix of a continuous backup of its cluster. Then it is a base too.
+// isInArchivePrefix reports whether a snapshot is stored in the prefix of an active continuous backup of its cluster. Such a snapshot
+// becomes a base snapshot even if a user created it.
 func isInArchivePrefix(ctx context.Context, from client.Reader, snapshot *v1alpha2.EtcdSnapshot) bool {
 	var all v1alpha2.EtcdSnapshotScheduleList
 	cluster := snapshot.Spec.ClusterRef
 	if err := from.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(cluster.Name)); err != nil {
-		return false // take the snapshot anyway
+		return false // the snapshot is still taken, only not registered
 	}
 	return slices.ContainsFunc(all.Items, func(s v1alpha2.EtcdSnapshotSchedule) bool {
-		// Without an archiver, a new base would move the archive's end past its last segment.
+		// While archiving is off, a new base snapshot would extend the archive to a revision that no segments lead up to.
 		isArchiving := s.Spec.Continuous != nil && !s.Spec.Suspend
 		return isArchiving && s.Spec.ClusterRef == cluster && prerequisite.IsStoredAt(snapshot, s.Spec.Destination)
 	})

@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// rejectOriginalPrefix fails a new snapshot whose destination is the prefix of another namespace. That happens when a schedule is copied
-// from there, because the plugin and upgrades take their destination from the schedule.
+// rejectOriginalPrefix fails a new snapshot that would be written into another namespace's backups. A schedule that was copied from
+// another namespace still has the original's bucket prefix. Snapshots for the plugin and for upgrades inherit that prefix.
 func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Reader, kind task.Kind) error {
 	if kind != task.Save || s.input.Adopts {
 		return nil

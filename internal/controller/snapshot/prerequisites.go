@@ -52,7 +52,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		}
 	}
 	at := task.Exact(s.snapshot)
-	if kind == task.Delete { // the key may be gone by now
+	if kind == task.Delete { // a deletion needs no encryption key, and its Secret may be gone
 		at.EncryptionSecretRef = nil
 	}
 	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.APIReader, s.snapshot.Namespace, at)

@@ -27,20 +27,20 @@ const (
 // a snapshot on which a restore replays the archived changes.
 type Archive struct {
 	Schedule
-	Period  time.Duration
-	Serves  bool     // the cluster has a quorum
-	Stopped bool     // the cluster is paused, and no member runs
-	Sync    string   // identifies a request to flush all changes to the store; empty if there is none
-	Access  Obstacle // why a new archiver could not connect to the members
+	Period  time.Duration // between two uploads of an archiver
+	Serves  bool          // the cluster has a quorum
+	Stopped bool          // the cluster is paused, and no member runs
+	Sync    string        // identifies a request to flush all changes to the store; empty if there is none
+	Access  Obstacle      // why a new archiver could not connect to the members
 	// Downgrading means that the members still run a newer minor than the spec asks for, so no new snapshot would be readable.
 	Downgrading bool
 	NoBucket    bool // the destination is no longer a bucket, so nothing can be pruned
 
-	Archivers           []Archiver // the oldest first
-	Volumes             []Volume   // of the members; set only while Stopped
-	StaleInspectionPods []string   // inspection Pods left from an earlier pause
-	Pruner              *Pruner    // nil if there is none
-	Recorded            ArchiveRecord
+	Archivers           []Archiver    // the oldest first
+	Volumes             []Volume      // of the members; set only while Stopped
+	StaleInspectionPods []string      // inspection Pods left from an earlier pause
+	Pruner              *Pruner       // nil if there is none
+	Recorded            ArchiveRecord // from the schedule's status
 	// RefusedSteps are the steps that Kubernetes has rejected in this reconcile, with its error messages.
 	RefusedSteps map[ArchiveStep]string
 	// NamespaceTerminating means that no Pod can be created any more.
@@ -62,7 +62,7 @@ type Archiver struct {
 
 	UnreachableFor     time.Duration // since its last report, if a later query failed
 	Reported           bool          // ArchiverReport is set
-	ReportPredatesSeal bool          // it reported before it could know of the last order to seal the archive
+	ReportPredatesSeal bool          // the report may be from before EndAt was cleared, so Ended may be stale
 	ArchiverReport
 }
 
@@ -73,16 +73,16 @@ type ArchiverReport struct {
 	SafeUntil     time.Time     // the store has all writes that were acknowledged before this time
 	CaughtUp      bool
 	Spooling      bool  // it holds changes that the store does not have yet
-	NeedsSnapshot int64 // the minimum revision of a missing base; 0 if none is missing
+	NeedsSnapshot int64 // the minimum revision of a missing base snapshot; 0 if none is missing
 	Gaps          []Gap
 	Synced        string // the last Orders.Sync that it has completed
-	Ended         bool   // it has written the end record
+	Ended         bool   // it has written the end record of a paused cluster; see archive_end.go
 	Obstacle      Obstacle
 
 	// StoreListed means that Gaps and the following fields come from the store.
 	StoreListed bool
-	Since       time.Time
-	Unlisted    string // the newest base, if the store does not list it
+	Since       time.Time // the earliest restorable time
+	Unlisted    string    // the newest base snapshot, if the store does not list it
 	Keys        []KeyUse
 	OtherWriter string    // another cluster that writes to the prefix
 	AheadUntil  time.Time // the time of the last segment, if that is in the future
@@ -158,11 +158,11 @@ type (
 	}
 	// DeletePod deletes an archiver, pruner or inspection Pod.
 	DeletePod struct{ Pod string }
-	// TakeBase creates an unscheduled EtcdSnapshot.
+	// TakeBase creates an unscheduled EtcdSnapshot as a base snapshot.
 	TakeBase struct{}
 	// ReadVolume creates the inspection Pod that finds the last revision on the volume of a paused member.
 	ReadVolume struct{ Member string }
-	// StartPruner creates the Pod that deletes the changes before KeepSince. With Erase, it deletes all changes that have no base.
+	// StartPruner creates the Pod that deletes the changes before KeepSince. With Erase, it deletes all changes that have no base snapshot.
 	StartPruner struct {
 		For       string // identifies this pruning, so that it runs only once
 		KeepSince time.Time
@@ -313,7 +313,8 @@ func (a Archive) hasReplacement() bool {
 	return slices.ContainsFunc(a.activeArchivers(), func(p Archiver) bool { return !p.Outdated && p.Running })
 }
 
-// takeBase takes a snapshot when the newest changes have no base. A snapshot from before the archiver's start cannot be their base.
+// takeBase takes a snapshot when the newest changes have no base snapshot to be replayed on. A snapshot from before the archiver's start
+// does not help, because the changes between that snapshot and the start are not archived.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
 	canTake := a.Serves && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
@@ -334,7 +335,7 @@ func takeBase(a Archive) ArchiveDecision {
 		Message: "taking a snapshot: the newest changes in the archive cannot be restored without one"}
 }
 
-// neededBase returns the minimum revision of the base that the archive lacks, or 0.
+// neededBase returns the minimum revision of the base snapshot that the archive lacks, or 0.
 func (a Archive) neededBase() int64 {
 	best := a.best()
 	if !best.responds() {
@@ -346,7 +347,7 @@ func (a Archive) neededBase() int64 {
 	return best.NeedsSnapshot
 }
 
-// firstBase returns the oldest good base of the current timeline that has at least this revision.
+// firstBase returns the oldest restorable base snapshot of the current timeline that has at least this revision.
 func (a Archive) firstBase(revision int64) (ScheduledSnapshot, bool) {
 	for _, o := range a.Completed() {
 		if o.isGoodBase() && o.ClusterID == a.ClusterID && o.Revision >= revision {

@@ -38,8 +38,8 @@ func (a Archive) IsOver() bool {
 	return a.isPhasingOut() && (a.NamespaceTerminating || (!hasPods && !hasWork))
 }
 
-// pruning returns the step that would start the next pruner, or the zero value. Its For changes when a base is deleted, and not with
-// each new base.
+// pruning returns the step that would start the next pruner, or the zero value. A pruner runs once for each value of StartPruner.For.
+// That value changes when a base snapshot is deleted, but not when one is added.
 func (a Archive) pruning() StartPruner {
 	if !a.canPrune() {
 		return StartPruner{}
@@ -54,7 +54,8 @@ func (a Archive) pruning() StartPruner {
 	return a.window()
 }
 
-// window returns the pruning that keeps the retention window restorable, and all changes since the oldest base of the newest timeline.
+// window returns the pruning that keeps the retention window restorable, and all changes since the oldest base snapshot of the newest
+// timeline.
 func (a Archive) window() StartPruner {
 	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
 	last := len(bases) // keepLast keeps bases[last:]
@@ -90,7 +91,8 @@ func pruneArchive(a Archive) ArchiveDecision {
 	return ArchiveDecision{Step: step, Message: "deleting the changes that no kept snapshot needs"}
 }
 
-// blocksPruning reports whether pruning must wait for o. An unreadable base needs its segments again when its key or etcd version returns.
+// blocksPruning reports whether pruning must wait for o. An unreadable base snapshot needs its segments again when its key or etcd version
+// returns.
 func (a Archive) blocksPruning(o ScheduledSnapshot) bool {
 	mayReturn := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
 	isLeaving := o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)

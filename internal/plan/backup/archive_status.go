@@ -39,7 +39,7 @@ type Point struct {
 type Gap struct {
 	After     Point
 	ResumedAt int64
-	ClosedAt  time.Time // zero until there is a base after the gap
+	ClosedAt  time.Time // zero until there is a base snapshot after the gap
 }
 
 // KeyUse says that changes of a timeline are encrypted for a key.
@@ -182,8 +182,8 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 	return r.End
 }
 
-// usedKeys returns the encryption keys that the archive needs. A key is needed while an archiver uses it, then while a base from before
-// the end of its use is kept, or while the store has data for it.
+// usedKeys returns the encryption keys that the archive needs. A key is needed while an archiver uses it. After a rotation, it stays
+// needed while a snapshot from before the rotation is kept, or while the store lists data that is encrypted with it.
 func (a Archive) usedKeys() (keys []KeyUse) {
 	for _, p := range a.Archivers {
 		if use := (KeyUse{Key: p.Key, Timeline: p.Timeline}); p.Key != "" && !slices.Contains(keys, use) {
@@ -224,7 +224,7 @@ func (a Archive) needsKey(use KeyUse) bool {
 	})
 }
 
-// lastProof returns the newest conclusive proof. It outlasts its snapshot.
+// lastProof returns the newest conclusive result of an archive verification. The status keeps it even after the snapshot is deleted.
 func (a Archive) lastProof() Proof {
 	last := a.Recorded.Proof
 	for _, o := range a.Completed() {
@@ -348,7 +348,7 @@ func (a Archive) unrestorableCondition(r ArchiveRecord) progress.Condition {
 	return progress.Condition{}
 }
 
-// LacksBase reports whether the newest changes have no base, after a gap or in a new timeline.
+// LacksBase reports whether the newest changes have no base snapshot, after a gap or in a new timeline.
 func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 
 // followingCondition describes a working archive, with any problem that does not affect restores yet.

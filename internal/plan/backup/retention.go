@@ -113,8 +113,8 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	return expired
 }
 
-// countsForKeepLast excludes unrestorable snapshots and extra bases. Each restore causes an extra base, so a user who tries several
-// restore points would otherwise expire the right one.
+// countsForKeepLast excludes unrestorable snapshots and unscheduled base snapshots. Each restore causes an unscheduled one. If those
+// counted, a user who tries several restore points could push the snapshot that they need out of retention.
 func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Extra }
 
 func (s ScheduledSnapshot) isRestorable() bool {
@@ -123,8 +123,8 @@ func (s ScheduledSnapshot) isRestorable() bool {
 
 func (s ScheduledSnapshot) isIntactBase() bool { return s.Base && s.Finding != VerificationFailed }
 
-// surplusBases returns the extra bases that keepLast does not keep, because recurring gaps can cause one each minute. Each timeline keeps
-// its first snapshot, and its newest maxGaps extra bases.
+// surplusBases returns the unscheduled base snapshots that keepLast does not keep, because recurring gaps can cause one each minute.
+// Each timeline keeps its first snapshot, and its newest maxGaps unscheduled ones.
 func surplusBases(complete []ScheduledSnapshot) map[string]bool {
 	surplus := map[string]bool{}
 	extras := map[string]int{} // by cluster ID
@@ -147,7 +147,8 @@ func newestRestorable(complete []ScheduledSnapshot) string {
 	return ""
 }
 
-// windowBase returns the name of the newest matching base that is older than keepFor. Restores to the start of that window need it.
+// windowBase returns the name of the newest matching base snapshot that is older than keepFor. Restores to the start of that window need
+// it.
 func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSnapshot) bool) string {
 	for _, snapshot := range slices.Backward(complete) {
 		if s.Continuous && s.Retention.KeepFor > 0 && fits(snapshot) && !s.isYoung(snapshot) {

@@ -73,9 +73,9 @@ type ScheduledSnapshot struct {
 	Revision  int64
 	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
 	InStore   bool   // it is stored at the current destination
-	Base      bool   // it belongs to the archive at the current destination
+	Base      bool   // it is a base snapshot of the archive at the current destination
 	Copied    bool   // a backup tool has created it again, so Created says nothing about its age
-	Extra     bool   // it is an unscheduled base for the archive
+	Extra     bool   // it was taken because the archive lacked a base snapshot
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
 	Unreadable bool
 	LostKey    string // its public key, if its own encryption Secret lacks the private key
@@ -243,7 +243,8 @@ func ensurePVC(s Schedule) (ScheduleDecision, bool) {
 		Message: "creating a PersistentVolumeClaim for the snapshots"}, true
 }
 
-// updateAccess lets older snapshots outlive the Secrets that they were taken with. Without it they could neither be restored nor expire.
+// updateAccess copies the schedule's current credentials to its older snapshots. Otherwise, once the old Secrets are deleted, those
+// snapshots could be neither restored nor deleted.
 func updateAccess(s Schedule) (ScheduleDecision, bool) {
 	for _, o := range s.Snapshots {
 		if o.OldAccess && s.Obstacle.Reason == "" {

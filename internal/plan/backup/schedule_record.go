@@ -151,8 +151,8 @@ func (s Schedule) deletedNames(names []string) []string {
 	})
 }
 
-// isOvertaken reports whether the failed snapshot o only seems newer than the last success, because a clock was ahead when o was created,
-// or because o came back from a backup. by is that success, and since is its creation time.
+// isOvertaken reports whether the failed snapshot o only seems newer than the last successful one. That happens if a clock was ahead when
+// o was created, or if a backup tool has recreated o. by is the successful snapshot, and since is its creation time.
 func (s Schedule) isOvertaken(o ScheduledSnapshot, by Milestone, since time.Time) bool {
 	if o.Copied {
 		return slices.ContainsFunc(s.Completed(), func(complete ScheduledSnapshot) bool { return complete.Due.After(o.Due) })

@@ -14,14 +14,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// Policy reports whether a controller may run in the current phase of a legacy adoption: Preparing, Settling or Complete.
-// Outside an adoption, every controller runs.
+// Policy reports whether a controller may run in the current phase of an adoption. status.takeOver.phase goes from Preparing (the objects
+// are being converted) through Settling (they are converted) to Complete. Outside an adoption, every controller runs.
 type Policy func(*v1alpha2.EtcdCluster) bool
 
 // Never is for controllers that wait until the adoption is complete.
 func Never(*v1alpha2.EtcdCluster) bool { return false }
 
-// Settling is for controllers that already work in the phase Settling, in which all members have the labels of this operator.
+// Settling is for controllers that can run once all members are converted, in the phase Settling.
 func Settling(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.TakeOverSettling }
 
 // Securing is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because the

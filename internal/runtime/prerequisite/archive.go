@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// IsBaseAt reports whether a snapshot belongs to the archive under a prefix.
+// IsBaseAt reports whether a snapshot is a base snapshot of the archive under a prefix.
 func IsBaseAt(s *v1alpha2.EtcdSnapshot, prefix v1alpha2.SnapshotLocation) bool {
 	return resource.IsBaseSnapshot(s) && IsStoredAt(s, prefix)
 }
@@ -23,7 +23,7 @@ func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1al
 		return false
 	}
 	if spec.Source != nil {
-		directory := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // see RestoresFrom
+		directory := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // ignores the endpoint
 		mayBeRead := resource.IsBaseSnapshot(s) || spec.Until != nil
 		return mayBeRead && task.InBucket(*spec.Source) && directory(s.Spec.Destination) == directory(*spec.Source)
 	}

@@ -80,7 +80,7 @@ func findVoters(ctx context.Context, from client.Reader, a *access) (voters []*v
 	}
 	a.obstacle.Reason = v1alpha2.ReasonClusterNotReady
 	if resource.NeedsLegacyAdoption(c, members.Items) {
-		a.obstacle.Message = "the operator is taking over EtcdCluster " + c.Name + " from version 0.5; the backup starts afterwards"
+		a.obstacle.Message = "the operator is adopting EtcdCluster " + c.Name + " from version 0.5; the backup starts afterwards"
 		return nil, nil
 	}
 	for i := range members.Items {

@@ -153,7 +153,8 @@ func (b *Background) slowDown(req reconcile.Request, run *runningReconcile) {
 	b.stuck.Delete(req)
 	select {
 	case <-run.hangs:
-		if ptr.Deref(run.result.Priority, 0) < 0 && run.result.RequeueAfter >= progress.RetryDelay {
+		wasSlow := ptr.Deref(run.result.Priority, 0) < 0 // Wrap lowers the priority after a slow reconcile
+		if wasSlow && run.result.RequeueAfter >= progress.RetryDelay {
 			b.stuck.Insert(req)
 			run.result.RequeueAfter = max(run.result.RequeueAfter, min(time.Duration(b.stuck.Len())*delayPerStuckObject, progress.IdleDelay))
 		}

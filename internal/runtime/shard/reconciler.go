@@ -56,7 +56,7 @@ type Reconciler struct {
 	gates  gates
 	leases leaseWatch
 	ramp   ramp
-	states sync.Map // a *wait, by cluster
+	states sync.Map // a *clusterState, by cluster
 }
 
 // clusterState is the in-memory state of a cluster between two reconciles.

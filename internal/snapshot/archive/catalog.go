@@ -140,7 +140,7 @@ func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, f
 	return s, found, nil
 }
 
-// Bases returns the bases of a timeline whose snapshots exist, oldest first.
+// Bases returns the base snapshots of a timeline that still exist, oldest first.
 func (a Archive) Bases(ctx context.Context, timeline string) ([]Base, error) {
 	_, existing, err := a.listBases(ctx, timeline)
 	return existing, err
@@ -184,7 +184,7 @@ func (a Archive) snapshotsOf(ctx context.Context, bases []Base) (map[string]stor
 	return snapshots, nil
 }
 
-// Outline summarizes a timeline. Unlike a History, it takes only a few requests.
+// Outline has the start, the end and the base snapshots of a timeline. Unlike a History, it takes only a few requests to read.
 type Outline struct {
 	Timeline
 	Bases []Base

@@ -18,9 +18,9 @@ type Window struct {
 type Gap struct {
 	After     Point `json:"after"`
 	ResumedAt int64 `json:"resumedAt"`
-	// Recorded means that the archiver has missed the revisions. Otherwise their segments were lost.
+	// Recorded means that the archiver never got these revisions, and marked the gap. Otherwise their segments were lost later.
 	Recorded bool `json:"recorded"`
-	// ClosedBy is the first base after the gap, or nil.
+	// ClosedBy is the first base snapshot after the gap, or nil.
 	ClosedBy *Point `json:"closedBy,omitempty"`
 }
 
@@ -151,7 +151,7 @@ func baseFrom(bases []Base, revision int64) (Base, bool) {
 	return Base{}, false
 }
 
-// newestBase returns the last base that fits.
+// newestBase returns the newest base snapshot that matches.
 func newestBase(bases []Base, fits func(Base) bool) (Base, bool) {
 	for _, b := range slices.Backward(bases) {
 		if fits(b) {

@@ -63,7 +63,8 @@ func (o Outline) continues(earlier Outline) bool {
 	return hasStopped && o.HasAllOf(earlier)
 }
 
-// HasAllOf reports whether the timeline or an ancestor began with the end of an earlier one. An unknown revision counts as the end.
+// HasAllOf reports whether the timeline or one of its ancestors was restored from the last revision of an earlier timeline. An unknown
+// restore revision counts as the last one.
 func (t Timeline) HasAllOf(earlier Outline) bool {
 	return slices.ContainsFunc(t.origins(), func(p Point) bool {
 		return p.Timeline == earlier.ID && (p.Revision == 0 || p.Revision >= earlier.End.Revision)

@@ -82,6 +82,7 @@ func (s Segment) ClockLowerBound() time.Time {
 	return s.Time
 }
 
+// isAhead reports whether the archiver's clock was ahead: the segment's timestamp is well after its upload time in the store.
 func (s Segment) isAhead() bool {
 	return !s.Modified.IsZero() && s.Time.Sub(s.Modified) > overlapTolerance
 }

@@ -59,9 +59,10 @@ func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, is
 	return p, nil
 }
 
-// anchorOf returns the base after which all segments are retained: the newest usable base before the window, or else the oldest base.
+// anchorOf returns the base snapshot after which all segments are retained: the newest usable one before the retention window, or else
+// the oldest one.
 func anchorOf(bases []Base, before time.Time, avoid []string) (Base, bool) {
-	// The store may drop a hidden version at any time.
+	// Ignore deleted snapshots, because the store may expire their noncurrent versions at any time.
 	good := visible(without(bases, avoid))
 	if before.IsZero() && len(good) > 0 {
 		return good[0], true

@@ -52,7 +52,7 @@ func TimelineOf(s task.ArchiveSettings, clusterID string, start time.Time) Timel
 	return t
 }
 
-// BaseRecord makes a snapshot a base. It has all that a restore needs when Kubernetes is gone.
+// BaseRecord registers a snapshot as a base snapshot. It has all that a restore needs if the Kubernetes objects are lost.
 type BaseRecord struct {
 	// Snapshot is the name of the object in the folder.
 	Snapshot string `json:"snapshot"`

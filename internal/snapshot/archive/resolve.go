@@ -26,7 +26,7 @@ type Plan struct {
 	UncertainUntil time.Time
 	// SampledUntil, if set, excludes later samples of leases and users.
 	SampledUntil time.Time
-	// PassedOver are the ends of other timelines with data that this one does not continue.
+	// PassedOver are the ends of the restorable timelines outside this timeline's lineage. The restore ignores their data.
 	PassedOver []Point
 	// NewerSnapshot is the URI of a snapshot that was stored beside the archive after its end, as when archiving was turned off.
 	NewerSnapshot string
@@ -145,7 +145,7 @@ func (a Archive) plan(ctx context.Context, o *Outline, t Target) (Plan, error) {
 	return p, err
 }
 
-// chooseBase returns the newest base before a target. It removes those with a damaged record from the outline.
+// chooseBase returns the newest base snapshot before a target. It removes those with a damaged record from o.Bases.
 func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, BaseRecord, error) {
 	for failure := errNoWindow; ; {
 		// Several bases can have one revision, but different users.

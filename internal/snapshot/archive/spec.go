@@ -65,7 +65,8 @@ func (a Archive) PutSpec(ctx context.Context, from Point, spec json.RawMessage) 
 	return a.putRecord(ctx, name, specRecord{versioned{Format}, spec})
 }
 
-// SpecAt returns the spec that the cluster had at the point of a plan. That is the one of its base, unless a later one is recorded.
+// SpecAt returns the spec that the cluster had at the point of a plan. That is the spec in the base snapshot's record, unless a later one
+// is recorded.
 func (a Archive) SpecAt(ctx context.Context, p Plan) (json.RawMessage, error) {
 	all, err := a.specs(ctx, p.Timeline)
 	if err != nil {
@@ -96,7 +97,7 @@ type RecordedSpec struct {
 }
 
 // NewestSpec returns the latest spec of a timeline, and skips the download if known is still current. It also considers base records,
-// because older operators store the spec only there.
+// because older operator versions store the spec only there.
 func (a Archive) NewestSpec(ctx context.Context, o Outline, known RecordedSpec) (RecordedSpec, error) {
 	all, err := listVisible(ctx, a.Folder, store.Listing{Prefix: specFolder(o.ID)}, parseSpec)
 	if err != nil {

@@ -205,6 +205,7 @@ func (s *Survey) NeededKeys() (keys []encryption.KeyName) {
 	return keys
 }
 
+// visible omits the snapshots that were deleted, and exist only as noncurrent versions.
 func visible(bases []Base) []Base {
 	return slices.DeleteFunc(slices.Clone(bases), func(b Base) bool { return b.Snapshot.HiddenVersion != "" })
 }
@@ -213,7 +214,7 @@ func visible(bases []Base) []Base {
 type Coverage struct {
 	Since time.Time // zero if nothing can be restored
 	Gaps  []Gap
-	// Needs is set if the latest revision is not restorable. A snapshot at this revision or later fixes that.
+	// Needs is 0 if the latest revision is restorable. Otherwise it is the minimum revision of the snapshot that is missing.
 	Needs int64
 }
 

@@ -11,14 +11,20 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Target selects a point. Without Time and Revision, it is the end of the archive.
+// This file finds the timeline that contains a restore target, and explains why a target cannot be restored. One prefix can hold several
+// timelines, because every restore starts a new one. If timeline A ran until 10:00 and B was restored from it at 10:05, the target 09:30
+// selects A, and a target without a time selects B. If the choice is ambiguous, the user has to name the timeline.
+
+// Target is the point that a user wants to restore. Without Time and Revision, it is the end of the archive.
 type Target struct {
-	// Time selects the last revision that an archiver had seen by then. With Revision, it only leaves out later leases and users.
+	// Time selects the last revision that an archiver had seen by then. If Revision is set too, Revision selects the keys, and Time
+	// only excludes later changes of leases and users.
 	Time     time.Time
 	Revision int64
 	// Timeline is required if several timelines match.
 	Timeline string
-	// Own is the current timeline of the cluster that the user named, if any. That cluster's timelines are preferred.
+	// Own is the current timeline of the EtcdCluster that the user named, or empty. That cluster's timelines are preferred to those
+	// of other clusters in the prefix.
 	Own string
 	// Avoid names damaged snapshots. The restore replays from an older snapshot instead.
 	Avoid []string
@@ -47,7 +53,8 @@ func (t Target) String() string {
 // IsEnd reports whether the target names neither a time nor a revision.
 func (t Target) IsEnd() bool { return t.Revision == 0 && t.Time.IsZero() }
 
-// distance is positive if the target comes after a point, and negative if it comes before.
+// distance is positive if the target comes after p, and negative if it comes before. The unit is revisions if Revision is set, and
+// nanoseconds otherwise.
 func (t Target) distance(p Point) int64 {
 	if t.Revision != 0 {
 		return t.Revision - p.Revision
@@ -76,6 +83,7 @@ func (a Archive) allOutlines(ctx context.Context, named string) ([]Outline, erro
 
 func isSameID(a, b string) bool { return strings.TrimLeft(a, "0") == strings.TrimLeft(b, "0") }
 
+// narrow returns only the timeline with this ID, or all timelines for "".
 func narrow(all []Outline, timeline string) ([]Outline, error) {
 	if timeline == "" {
 		return all, nil
@@ -91,8 +99,10 @@ func narrow(all []Outline, timeline string) ([]Outline, error) {
 // overlapTolerance is how long consecutive timelines may appear to overlap because of clock skew.
 const overlapTolerance = time.Minute
 
-// candidates returns the timelines that may contain the target; all must not be empty. Several results mean that the target is ambiguous.
-// A single match is unambiguous if it belongs to the named cluster, or continues all earlier timelines.
+// candidates returns the timelines that may contain the target. all must be sorted oldest first, and not be empty.
+//
+// Several results mean that the target is ambiguous. Even a single match is ambiguous if the prefix has unrelated data that the user
+// may have meant. Those timelines are then returned too, unless the match belongs to the cluster that the user named.
 func (t Target) candidates(all []Outline) []Outline {
 	newest := all[len(all)-1]
 	if own := t.ownCandidates(all); len(own) == 1 {
@@ -114,7 +124,7 @@ func (t Target) candidates(all []Outline) []Outline {
 	return fitting
 }
 
-// ownCandidates returns the timelines of the named cluster that fit.
+// ownCandidates returns the timelines that may contain the target, among those of the EtcdCluster that the user named.
 func (t Target) ownCandidates(all []Outline) []Outline {
 	i := slices.IndexFunc(all, func(o Outline) bool { return o.ID == t.Own })
 	if i < 0 {
@@ -127,6 +137,8 @@ func (t Target) ownCandidates(all []Outline) []Outline {
 	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !o.isSameCluster(own.Timeline) || !t.fits(o, own) })
 }
 
+// fits reports whether the target lies in the range of timeline o, ignoring gaps. The end of the archive is in the newest timeline,
+// or in any timeline that was still written after the newest one began.
 func (t Target) fits(o, newest Outline) bool {
 	switch {
 	case t.IsEnd():
@@ -154,7 +166,7 @@ func chooseAmong(cause error, outlines []Outline) error {
 	return targetErrorf(cause, "name the timeline %s", strings.Join(texts, " or "))
 }
 
-// explain says why a target is in no window of these timelines, and names the nearest points that are.
+// explain returns the error for a target outside all restorable windows of these timelines. It suggests the nearest restorable points.
 func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) error {
 	var before, after []Point
 	var gaps []Gap
@@ -200,6 +212,7 @@ func (t Target) errorAfter(last Point, gaps []Gap) *TargetError {
 	}
 }
 
+// revisions formats the range from after+1 to last for a message.
 func revisions(after, last int64) string {
 	if last == after+1 {
 		return fmt.Sprintf("revision %d", last)
@@ -207,7 +220,8 @@ func revisions(after, last int64) string {
 	return fmt.Sprintf("revisions %d to %d", after+1, last)
 }
 
-// WholeSecond rounds the time up. It is for the start of a window, so that the printed time lies in the window.
+// WholeSecond rounds the time up to a full second. Use it to print the start of a restorable window: a time that is rounded down
+// would lie before the window.
 func (p Point) WholeSecond() Point {
 	p.Time = roundUp(p.Time, time.Second)
 	return p

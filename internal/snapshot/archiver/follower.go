@@ -19,7 +19,7 @@ import (
 // slowLoginTimeout is for CPU-starved members. They keep hashing the password of a canceled request, so quick retries never succeed.
 const slowLoginTimeout = time.Minute
 
-// follower runs one session at a time, and holds the state that survives a reconnect.
+// follower runs one session at a time, and holds the state that survives a reconnect. It is unrelated to a Raft follower.
 type follower struct {
 	*Archiver
 	leases      leases

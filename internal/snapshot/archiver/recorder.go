@@ -111,7 +111,8 @@ func (r *recorder) skipTo(now archive.Point) error {
 	return r.seal(r.confirmed, "")
 }
 
-// closePeriod seals a segment if there are changes and no upload is pending. If only one of the two holds, it seals once per Heartbeat.
+// closePeriod runs once per Period, and seals a segment if there are changes and no upload is pending. While the cluster is idle, or
+// while changes queue behind a pending upload, it seals only once per Heartbeat.
 func (r *recorder) closePeriod() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

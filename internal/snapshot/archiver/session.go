@@ -43,7 +43,7 @@ func (s *session) watch(ctx context.Context, present int64) error {
 	case <-ctx.Done():
 		limited, stop := context.WithTimeout(watching, s.Limits.Flush/4)
 		defer stop()
-		_ = s.sampleLeases(limited) // the next archiver makes up for a failure
+		_ = s.sampleLeases(limited) // if this fails, the next archiver samples the leases
 		return ctx.Err()
 	}
 }

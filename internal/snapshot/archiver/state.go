@@ -35,7 +35,7 @@ type status struct {
 	failedAt   [numComponents]time.Time // when each component began to fail
 	safeUntil  time.Time                // the store has all writes acknowledged before this time
 	lastBreak  int64                    // the revision at which uploads last resumed after a discontinuity, or 0
-	isSurveyed bool                     // Gaps and NeedsSnapshot consider lastBreak
+	isSurveyed bool                     // the store was listed after lastBreak, so Gaps and NeedsSnapshot are current
 	storedAt   time.Time                // the time of the last segment
 	endRefuted bool                     // the cluster has served a read since orders.EndAt was set
 	endPending bool                     // an end record is in the spool, or its upload is unconfirmed

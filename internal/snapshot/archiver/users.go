@@ -15,8 +15,8 @@ var untouchedAuth = etcd.AuthVersion{Revision: 1}
 // users tracks the archived users and roles. They come from snapshots, because etcd's API does not expose password hashes.
 type users struct {
 	archived   etcd.AuthVersion
-	quietIndex uint64    // Raft index up to which they are known to be unchanged
-	readAt     time.Time // when the last snapshot for them began
+	quietIndex uint64    // Raft index up to which users and roles are known to be unchanged
+	readAt     time.Time // when the last snapshot for reading users and roles began
 }
 
 // sampleUsers archives users and roles if they have changed, and reports whether the archive has the current ones.

@@ -28,7 +28,7 @@ var (
 	ErrBadKey = errors.New("invalid age key")
 )
 
-// Keys are private keys. The first one is for new data. The zero value has none, and reads only plain data.
+// Keys are private keys. The first one is for new data. The zero value has none, and reads only unencrypted data.
 type Keys struct {
 	private []age.Identity
 	public  []PublicKey

@@ -77,7 +77,7 @@ func packFile(archive *tar.Writer, dir, name string) error {
 	return err
 }
 
-// Unpack creates a data directory from the result of Pack. It marks the whole WAL as committed, so that a cluster that forms
+// Unpack creates a data directory from the result of Pack. It marks the whole WAL as committed, so that a cluster that bootstraps
 // from the copy drops no acknowledged write.
 func Unpack(data io.Reader, dir string) error {
 	archive := tar.NewReader(data)

@@ -194,7 +194,7 @@ func (e *walSummary) revisionsAfter(index uint64) int64 {
 
 // commitWholeWAL marks all entries of a WAL as committed.
 //
-// A member learns with a delay which entries are committed, and stores that even later. A cluster that is formed from
+// A member learns with a delay which entries are committed, and stores that even later. A cluster that bootstraps from
 // this WAL would drop the last entries, although clients may have got an acknowledgement for them. Committing all
 // entries may also keep unacknowledged writes. That is safe, because their clients cannot know the outcome.
 func commitWholeWAL(dir string, summary walSummary) error {
@@ -229,8 +229,8 @@ func openAtEnd(dir string) (*wal.WAL, error) {
 	return w, nil
 }
 
-// savePromotion appends the committed entry that makes the owner of a WAL a voter. etcd cannot form a cluster from the data of a learner
-// without it, and rejects it without harm if the owner votes already.
+// savePromotion appends a committed ConfChange that promotes the WAL's member to a voter. Without it, etcd cannot bootstrap a cluster
+// from a learner's data. If the member is already a voter, etcd rejects the entry without harm.
 func savePromotion(w *wal.WAL, owner uint64, state *raftpb.HardState) error {
 	change, err := proto.Marshal(&raftpb.ConfChange{
 		Type: raftpb.ConfChangeAddNode.Enum(), NodeId: &owner, Context: fmt.Appendf(nil, `{"id":%d,"isPromote":true}`, owner),

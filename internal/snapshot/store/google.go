@@ -137,7 +137,7 @@ func (g google) stat(ctx context.Context, key string) (*ObjectInfo, error) {
 	return &ObjectInfo{OwnerMetadata: parseOwner(info.Metadata), Bytes: info.Size, Modified: info.Created, version: version}, nil
 }
 
-// generation is the reverse of the conversion in stat and scan.
+// generation parses a version, which stat and scan have formatted from the object's generation number.
 func generation(version string) int64 {
 	number, _ := strconv.ParseInt(version, 10, 64)
 	return number

@@ -74,7 +74,7 @@ type ObjectHandle interface {
 	Clean(ctx context.Context, uid string) error
 }
 
-// Local is a ObjectHandle whose data is a local file.
+// Local is an ObjectHandle whose data is a local file.
 type Local interface {
 	ObjectHandle
 	// Open opens the file.

@@ -15,8 +15,8 @@ const (
 	Prune Kind = "prune"
 )
 
-// ArchiveSettings is the archive-related part of a Task. If it is set, Save records the snapshot as a base of the archive, and Verify
-// checks that replaying the segments on the previous base reproduces the snapshot. Brackets name the kinds that use a field.
+// ArchiveSettings is the archive-related part of a Task. If it is set, Save registers the snapshot as a base snapshot of the archive, and
+// Verify checks that replaying the segments on the previous one reproduces it. Parentheses name the task kinds that use a field.
 type ArchiveSettings struct {
 	// Namespace, Cluster and ClusterUID name the EtcdCluster in the record of the timeline.
 	Namespace  string `json:"namespace,omitempty"`
@@ -71,7 +71,7 @@ type Orders struct {
 	EndAt int64 `json:"endAt,omitempty"`
 	// Reader describes what a restore could read now. The archiver reports only such objects as restorable.
 	Reader Reader `json:"reader,omitzero"`
-	// Newest is the object name of the newest complete base. A change makes the archiver list the store immediately.
+	// Newest is the object name of the newest complete base snapshot. A change makes the archiver list the store immediately.
 	Newest string `json:"newest,omitempty"`
 	// Pruned changes each time that old segments have been deleted.
 	Pruned string `json:"pruned,omitempty"`
@@ -93,7 +93,7 @@ type ArchiverState struct {
 	CaughtUp bool `json:"caughtUp,omitempty"`
 	// SpooledBytes is the size of the segments queued for upload.
 	SpooledBytes int64 `json:"spooledBytes,omitempty"`
-	// Surveyed means that Since and Gaps come from a listing of the store. Earlier versions leave it unset.
+	// Surveyed means that Since and Gaps come from a listing of the store. Older archiver versions leave it unset.
 	Surveyed bool `json:"surveyed,omitempty"`
 	// Since is the earliest restorable time; Gaps lists the exceptions. It is zero if nothing is restorable.
 	Since time.Time `json:"since,omitzero"`
@@ -105,7 +105,7 @@ type ArchiverState struct {
 	Rival string `json:"rival,omitempty"`
 	// AheadUntil is the timestamp of the last segment, if it is in the future. Until then, new changes get that timestamp.
 	AheadUntil time.Time `json:"aheadUntil,omitzero"`
-	// NeedsSnapshot is set while the newest changes lack a base: the archive needs a snapshot of this revision or a later one.
+	// NeedsSnapshot is set while the newest changes lack a base snapshot. It is the minimum revision of that snapshot.
 	NeedsSnapshot int64 `json:"needsSnapshot,omitempty"`
 	// Gaps are the newest gaps, oldest first. All follow Since.
 	Gaps []v1alpha2.ArchiveGap `json:"gaps,omitempty"`

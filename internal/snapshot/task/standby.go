@@ -25,7 +25,7 @@ const AccessRefused Reason = "AccessRefused"
 // StandbyState says how far a standby has followed its archive.
 type StandbyState struct {
 	Reached *v1alpha2.ArchivePoint `json:"reached,omitempty"` // newest point on the standby's volume
-	Ended   bool                   `json:"ended,omitempty"`   // the primary has stopped there
+	Ended   bool                   `json:"ended,omitempty"`   // the primary has stopped cleanly at Reached
 	Bytes   int64                  `json:"bytes,omitempty"`   // size of the database at its last merge
 	Lag     time.Duration          `json:"lag"`               // time since the standby was last caught up with a live archive
 	Problem string                 `json:"problem,omitempty"`

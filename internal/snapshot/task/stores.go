@@ -33,7 +33,7 @@ type Hints struct {
 	Unreachable, Missing, Failed string
 	// Denied is for helper Pods. RestoreDenied is for a member's restore, which only needs read access.
 	Denied, RestoreDenied string
-	// These two are optional. They apply instead if the location has no credentials Secret.
+	// IdentityDenied and IdentityRestoreDenied are optional. They apply instead if the location has no credentials Secret.
 	IdentityDenied, IdentityRestoreDenied string
 }
 

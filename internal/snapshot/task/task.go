@@ -44,7 +44,7 @@ type Task struct {
 	Location v1alpha2.SnapshotLocation `json:"location"`
 	// MemberData means that Location is the data directory of a member on its volume. Fetch then copies the directory.
 	MemberData bool `json:"memberData,omitempty"`
-	// Until means that Location is the prefix of an archive, and says what Fetch takes from it.
+	// Until is the target of a point-in-time restore (Fetch). If it is set, Location is the prefix of an archive.
 	Until *Until `json:"until,omitempty"`
 	// Access says how Fetch changes authentication in the data. For AccessRoot, the password is in EnvEtcdPassword.
 	Access v1alpha2.RestoredAccess `json:"access,omitempty"`
@@ -90,7 +90,11 @@ type Task struct {
 	DataDir string `json:"dataDir,omitempty"`
 }
 
-// MaxBytesFor returns Task.MaxBytes for a cluster with a quota. The snapshot of an archive has history, so it may exceed the quota.
+// IsFromArchive reports whether a Fetch restores a point of an archive.
+func (t Task) IsFromArchive() bool { return t.Until != nil }
+
+// MaxBytesFor returns Task.MaxBytes for a cluster with a quota. It exceeds the quota, because a base snapshot also contains old
+// revisions, which the restore compacts away.
 func MaxBytesFor(quota int64) int64 {
 	const advised, limit = 8 << 30, 1 << 50 // etcd advises against a larger database; the cap prevents an overflow
 	return 2 * min(max(quota, advised), limit)
@@ -146,8 +150,8 @@ const (
 	ProgressPort = 8080
 	// UploadPath is the path on the same port to which a user sends a snapshot: PUT /snapshot.
 	UploadPath = "/snapshot"
-	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a user to send the snapshot. Agents of earlier versions leave the
-	// step empty.
+	// StepWaiting is the step of a SnapshotProgress while Fetch waits for a user to send the snapshot. Agents of older operator versions leave
+	// the step empty.
 	StepWaiting = "Waiting"
 	// TerminationPath is the file into which the agent writes its Report.
 	TerminationPath = "/dev/termination-log"
@@ -217,14 +221,14 @@ func (r Reason) ConcernsStored() bool {
 type Report struct {
 	Succeeded bool                       `json:"succeeded"`
 	Reason    Reason                     `json:"reason,omitempty"`
-	Message   string                     `json:"message,omitempty"` // after a Fetch that has succeeded, it names the plain objects
+	Message   string                     `json:"message,omitempty"` // after a Fetch that has succeeded, it names any unencrypted objects
 	Artifact  *v1alpha2.SnapshotArtifact `json:"artifact,omitempty"`
 	Member    *MemberData                `json:"member,omitempty"`  // set if and only if data was inspected
 	Point     *v1alpha2.ArchivePoint     `json:"point,omitempty"`   // the point or snapshot that was fetched, if its cluster is known
 	Proof     *ArchiveProof              `json:"proof,omitempty"`   // set by a Verify with ArchiveSettings
 	StoredAt  time.Time                  `json:"storedAt,omitzero"` // when an adopted snapshot was stored
 	EndedAt   time.Time                  `json:"endedAt,omitzero"`
-	// Ancestors are the points from which the timeline of Point and those before it began.
+	// Ancestors are the restore points from which Point's timeline and its ancestors began.
 	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
 	// PrefixKeys are the keys that the snapshots in the prefix need, after a Save.
 	PrefixKeys []string `json:"prefixKeys,omitempty"`

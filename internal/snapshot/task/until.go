@@ -5,7 +5,8 @@ import "github.com/cozystack/etcd-operator/api/v1alpha2"
 // Until makes a Fetch restore a point of the archive at its Location.
 type Until struct {
 	Target v1alpha2.ArchiveTarget `json:"target"`
-	// AtLeast is the revision that the user has confirmed. If the end of the archive cannot be restored, any point from there on is accepted.
+	// AtLeast is the revision that the user has confirmed. If the end of the archive cannot be restored, Fetch falls back to an earlier
+	// point, but never below this revision.
 	AtLeast int64 `json:"atLeast,omitempty"`
 	// Own is the current timeline of a cluster that is restored in place.
 	Own string `json:"own,omitempty"`
