@@ -137,7 +137,7 @@ func (a *Agent) runInStore(ctx context.Context, kind task.Kind, t task.Task) (re
 		err = a.deleteStored(ctx, t, object)
 	case task.Fetch:
 		if report.Message, err = a.fetch(ctx, t, object); err == nil {
-			report.Point = originOf(ctx, t, object)
+			report.Point = snapshotPoint(ctx, t, object)
 		}
 	case task.Verify:
 		report.Proof, err = a.verifyRestore(ctx, t, object)

@@ -34,7 +34,7 @@ func TestArchiveGetsItsBaseFromASecondAttempt(t *testing.T) {
 		if r := plan.Record; r.Artifact.Checksum != saved.Expect.Checksum || r.Time.Before(began) || !bytes.Contains(r.Spec, []byte("3.6.16")) {
 			b.Errorf("the record is %+v", r)
 		}
-		all, err := b.archive.Outlines(b.Context())
+		all, err := b.archive.Timelines(b.Context())
 		if b.ok(err); all[0].Name != "demo" || all[0].Parent != "abc" || all[0].ParentRevision != 7 {
 			b.Errorf("the timeline is %+v", all[0].Timeline)
 		}
@@ -105,7 +105,7 @@ func TestArchiveIsPrunedAndErased(t *testing.T) {
 		b.jobs.succeeds(b.T, task.Delete, newer)
 		wantLeft(task.ArchiveSettings{Namespace: "test", Cluster: "demo", Erase: true}, 1)
 		wantLeft(erase, 0)
-		if left, err := b.archive.Outlines(b.Context()); len(left) > 0 || err != nil {
+		if left, err := b.archive.Timelines(b.Context()); len(left) > 0 || err != nil {
 			b.Errorf("%v are left: %v", left, err)
 		}
 	})

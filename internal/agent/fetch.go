@@ -67,8 +67,8 @@ func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
 	return plain.Notice()
 }
 
-// originOf returns the cluster and the revision of a fetched snapshot, or nil. It is informational, so errors are ignored.
-func originOf(ctx context.Context, t task.Task, object store.ObjectHandle) *v1alpha2.ArchivePoint {
+// snapshotPoint returns the cluster and the revision of a fetched snapshot, or nil. It is informational, so errors are ignored.
+func snapshotPoint(ctx context.Context, t task.Task, object store.ObjectHandle) *v1alpha2.ArchivePoint {
 	if t.Expect.ClusterID != "" {
 		return &v1alpha2.ArchivePoint{Timeline: t.Expect.ClusterID, Revision: t.Expect.Revision}
 	}

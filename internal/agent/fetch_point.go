@@ -131,14 +131,14 @@ func (f pointFetch) open(folder store.Folder) (archive.Archive, error) {
 }
 
 // fetchTarget writes the data to the temporary file. It also returns all timelines of the archive.
-func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outline, error) {
+func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.TimelineSummary, error) {
 	from, err := f.open(f.bucket)
 	if err != nil {
 		return restored{}, nil, err
 	}
 	target := archive.TargetOf(f.task.Until.Target)
 	if !target.IsEnd() { // for the latest point, a recreated, empty cluster must not be preferred to its predecessor
-		target.Own = f.task.Until.Own
+		target.CurrentTimeline = f.task.Until.CurrentTimeline
 	}
 	switch pin, err := f.pinned(); {
 	case err != nil:
@@ -159,7 +159,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Outlin
 	if err := f.setSnapshotAccess(f.task, f.temporary()); err != nil {
 		return restored{}, nil, err
 	}
-	timelines, err := from.OutlinesFor(ctx, p.Timeline)
+	timelines, err := from.TimelinesFor(ctx, p.Timeline)
 	return restored{p.Point, from.PlainIn(p)}, timelines, err
 }
 
@@ -172,7 +172,7 @@ func awaitQuiet(ctx context.Context, from archive.Archive, limit time.Duration) 
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for before := int64(-1); ctx.Err() == nil; sleep(ctx, quietPeriod) {
-		all, _ := from.Outlines(ctx) // the restore itself reports a failure
+		all, _ := from.Timelines(ctx) // the restore itself reports a failure
 		var sum int64
 		for _, o := range all {
 			sum += o.End.Revision
@@ -222,7 +222,7 @@ func (f pointFetch) load(ctx context.Context, from archive.Archive, target archi
 		if _, err = f.downloadSaved(ctx, expected, inFolder{f.bucket, p.Base.Snapshot}, f.temporary()); err == nil {
 			return p, f.merge(ctx, from, p, f.temporary())
 		}
-		if !reasonOf(ctx, err).ConcernsStored() {
+		if !reasonOf(ctx, err).IsStoredDataBad() {
 			return p, err
 		}
 		f.Log.Info("trying an older snapshot", "cause", err.Error())
@@ -243,7 +243,7 @@ func (f pointFetch) merge(ctx context.Context, from archive.Archive, p archive.P
 }
 
 // publish records the restored point and the first revision for the launcher, and then renames the snapshot to its final name.
-func (f pointFetch) publish(point archive.Point, timelines []archive.Outline) error {
+func (f pointFetch) publish(point archive.Point, timelines []archive.TimelineSummary) error {
 	if err := checkQuota(f.task, point.String(), f.temporary()); err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (f pointFetch) publish(point archive.Point, timelines []archive.Outline) er
 
 // firstRevision returns the revision at which the restored cluster starts: above all revisions that clients may have seen in any
 // timeline. With ClockFloor, it also grows with time, so two restores of one point start at different revisions.
-func (f pointFetch) firstRevision(timelines []archive.Outline) (first int64) {
+func (f pointFetch) firstRevision(timelines []archive.TimelineSummary) (first int64) {
 	until := f.task.Until
 	if until.RevisionBump == 0 {
 		return 0

@@ -240,7 +240,7 @@ func TestARestoreInPlaceTakesATimeFromItsOwnTimeline(t *testing.T) {
 	p.beginTimeline(archive.Timeline{ID: "b", UID: "created again"}, 100)
 	p.primary.Snapshot()
 	p.write("own")
-	p.task.Until.Own = "b"
+	p.task.Until.CurrentTimeline = "b"
 	if _, err := p.run(t.Context()); !errors.Is(err, archive.ErrAmbiguous) {
 		t.Fatalf("the end passes over timeline a, but got %v", err)
 	}

@@ -83,7 +83,7 @@ func TestARestoreReportsTheAncestorsOfItsPoint(t *testing.T) {
 func TestTheOriginOfASnapshotComesFromItsObject(t *testing.T) {
 	p := newPointTest(t)
 	p.task.File = p.primary.File()
-	NewWithT(t).Expect(originOf(t.Context(), p.task, ownedObject{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
+	NewWithT(t).Expect(snapshotPoint(t.Context(), p.task, ownedObject{})).To(Equal(&v1alpha2.ArchivePoint{Timeline: "abc", Revision: 4}))
 }
 
 type ownedObject struct{ store.ObjectHandle }

@@ -25,7 +25,7 @@ func (a *Agent) detectSplitBrain(ctx context.Context, t task.Task) error {
 	var watch archive.Watch
 	for ; ctx.Err() == nil; sleep(ctx, splitBrainInterval) {
 		listing, cancel := context.WithTimeout(ctx, listTimeout)
-		all, err := watch.Update(listing, archive.Archive{Folder: folder}, a.Now(), func(archive.Outline) bool { return true })
+		all, err := watch.Update(listing, archive.Archive{Folder: folder}, a.Now(), func(archive.TimelineSummary) bool { return true })
 		cancel()
 		state := latestActivity(all, t.Archive.ClusterUID, a.Now())
 		if err != nil {
@@ -38,7 +38,7 @@ func (a *Agent) detectSplitBrain(ctx context.Context, t task.Task) error {
 
 // latestActivity returns the latest activity of any other cluster. A writing cluster wins over a paused one, which keeps renewing its end
 // record.
-func latestActivity(all []archive.Outline, ownUID string, now time.Time) (state task.SplitBrainDetectorState) {
+func latestActivity(all []archive.TimelineSummary, ownUID string, now time.Time) (state task.SplitBrainDetectorState) {
 	for _, o := range all {
 		isWriting := o.IsWriting(now)
 		wins := isWriting

@@ -52,7 +52,7 @@ func newStandby(f pointFetch) (*standby, error) {
 }
 
 // followArchive is like fetchTarget, but returns only after the promotion.
-func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.Outline, error) {
+func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.TimelineSummary, error) {
 	s, err := newStandby(f)
 	if err != nil {
 		return restored{}, nil, err
@@ -67,7 +67,7 @@ func (f pointFetch) followArchive(ctx context.Context) (restored, []archive.Outl
 	if err := s.promote(ctx); err != nil {
 		return restored{}, nil, err
 	}
-	return restored{s.local.Reached, s.local.Plain}, append(s.local.Timelines, archive.Outline{End: s.local.Reached}), nil
+	return restored{s.local.Reached, s.local.Plain}, append(s.local.Timelines, archive.TimelineSummary{End: s.local.Reached}), nil
 }
 
 func sleep(ctx context.Context, d time.Duration) {
@@ -190,7 +190,7 @@ func (s *standby) catchUp(ctx context.Context) error {
 	}
 	obstacle := s.poll(ctx, from)
 	if !s.surveys.isDue(s.Now(), s.stateAfter(obstacle)) {
-		return cmp.Or(s.surveys.finding, obstacle)
+		return cmp.Or(s.surveys.problem, obstacle)
 	}
 	return s.survey(ctx, from, obstacle)
 }
@@ -250,7 +250,7 @@ func (s *standby) reload(write func() (restored, error)) error {
 // which contains the point that the user saw in the status before promoting.
 func (s *standby) promote(ctx context.Context) (err error) {
 	for deadline := s.Now().Add(s.RetryTimeout); ctx.Err() == nil; sleep(ctx, followInterval) {
-		s.surveys = surveys{isFinal: true}
+		s.surveys = surveys{isPromoting: true}
 		s.nextReload = time.Time{}
 		if err = s.catchUp(ctx); err == nil || !s.Now().Before(deadline) {
 			break

@@ -132,7 +132,7 @@ func (s *standby) ensureOperatorAccess(file string) error {
 	login := s.task.InitialAuth
 	keepsPassword := found.isEnabled && login == v1alpha2.RootWithPassword && s.promotion() != task.PromotedWithNewRoot
 	switch {
-	case found.isEnabled && s.task.Until.Plain:
+	case found.isEnabled && s.task.Until.NoClientTLS:
 		return withReason(task.AccessRefused, errors.New("the primary has authentication enabled: set spec.tls.client and spec.auth to match"))
 	case keepsPassword && !found.acceptsRoot:
 		return withReason(task.AccessRefused, errors.New("root's password differs on the primary: copy it into the root Secret"))
@@ -152,7 +152,7 @@ func (s *standby) describePrimary() *task.Primary {
 		AuthEnabled: s.access.isEnabled, RootAccepted: s.access.acceptsRoot, OtherAccess: s.access.describe(spec), Spec: comparedPart(spec),
 	}
 	all := s.local.Timelines
-	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == s.local.Reached.Timeline }); i >= 0 {
+	if i := slices.IndexFunc(all, func(o archive.TimelineSummary) bool { return o.ID == s.local.Reached.Timeline }); i >= 0 {
 		newer := archive.Newer(all, all[i])
 		p.Since = all[i].Start
 		p.Ancestors = apiPoints(archive.Ancestors(all, all[i].ID))

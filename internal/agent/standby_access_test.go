@@ -63,7 +63,7 @@ func TestAnOlderPasswordOfRootNeverReplacesThePrimarysUnasked(t *testing.T) {
 
 func TestAStandbyWithoutTLSDoesNotStartWithAuthentication(t *testing.T) {
 	s := newStandbyTest(t)
-	s.task.Until.Plain = true
+	s.task.Until.NoClientTLS = true
 	s.setUsers(2, "root:root-1")
 	s.must(os.WriteFile(s.Roots.Promoted, []byte("true"), 0o600))
 	NewWithT(t).Expect(s.run(t.Context())).Error().To(MatchError(ContainSubstring("set spec.tls.client")))
@@ -94,14 +94,15 @@ func TestAStandbyNamesANewerTimelineBesideAnEndRecord(t *testing.T) {
 
 func TestASplitBrainDetectorFindsTheClusterThatWrites(t *testing.T) {
 	now := time.Date(2026, 12, 27, 9, 0, 0, 0, time.UTC)
-	outline := func(uid string, age time.Duration, hasEnded bool) archive.Outline {
-		return archive.Outline{Timeline: archive.Timeline{UID: uid}, End: archive.Point{Timeline: uid, Time: now.Add(-age)}, Ended: hasEnded}
+	timeline := func(uid string, age time.Duration, hasEnded bool) archive.TimelineSummary {
+		end := archive.Point{Timeline: uid, Time: now.Add(-age)}
+		return archive.TimelineSummary{Timeline: archive.Timeline{UID: uid}, End: end, Ended: hasEnded}
 	}
-	own, paused, lost := outline("own", 0, false), outline("paused", 0, true), outline("lost", time.Hour, false)
+	own, paused, lost := timeline("own", 0, false), timeline("paused", 0, true), timeline("lost", time.Hour, false)
 	g := NewWithT(t)
-	g.Expect(latestActivity([]archive.Outline{own}, "own", now)).To(BeZero())
-	g.Expect(latestActivity([]archive.Outline{lost, paused, own}, "own", now).Writing).To(BeFalse())
-	g.Expect(latestActivity([]archive.Outline{lost, outline("running", time.Minute, false), paused, own}, "own", now)).To(
+	g.Expect(latestActivity([]archive.TimelineSummary{own}, "own", now)).To(BeZero())
+	g.Expect(latestActivity([]archive.TimelineSummary{lost, paused, own}, "own", now).Writing).To(BeFalse())
+	g.Expect(latestActivity([]archive.TimelineSummary{lost, timeline("running", time.Minute, false), paused, own}, "own", now)).To(
 		And(HaveField("Writing", true), HaveField("End.Timeline", "running")))
 }
 

@@ -27,9 +27,9 @@ type standbyCopy struct {
 }
 
 type standbyRecord struct {
-	Merged    archive.Point     `json:"merged"`  // the point of the snapshot file
-	Reached   archive.Point     `json:"reached"` // the point after replaying the segments on that file
-	Timelines []archive.Outline `json:"timelines"`
+	Merged    archive.Point             `json:"merged"`  // the point of the snapshot file
+	Reached   archive.Point             `json:"reached"` // the point after replaying the segments on that file
+	Timelines []archive.TimelineSummary `json:"timelines"`
 	// Plain are the unencrypted objects that were used up to Reached.
 	Plain encryption.PlainObjects `json:"plain,omitzero"`
 }

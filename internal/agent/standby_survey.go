@@ -39,10 +39,10 @@ func (f followState) isDegraded() bool { return f == stateStale || f == stateBlo
 
 // surveys is what a standby remembers from one survey to the next.
 type surveys struct {
-	watch   archive.Watch
-	spec    archive.RecordedSpec
-	finding error // the problem that the last survey found
-	isFinal bool  // this is the last catch-up before a promotion, which needs a full listing
+	watch       archive.Watch
+	spec        archive.RecordedSpec
+	problem     error // the problem that the last survey found
+	isPromoting bool  // this is the last catch-up before a promotion, which needs a full listing
 
 	state                                followState
 	since, lastAt, dormantAt, fullListAt time.Time
@@ -50,7 +50,7 @@ type surveys struct {
 
 func (s *standby) stateAfter(obstacle error) followState {
 	switch {
-	case obstacle != nil, s.surveys.isFinal:
+	case obstacle != nil, s.surveys.isPromoting:
 		return stateBlocked
 	case s.Now().Sub(s.local.Reached.Time) > missedHeartbeats:
 		return stateStale
@@ -71,7 +71,7 @@ func (v *surveys) isDue(now time.Time, state followState) bool {
 	switch {
 	case state.isDegraded():
 		interval = min(v.backOff(now), surveyInterval)
-	case state == stateStopped, v.finding != nil:
+	case state == stateStopped, v.problem != nil:
 		interval = retryInterval
 	}
 	return now.Sub(v.lastAt) >= interval
@@ -83,7 +83,7 @@ func (v *surveys) backOff(now time.Time) time.Duration {
 
 // list returns all timelines, and whether it did a full listing. Timelines that were idle for an hour are dormant, and refreshed less
 // often.
-func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.Outline, bool, error) {
+func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time, own string) ([]archive.TimelineSummary, bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	age := now.Sub(v.fullListAt)
@@ -97,10 +97,10 @@ func (v *surveys) list(ctx context.Context, from archive.Archive, now time.Time,
 	if wakesDormant {
 		v.dormantAt = now
 	}
-	all, err := v.watch.Update(ctx, from, now, func(o archive.Outline) bool {
+	all, err := v.watch.Update(ctx, from, now, func(o archive.TimelineSummary) bool {
 		return o.ID != own && (wakesDormant || now.Sub(o.End.Time) < time.Hour)
 	})
-	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own }); i >= 0 {
+	if i := slices.IndexFunc(all, func(o archive.TimelineSummary) bool { return o.ID == own }); i >= 0 {
 		v.spec, err = from.NewestSpec(ctx, all[i], v.spec)
 	}
 	return all, isFullList, err
@@ -112,14 +112,14 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 	v.lastAt = s.Now()
 	v.watch.Note(reached, s.ended)
 	all, isFullList, err := v.list(ctx, from, s.Now(), reached.Timeline)
-	var latest archive.Outline
-	v.finding = err
+	var latest archive.TimelineSummary
+	v.problem = err
 	if err == nil {
-		latest, v.finding = s.timelineToFollow(all)
+		latest, v.problem = s.timelineToFollow(all)
 	}
 	if latest.ID != "" && latest.ID != reached.Timeline {
-		v.finding = s.loadEnd(ctx, from, latest.ID, 1)
-		if v.finding == nil {
+		v.problem = s.loadEnd(ctx, from, latest.ID, 1)
+		if v.problem == nil {
 			v.lastAt = time.Time{} // survey again soon, to read the new timeline's spec
 			return s.poll(ctx, from)
 		}
@@ -127,33 +127,33 @@ func (s *standby) survey(ctx context.Context, from archive.Archive, obstacle err
 	if isFullList && v.state.isDegraded() { // even if the survey found a problem, so that a promotion gets the whole followed timeline
 		obstacle = s.recoverFromGap(ctx, from, all, obstacle)
 	}
-	return cmp.Or(v.finding, obstacle)
+	return cmp.Or(v.problem, obstacle)
 }
 
-// timelineToFollow returns the timeline to follow, or the zero Outline. The error describes a conflict, and may accompany a valid timeline.
-func (s *standby) timelineToFollow(all []archive.Outline) (archive.Outline, error) {
+// timelineToFollow returns the timeline to follow, or the zero value. The error describes a conflict, and may accompany a valid timeline.
+func (s *standby) timelineToFollow(all []archive.TimelineSummary) (archive.TimelineSummary, error) {
 	own := s.local.Reached.Timeline
 	latest, found := latestContinuation(slices.Concat(s.local.Timelines, all), own)
 	if len(all) == 0 || !found {
-		return archive.Outline{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
+		return archive.TimelineSummary{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
 	}
 	s.remember(all)
-	switch rival, isShared := archive.ConcurrentWriter(all, latest.ID, s.Now()); {
-	case isShared && latest.DescendsFrom(rival.ID):
-		return archive.Outline{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
-			latest.ID, rival.ID)
+	switch otherWriter, isShared := archive.ConcurrentWriter(all, latest.ID, s.Now()); {
+	case isShared && latest.DescendsFrom(otherWriter.ID):
+		return archive.TimelineSummary{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
+			latest.ID, otherWriter.ID)
 	case latest.ID == own:
 		return latest, checkReplacements(all, latest)
 	case len(latest.Bases) == 0:
-		return archive.Outline{}, fmt.Errorf("the primary has moved to timeline %s, which has no snapshot yet", latest.ID)
+		return archive.TimelineSummary{}, fmt.Errorf("the primary has moved to timeline %s, which has no snapshot yet", latest.ID)
 	}
 	return latest, nil
 }
 
 // recoverFromGap recovers from a failed poll. It tries a newer snapshot first, because the copy may be weeks of segments behind.
-func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all []archive.Outline, obstacle error) error {
-	own := archive.Outline{Timeline: archive.Timeline{ID: s.local.Reached.Timeline}}
-	if i := slices.IndexFunc(all, func(o archive.Outline) bool { return o.ID == own.ID }); i >= 0 {
+func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all []archive.TimelineSummary, obstacle error) error {
+	own := archive.TimelineSummary{Timeline: archive.Timeline{ID: s.local.Reached.Timeline}}
+	if i := slices.IndexFunc(all, func(o archive.TimelineSummary) bool { return o.ID == own.ID }); i >= 0 {
 		own = all[i]
 	}
 	nearest, _ := newestNearby(obstacle, own.ID)
@@ -167,16 +167,16 @@ func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all 
 	}
 	err := s.extend(ctx, from, from.Continue)
 	if isBehind() {
-		s.surveys.finding = cmp.Or(s.surveys.finding, failure)
+		s.surveys.problem = cmp.Or(s.surveys.problem, failure)
 	}
 	return err
 }
 
 // remember saves the timelines for a promotion without the bucket. The followed timeline stays even if it was pruned, because
 // latestContinuation starts from it.
-func (s *standby) remember(all []archive.Outline) {
+func (s *standby) remember(all []archive.TimelineSummary) {
 	all = slices.Clone(all)
-	isOwn := func(o archive.Outline) bool { return o.ID == s.local.Reached.Timeline }
+	isOwn := func(o archive.TimelineSummary) bool { return o.ID == s.local.Reached.Timeline }
 	if i := slices.IndexFunc(s.local.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {
 		all = slices.Insert(all, 0, s.local.Timelines[i])
 	}
@@ -189,7 +189,7 @@ func (s *standby) remember(all []archive.Outline) {
 // latestContinuation returns the newest timeline that continues id: a later timeline of the same EtcdCluster, or of a cluster restored with
 // all data after the primary stopped. A clone of a running primary does not qualify, nor does a cluster that started empty or from older
 // data. If all lists a timeline twice, the later entry wins.
-func latestContinuation(all []archive.Outline, id string) (latest archive.Outline, found bool) {
+func latestContinuation(all []archive.TimelineSummary, id string) (latest archive.TimelineSummary, found bool) {
 	for _, o := range all {
 		isSameCluster := o.UID != "" && o.UID == latest.UID
 		hasTakenOver := comesAfter(o, latest) && o.HasAllOf(latest)
@@ -204,17 +204,17 @@ func latestContinuation(all []archive.Outline, id string) (latest archive.Outlin
 }
 
 // comesAfter reports whether a timeline descends from another one that had stopped by then.
-func comesAfter(o, earlier archive.Outline) bool {
+func comesAfter(o, earlier archive.TimelineSummary) bool {
 	return o.DescendsFrom(earlier.ID) && earlier.End.Time.Before(o.Start.Add(archive.MaxClockSkew)) && (earlier.Ended || outlives(o, earlier))
 }
 
 // outlives reports whether o kept writing long after the earlier timeline's last segment.
-func outlives(o, earlier archive.Outline) bool {
+func outlives(o, earlier archive.TimelineSummary) bool {
 	return o.End.Time.Sub(earlier.End.Time) > archive.SilenceLimit
 }
 
 // checkReplacements returns an error if another cluster has replaced an inactive primary, but lacks its newest data.
-func checkReplacements(all []archive.Outline, own archive.Outline) error {
+func checkReplacements(all []archive.TimelineSummary, own archive.TimelineSummary) error {
 	for _, o := range all {
 		if comesAfter(o, own) && outlives(o, own) {
 			return fmt.Errorf("timeline %s was restored from older data than the standby has from timeline %s; to follow it anyway, "+

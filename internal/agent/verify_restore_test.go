@@ -215,7 +215,7 @@ func TestOnlyErrorsAboutTheSnapshotMarkItAsDamaged(t *testing.T) {
 		if err := os.WriteFile(d.log, []byte("Error: "+text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if reason := d.endReason(); reason.ConcernsStored() != damaged {
+		if reason := d.endReason(); reason.IsStoredDataBad() != damaged {
 			t.Errorf("%s: %s", text, reason)
 		}
 	}

@@ -54,8 +54,8 @@ func (o *Operator) newChain(c controllerSpec) (ch chain) {
 
 // awaitsLegacyAdoption lists the controllers that wait during a legacy adoption, and the phases in which they may already run.
 var awaitsLegacyAdoption = map[string]legacyadoption.Policy{
-	"certificate":    legacyadoption.Securing,
-	"authentication": legacyadoption.Settling,
+	"certificate":    legacyadoption.ForCertificates,
+	"authentication": legacyadoption.OnceConverted,
 	"connection":     legacyadoption.Never,
 	"consistency":    legacyadoption.Never,
 }

@@ -225,7 +225,7 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 	if from.Until != nil { // the source is an archive; the restored size is unknown until it is replayed
 		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
 		t.Until.OrEmpty = from.OrEmpty
-		t.Until.Plain = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)
+		t.Until.NoClientTLS = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)
 		t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	}
 	return t

@@ -163,7 +163,7 @@ func successorFetch(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, in Successo
 	}
 	if t.Until != nil { // the source is an archive
 		t.Until.AtLeast = in.Revision
-		t.Until.Own = c.Status.ClusterID
+		t.Until.CurrentTimeline = c.Status.ClusterID
 	}
 	t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	t.RemovedUsers = removedUsers(c)

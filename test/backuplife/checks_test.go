@@ -44,7 +44,7 @@ func (l *life) check() {
 	l.checkRetention()
 	l.checkStandby()
 	l.checkChoice(archive.Target{})
-	l.checkChoice(archive.Target{Own: l.present.id})
+	l.checkChoice(archive.Target{CurrentTimeline: l.present.id})
 }
 
 func (l *life) fail(format string, args ...any) {
@@ -144,7 +144,7 @@ func isInGap(gaps []v1alpha2.ArchiveGap, s state, at time.Time) bool {
 
 func (l *life) restoresRevision(s state) {
 	l.t.Helper()
-	p, err := l.restore(l.reader(), archive.Target{Own: l.present.id, Revision: s.revision})
+	p, err := l.restore(l.reader(), archive.Target{CurrentTimeline: l.present.id, Revision: s.revision})
 	if err != nil || p.Timeline != l.present.id || p.Revision != s.revision {
 		l.fail("revision %d is promised, but the restore gives %s: %v", s.revision, p.Point, err)
 	}
@@ -157,7 +157,7 @@ func (l *life) restoresTime(at time.Time) {
 	if slices.ContainsFunc(l.wrongClocks, func(p [2]time.Time) bool { return at.After(p[0].Add(-time.Minute)) && at.Before(p[1]) }) {
 		slack = time.Minute + tick
 	}
-	p, err := l.restore(l.reader(), archive.Target{Own: l.present.id, Time: at})
+	p, err := l.restore(l.reader(), archive.Target{CurrentTimeline: l.present.id, Time: at})
 	isTooNew := p.Revision > l.present.atTime(at.Add(slack)).revision
 	isTooOld := p.Revision < l.present.atTime(at.Add(-slack)).revision && p.UncertainUntil.IsZero()
 	if err != nil || p.Timeline != l.present.id || isTooNew || isTooOld {
@@ -198,13 +198,13 @@ func (l *life) checkChoice(target archive.Target) {
 	}
 	l.must(err)
 	l.checkSnapshotsAfter(p, target)
-	for _, o := range must(from.Outlines(l.ctx)) {
+	for _, o := range must(from.Timelines(l.ctx)) {
 		isNamed := slices.ContainsFunc(p.PassedOver, func(end archive.Point) bool { return end.Timeline == o.ID })
 		switch {
 		case o.ID == p.Timeline && o.End.Revision != p.Revision:
 			l.fail("the end is %s, but the archive reaches %s", p.Point, o.End)
 		case len(o.Bases) == 0, l.continues(l.timeline(p.Timeline), o):
-		case !isNamed, p.Timeline != target.Own:
+		case !isNamed, p.Timeline != target.CurrentTimeline:
 			l.fail("the end is %s, which passes over %s; named: %t", p.Point, o.End, isNamed)
 		}
 	}
@@ -219,14 +219,14 @@ func (l *life) checkSnapshotsAfter(p archive.Plan, target archive.Target) {
 		}
 		_, isGone := l.reader().Folder.Get(l.ctx, store.Object{Name: storedName(&s)})
 		isClearlyNewer := isGone == nil && s.Status.CompletedAt.After(p.Time.Add(2*time.Minute)) && !l.stores.isLocked
-		if isClearlyNewer && (p.NewerSnapshot == "" || p.Timeline != target.Own) {
+		if isClearlyNewer && (p.NewerSnapshot == "" || p.Timeline != target.CurrentTimeline) {
 			l.fail("the end is %s, which passes over %s; named: %q", p.Point, s.Name, p.NewerSnapshot)
 		}
 	}
 }
 
 // continues reports whether a timeline has the data of another one, or has given it up in a restore in place.
-func (l *life) continues(heir *timeline, o archive.Outline) bool {
+func (l *life) continues(heir *timeline, o archive.TimelineSummary) bool {
 	for _, earlier := range l.timelines[:slices.Index(l.timelines, heir)+1] {
 		switch {
 		case earlier.uid != heir.uid:

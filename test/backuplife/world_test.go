@@ -193,7 +193,7 @@ func (w *world) form(c *v1alpha2.EtcdCluster, from *archive.Point) {
 	}
 	if from != nil {
 		w.present.parent, w.present.from, c.Status.RestoredFrom = w.timeline(from.Timeline), from.Revision, new(from.API())
-		for _, p := range archive.Ancestors(must(w.reader().Outlines(w.ctx)), from.Timeline) {
+		for _, p := range archive.Ancestors(must(w.reader().Timelines(w.ctx)), from.Timeline) {
 			c.Status.Ancestors = append(c.Status.Ancestors, p.API())
 		}
 	}

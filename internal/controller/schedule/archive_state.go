@@ -202,7 +202,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backu
 			Stored: state.Stored, Lag: state.Lag + p.UnreachableFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle:    backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
-			StoreListed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), OtherWriter: state.Rival,
+			StoreListed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), OtherWriter: state.OtherWriter,
 			AheadUntil: state.AheadUntil, SafeUntil: observed.At.Add(-state.Lag),
 		}
 	}

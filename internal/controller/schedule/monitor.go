@@ -132,7 +132,7 @@ func (m *Monitor) safeQuery(ctx context.Context, target Target) (state *task.Arc
 func fingerprint(h Observation) string {
 	if s := h.State; s != nil {
 		return fmt.Sprintln(h.Unreachable, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps),
-			s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.Rival)
+			s.Synced, s.Ended, s.Reason, s.Since, s.Unlisted, s.OtherWriter)
 	}
 	return fmt.Sprint(h.Unreachable)
 }

@@ -52,7 +52,7 @@ func TestTheStatusPromisesOnlyWhatTheStoreLists(t *testing.T) {
 
 	since := w.now.Truncate(time.Second)
 	earlier := []v1alpha2.ArchiveKey{{PublicKey: "age1earlier", Timeline: "ff"}}
-	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Surveyed: true, Since: since, Keys: earlier, Rival: "timeline 7"})
+	w.answer(archiver, task.ArchiverState{CaughtUp: true, Stored: 9, Surveyed: true, Since: since, Keys: earlier, OtherWriter: "timeline 7"})
 	w.Expect(w.expect("PrefixShared", 1).RestorableSince.Time).To(BeTemporally("==", since))
 	w.now = w.now.Add(time.Hour)
 	clear(w.responses)

@@ -181,13 +181,13 @@ func isStoreMissing(conditions []metav1.Condition) bool {
 func planSnapshot(snapshot *v1alpha2.EtcdSnapshot) backup.ScheduledSnapshot {
 	due, _ := time.Parse(time.RFC3339, snapshot.Annotations[v1alpha2.AnnotationScheduledAt]) // zero if the annotation is invalid
 	planned := backup.ScheduledSnapshot{
-		Name:     snapshot.Name,
-		Due:      due,
-		Extra:    snapshot.Annotations[v1alpha2.AnnotationExtraBase] == "true",
-		Created:  snapshot.CreationTimestamp.Time,
-		Complete: snapshot.Status.Phase == v1alpha2.SnapshotComplete,
-		Failed:   snapshot.Status.Phase == v1alpha2.SnapshotFailed,
-		EndedAt:  timeOf(snapshot.Status.CompletedAt),
+		Name:        snapshot.Name,
+		Due:         due,
+		Unscheduled: snapshot.Annotations[v1alpha2.AnnotationExtraBase] == "true",
+		Created:     snapshot.CreationTimestamp.Time,
+		Complete:    snapshot.Status.Phase == v1alpha2.SnapshotComplete,
+		Failed:      snapshot.Status.Phase == v1alpha2.SnapshotFailed,
+		EndedAt:     timeOf(snapshot.Status.CompletedAt),
 		DeletesData: snapshot.Spec.DeletionPolicy == v1alpha2.SnapshotDelete &&
 			controllerutil.ContainsFinalizer(snapshot, v1alpha2.FinalizerSnapshot),
 		DeletingSince: timeOf(snapshot.DeletionTimestamp),

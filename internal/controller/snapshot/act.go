@@ -134,7 +134,7 @@ func (s *snapshotState) waitInstead(reason, message string) backup.SnapshotDecis
 	if d.Record.Phase == "" {
 		d.Record.Phase = backup.SnapshotPending
 	}
-	if d.Record.Final() && !s.input.Deleting { // a verification waits, and the snapshot stays complete
+	if d.Record.IsFinished() && !s.input.Deleting { // a verification waits, and the snapshot stays complete
 		d.Verifying = backup.Verifying{Waits: message != "", Message: message}
 		d.Reason = ""
 		d.Message = ""

@@ -21,7 +21,7 @@ import (
 //   - A backup tool such as Velero has recreated the EtcdSnapshot without its status.
 //   - The cluster bootstraps from this EtcdSnapshot. Without adoption, each would wait for the other.
 func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) error {
-	if s.input.Record.Final() || s.clusterUID() != "" {
+	if s.input.Record.IsFinished() || s.clusterUID() != "" {
 		return nil
 	}
 	c := &v1alpha2.EtcdCluster{}
@@ -31,7 +31,7 @@ func (s *snapshotState) readAdoption(ctx context.Context, from client.Reader) er
 	origin, copied := resource.OriginOf(s.snapshot)
 	restore := resource.RestoreOf(c)
 	awaited := c.Status.ClusterID == "" && restore != nil && restore.SnapshotRef != nil && restore.SnapshotRef.Name == s.snapshot.Name
-	s.input.Adopts = copied || awaited
+	s.input.ReusesStored = copied || awaited
 	s.prerequisites.source.DatabaseBytes = origin.Artifact.SizeBytes
 	return nil
 }
@@ -54,7 +54,7 @@ func (r *Reconciler) recordOrigin(ctx context.Context, s *snapshotState) error {
 	switch err := kube.Patch(ctx, r.Client, s.snapshot, marked); {
 	case err == nil:
 		s.snapshot = marked
-	case s.input.Record.Final():
+	case s.input.Record.IsFinished():
 		return fmt.Errorf("annotate the EtcdSnapshot with its origin: %w", err)
 	default:
 		log.FromContext(ctx).V(1).Info("cannot annotate the EtcdSnapshot with its origin yet", "error", err)

@@ -96,7 +96,7 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	t.Message = cmp.Or(report.Message, string(report.Reason))
 	t.Foreign = report.Reason == task.ForeignObject
 	t.Final = report.Reason.Final()
-	t.StoredDataBad = report.Reason.ConcernsStored()
+	t.StoredDataBad = report.Reason.IsStoredDataBad()
 	if report.Reason != task.Interrupted {
 		return
 	}

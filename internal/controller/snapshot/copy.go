@@ -18,7 +18,7 @@ import (
 // rejectOriginalPrefix fails a new snapshot that would be written into another namespace's backups. A schedule that was copied from
 // another namespace still has the original's bucket prefix. Snapshots for the plugin and for upgrades inherit that prefix.
 func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Reader, kind task.Kind) error {
-	if kind != task.Save || s.input.Adopts {
+	if kind != task.Save || s.input.ReusesStored {
 		return nil
 	}
 	var all v1alpha2.EtcdSnapshotScheduleList

@@ -16,7 +16,7 @@ import (
 // recorded once, however often it is observed.
 func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) {
 	began := before.Status.Attempts == 0 && after.Status.Attempts > 0
-	over := before.Status.Phase != after.Status.Phase && d.Record.Final()
+	over := before.Status.Phase != after.Status.Phase && d.Record.IsFinished()
 	reason, message := eventFor(before, after, d)
 	kind := corev1.EventTypeWarning
 	switch {

@@ -18,7 +18,7 @@ import (
 // readInheritedJob finds the Job with which version 0.5 of the operator began to take the snapshot. The cache does not hold that Job.
 // It is still found in time, because the controller reads the state again from the API server before each step.
 func (r *Reconciler) readInheritedJob(ctx context.Context, from client.Reader, s *snapshotState) error {
-	if s.input.Record.Final() || s.input.Record.Attempts > 0 {
+	if s.input.Record.IsFinished() || s.input.Record.Attempts > 0 {
 		return nil
 	}
 	job := &batchv1.Job{}

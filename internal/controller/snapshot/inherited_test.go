@@ -91,7 +91,7 @@ func TestASnapshotWaitsUntilItsClusterIsTakenOver(t *testing.T) {
 		m.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c, v1alpha2.GroupVersion.WithKind("EtcdCluster"))}
 	})
 	w.settle()
-	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonClusterNotReady, "taking over EtcdCluster demo from version 0.5")
+	w.expectStatus(v1alpha2.SnapshotPending, v1alpha2.ReasonClusterNotReady, "adopting EtcdCluster demo from version 0.5")
 	w.expectJobs()
 	w.change(m, "demo-a", func() {
 		// The member is converted, but the take-over of the cluster is not complete yet.

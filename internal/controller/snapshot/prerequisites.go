@@ -43,7 +43,7 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	case err == nil:
 		s.prerequisites.cluster = c
 	}
-	if kind == task.Save && !s.input.Adopts {
+	if kind == task.Save && !s.input.ReusesStored {
 		s.prerequisites.inArchivePrefix = isInArchivePrefix(ctx, r.Client, s.snapshot)
 		if err := readSource(ctx, from, s); err != nil { // not returned, so that the snapshot still fails at its deadline
 			s.prerequisites.clusterObstacle = backup.Obstacle{
@@ -133,7 +133,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	in.Archive = s.archiveSettings(kind)
 	if kind == task.Save {
 		in.Source = s.prerequisites.source
-		in.Adopt = s.input.Adopts
+		in.Adopt = s.input.ReusesStored
 		if s.input.Record.Attempts > 0 { // the first attempt gets the full deadline, later ones what is left of it
 			deadline = s.input.Created.Add(deadline).Sub(s.input.Now)
 		}

@@ -193,7 +193,7 @@ func (s *snapshotState) currentTask() (task.Kind, *[]backup.Attempt) {
 	switch k := &s.input; {
 	case k.Deleting:
 		return task.Delete, &k.Deletes
-	case !k.Record.Final():
+	case !k.Record.IsFinished():
 		return task.Save, &k.Saves
 	case k.Record.Phase == backup.SnapshotComplete && k.Request != "" && k.Request != k.Record.AnsweredRequest:
 		return task.Verify, &k.Verifications

@@ -75,7 +75,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 // setAccepted records when the operator first saw the EtcdSnapshot, and which cluster is saved. It also adds the time of completion to
 // a finished snapshot that lacks it.
 func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.SnapshotDecision, now *metav1.Time) {
-	switch ended := s.input.Record.Final(); {
+	switch ended := s.input.Record.IsFinished(); {
 	case ended && st.CompletedAt == nil:
 		st.CompletedAt = inheritedEnd(s.snapshot) // version 0.5 of the operator did not record it
 	case !ended && st.AcceptedAt == nil && st.ObservedGeneration == 0:
@@ -83,7 +83,8 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.Sn
 	}
 	resource.ClampFuture(*now, st.AcceptedAt)
 	st.ClusterUID = s.clusterUID()
-	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && !d.Record.Final() && !s.input.Adopts {
+	savesCluster := !d.Record.IsFinished() && !s.input.ReusesStored
+	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && savesCluster {
 		st.ClusterUID = c.UID
 	}
 }
@@ -92,7 +93,7 @@ func setTimes(st *v1alpha2.EtcdSnapshotStatus, record backup.SnapshotRecord, now
 	if st.Attempts > 0 && st.StartedAt == nil {
 		st.StartedAt = now
 	}
-	if record.Final() && st.CompletedAt == nil {
+	if record.IsFinished() && st.CompletedAt == nil {
 		st.CompletedAt = now
 	}
 	st.LastAttemptEndedAt = nil

@@ -90,7 +90,7 @@ type ArchiverReport struct {
 
 // Orders are the operator's instructions to an archiver (Sync, EndAt), and its notes on the Pod for the cluster controller.
 type Orders struct {
-	Sync   string
+	Sync   string // a new value requests the immediate upload of all changes
 	EndAt  int64  // the last revision of the paused cluster, once its volumes have proven it
 	Synced string // the archiver has completed this Sync
 	Sealed bool   // the archive may have an end record
@@ -106,8 +106,8 @@ func (p Archiver) isUnknown() bool { return p.Running && !p.Reported && !p.isUnr
 // mayHoldChanges reports whether changes could be lost with the Pod.
 func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || (p.responds() && p.Spooling) }
 
-// follows reports whether an archiver keeps the archive up to date.
-func (a Archive) follows(p Archiver) bool {
+// isKeepingUp reports whether an archiver keeps the archive up to date.
+func (a Archive) isKeepingUp(p Archiver) bool {
 	return p.isSealed() || (p.responds() && p.CaughtUp && p.Lag <= a.Period+lagAllowance)
 }
 
@@ -128,8 +128,8 @@ func (a Archive) activeArchivers() []Archiver {
 func (a Archive) best() Archiver {
 	all := a.activeArchivers()
 	preferences := []func(Archiver) bool{
-		func(p Archiver) bool { return a.follows(p) && !p.Outdated },
-		a.follows,
+		func(p Archiver) bool { return a.isKeepingUp(p) && !p.Outdated },
+		a.isKeepingUp,
 		Archiver.isUnknown,
 		func(p Archiver) bool { return p.responds() && p.CaughtUp },
 		Archiver.responds,
@@ -203,7 +203,7 @@ func (a Archive) requeueDelay() time.Duration {
 	switch all, best := a.activeArchivers(), a.best(); {
 	case slices.ContainsFunc(all, a.expectsReport):
 		return progress.RetryDelay
-	case a.isEnabled() && a.Serves && (len(a.Archivers) != 1 || !a.follows(best) || best.NeedsSnapshot != 0):
+	case a.isEnabled() && a.Serves && (len(a.Archivers) != 1 || !a.isKeepingUp(best) || best.NeedsSnapshot != 0):
 		return unreachableTimeout
 	}
 	return progress.IdleDelay
@@ -293,7 +293,7 @@ func (p Archiver) mayFillGap(of Archiver) bool {
 
 func (a Archive) whyReplaced(p Archiver) string {
 	best := a.best()
-	isSuperseded := best.Name != p.Name && !best.Outdated && a.follows(best) && !p.mayFillGap(best)
+	isSuperseded := best.Name != p.Name && !best.Outdated && a.isKeepingUp(best) && !p.mayFillGap(best)
 	switch {
 	case isSuperseded:
 		return best.Name + " has caught up"
@@ -301,7 +301,7 @@ func (a Archive) whyReplaced(p Archiver) string {
 		return ""
 	case len(a.activeArchivers()) > maxArchivers:
 		return "too many archivers have an outdated configuration"
-	case a.follows(p), p.mayHoldChanges():
+	case a.isKeepingUp(p), p.mayHoldChanges():
 		return ""
 	case p.isUnreachable() && !a.hasReplacement(): // perhaps only the operator cannot reach it
 		return ""

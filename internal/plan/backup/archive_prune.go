@@ -51,12 +51,12 @@ func (a Archive) pruning() StartPruner {
 	if a.Deleting || a.Retention == (Retention{}) {
 		return StartPruner{}
 	}
-	return a.window()
+	return a.retentionPruning()
 }
 
-// window returns the pruning that keeps the retention window restorable, and all changes since the oldest base snapshot of the newest
-// timeline.
-func (a Archive) window() StartPruner {
+// retentionPruning returns the pruning that keeps the retention window restorable, and all changes since the oldest base snapshot of the
+// newest timeline.
+func (a Archive) retentionPruning() StartPruner {
 	bases := slices.DeleteFunc(a.Completed(), func(o ScheduledSnapshot) bool { return !o.isGoodBase() })
 	last := len(bases) // keepLast keeps bases[last:]
 	counted := 0

@@ -147,7 +147,7 @@ func (a Archive) prunedFor() string {
 // mergeGaps adds the gaps that the archiver reports to the recorded ones, and leaves out those before the revision of the oldest base.
 func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
 	best := a.best()
-	isGapless := a.follows(best) && best.NeedsSnapshot == 0
+	isGapless := a.isKeepingUp(best) && best.NeedsSnapshot == 0
 	for _, g := range slices.Concat(recorded, best.Gaps) {
 		if base, exists := a.firstBase(g.ResumedAt); exists && g.ClosedAt.IsZero() {
 			g.ClosedAt = base.EndedAt
@@ -174,7 +174,7 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 		return gap.After
 	case best.NeedsSnapshot != 0:
 		return r.End
-	case a.isEnabled() && a.Serves && a.follows(best):
+	case a.isEnabled() && a.Serves && a.isKeepingUp(best):
 		return Point{}
 	case best.Stored > r.End.Revision:
 		return Point{best.Stored, best.SafeUntil}
@@ -265,7 +265,7 @@ func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
 		return a.noArchiverCondition(best)
 	case a.Stopped:
 		return cmp.Or(a.unrestorableCondition(r), a.pausedCondition())
-	case !a.follows(best):
+	case !a.isKeepingUp(best):
 		return a.laggingCondition(best)
 	}
 	return cmp.Or(a.unrestorableCondition(r), a.followingCondition())

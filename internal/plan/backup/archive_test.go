@@ -118,8 +118,8 @@ func TestExtraBasesDoNotShortenTheWindow(t *testing.T) {
 	a := archiveWithBases(30, 60, 90, 95, 100)
 	a.Retention, a.ClusterID = Retention{KeepLast: 3}, "c3"
 	a.Snapshots[3].ClusterID, a.Snapshots[4].ClusterID = "c2", "c3"
-	a.Snapshots[3].Extra, a.Snapshots[4].Extra = true, true
-	if expired, since := a.Expired(), a.window().KeepSince; len(expired) > 0 || since.After(at(31)) {
+	a.Snapshots[3].Unscheduled, a.Snapshots[4].Unscheduled = true, true
+	if expired, since := a.Expired(), a.retentionPruning().KeepSince; len(expired) > 0 || since.After(at(31)) {
 		t.Errorf("%v expire, and the window begins at %s", expired, since)
 	}
 }
@@ -181,7 +181,7 @@ func TestRecurringGapsDoNotFillTheStore(t *testing.T) {
 	a := archiveWithBases(minutes...)
 	a.Retention = Retention{KeepLast: 3}
 	for i := 3; i < len(a.Snapshots); i++ {
-		a.Snapshots[i].Extra = true
+		a.Snapshots[i].Unscheduled = true
 	}
 	if expired := a.Expired(); len(expired) != 100-3-maxGaps || expired[0].Name != "3" {
 		t.Errorf("%d expire, from %s on", len(expired), expired[0].Name)

@@ -115,7 +115,7 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 
 // countsForKeepLast excludes unrestorable snapshots and unscheduled base snapshots. Each restore causes an unscheduled one. If those
 // counted, a user who tries several restore points could push the snapshot that they need out of retention.
-func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Extra }
+func (s ScheduledSnapshot) countsForKeepLast() bool { return s.isRestorable() && !s.Unscheduled }
 
 func (s ScheduledSnapshot) isRestorable() bool {
 	return s.Finding != VerificationFailed && !s.Unreadable
@@ -130,7 +130,7 @@ func surplusBases(complete []ScheduledSnapshot) map[string]bool {
 	extras := map[string]int{} // by cluster ID
 	for i, snapshot := range slices.Backward(complete) {
 		isFirst := i == 0 || complete[i-1].ClusterID != snapshot.ClusterID
-		if snapshot.Extra && snapshot.isRestorable() && !isFirst {
+		if snapshot.Unscheduled && snapshot.isRestorable() && !isFirst {
 			extras[snapshot.ClusterID]++
 			surplus[snapshot.Name] = extras[snapshot.ClusterID] > maxGaps
 		}
@@ -149,9 +149,9 @@ func newestRestorable(complete []ScheduledSnapshot) string {
 
 // windowBase returns the name of the newest matching base snapshot that is older than keepFor. Restores to the start of that window need
 // it.
-func (s Schedule) windowBase(complete []ScheduledSnapshot, fits func(ScheduledSnapshot) bool) string {
+func (s Schedule) windowBase(complete []ScheduledSnapshot, matches func(ScheduledSnapshot) bool) string {
 	for _, snapshot := range slices.Backward(complete) {
-		if s.Continuous && s.Retention.KeepFor > 0 && fits(snapshot) && !s.isYoung(snapshot) {
+		if s.Continuous && s.Retention.KeepFor > 0 && matches(snapshot) && !s.isYoung(snapshot) {
 			return snapshot.Name
 		}
 	}

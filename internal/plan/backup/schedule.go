@@ -69,13 +69,13 @@ type ScheduledSnapshot struct {
 	Message  string // message of its condition Ready
 	EndedAt  time.Time
 	// ClusterID and Revision describe the stored data. They order snapshots independently of clocks.
-	ClusterID string
-	Revision  int64
-	Store     string // the destination with its credentials: if one store refuses a deletion, another may not
-	InStore   bool   // it is stored at the current destination
-	Base      bool   // it is a base snapshot of the archive at the current destination
-	Copied    bool   // a backup tool has created it again, so Created says nothing about its age
-	Extra     bool   // it was taken because the archive lacked a base snapshot
+	ClusterID   string
+	Revision    int64
+	Store       string // the destination with its credentials: if one store refuses a deletion, another may not
+	InStore     bool   // it is stored at the current destination
+	Base        bool   // it is a base snapshot of the archive at the current destination
+	Copied      bool   // a backup tool has created it again, so Created says nothing about its age
+	Unscheduled bool   // it was taken because the archive lacked a base snapshot
 	// Unreadable means that a restore cannot use it now: the cluster's etcd is older, or the schedule's Secret lacks its key.
 	Unreadable bool
 	LostKey    string // its public key, if its own encryption Secret lacks the private key

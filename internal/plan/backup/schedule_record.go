@@ -120,7 +120,7 @@ func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, si
 		after.Failure = deleted[fresh-1] + ": it was deleted before it was complete"
 	}
 	for _, snapshot := range s.Snapshots {
-		if !snapshot.Failed || snapshot.Created.Before(since) || s.isOvertaken(snapshot, after.Success, since) {
+		if !snapshot.Failed || snapshot.Created.Before(since) || s.predatesSuccess(snapshot, after.Success, since) {
 			continue
 		}
 		existing++
@@ -151,9 +151,9 @@ func (s Schedule) deletedNames(names []string) []string {
 	})
 }
 
-// isOvertaken reports whether the failed snapshot o only seems newer than the last successful one. That happens if a clock was ahead when
-// o was created, or if a backup tool has recreated o. by is the successful snapshot, and since is its creation time.
-func (s Schedule) isOvertaken(o ScheduledSnapshot, by Milestone, since time.Time) bool {
+// predatesSuccess reports whether the failed snapshot o only seems newer than the last successful one. That happens if a clock was ahead
+// when o was created, or if a backup tool has recreated o. by is the successful snapshot, and since is its creation time.
+func (s Schedule) predatesSuccess(o ScheduledSnapshot, by Milestone, since time.Time) bool {
 	if o.Copied {
 		return slices.ContainsFunc(s.Completed(), func(complete ScheduledSnapshot) bool { return complete.Due.After(o.Due) })
 	}

@@ -99,8 +99,10 @@ type SnapshotRecord struct {
 	AnsweredRequest string    // the last value of Snapshot.Request whose verification has an outcome
 }
 
-// Final reports whether the snapshot is complete or has failed permanently.
-func (r SnapshotRecord) Final() bool { return r.Phase == SnapshotComplete || r.Phase == SnapshotFailed }
+// IsFinished reports whether the snapshot is complete or has failed permanently.
+func (r SnapshotRecord) IsFinished() bool {
+	return r.Phase == SnapshotComplete || r.Phase == SnapshotFailed
+}
 
 // Snapshot is everything that the next step for an EtcdSnapshot depends on.
 type Snapshot struct {
@@ -113,7 +115,7 @@ type Snapshot struct {
 	NeededBy               string        // the cluster that is being restored from its data, empty if there is none
 	MarkedForDeletion      time.Time     // when its schedule marked it for deletion, zero if it did not
 	Replaced               bool          // the cluster to save is gone, and another one has its name
-	Adopts                 bool          // it takes no new snapshot: its attempts read the one that is stored already
+	ReusesStored           bool          // it adopts the snapshot that is already stored, instead of taking a new one
 	OnPVC                  bool          // its Jobs mount a PVC
 	Record                 SnapshotRecord
 	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
@@ -188,7 +190,7 @@ type snapshotRule struct {
 // snapshotRules are tried in order, and the first that returns a decision wins. The finalizer is added before the first attempt,
 // so that stored data is always deleted when it should be.
 var snapshotRules = []snapshotRule{
-	{"cancel-deletion", withdrawDeletionMark},
+	{"cancel-deletion", cancelDeletionMark},
 	{"finalizer", syncSnapshotFinalizer},
 	{"interrupt-attempts", interruptAttempts},
 	{"delete-data", deleteStored},

@@ -150,9 +150,9 @@ func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 	return d
 }
 
-// withdrawDeletionMark undoes the first step of a deletion. A schedule sets deletionPolicy to Delete (the mark), and then deletes the
+// cancelDeletionMark undoes the first step of a deletion. A schedule sets deletionPolicy to Delete (the mark), and then deletes the
 // EtcdSnapshot. If that has not followed within deletionMarkTimeout, for example because a user changed the retention, the data is kept.
-func withdrawDeletionMark(s Snapshot) (SnapshotDecision, bool) {
+func cancelDeletionMark(s Snapshot) (SnapshotDecision, bool) {
 	over := s.MarkedForDeletion.After(s.Now) || s.Now.Sub(s.MarkedForDeletion) >= deletionMarkTimeout
 	return s.take(CancelDeletion{}), !s.MarkedForDeletion.IsZero() && over && !s.Deleting
 }

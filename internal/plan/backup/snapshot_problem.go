@@ -15,7 +15,7 @@ func (s *Snapshot) lastTask() *[]Attempt {
 	switch {
 	case s.Deleting:
 		return &s.Deletes
-	case !s.Record.Final():
+	case !s.Record.IsFinished():
 		return &s.Saves
 	case s.Request != s.Record.AnsweredRequest:
 		return &s.Verifications
@@ -75,7 +75,7 @@ func stopSidecars(s Snapshot) (SnapshotDecision, bool) {
 		return SnapshotDecision{}, false
 	}
 	recorded := func(t Attempt) bool {
-		return s.Record.Final() || t.Number < s.Record.Attempts || !s.Record.Ended.IsZero()
+		return s.Record.IsFinished() || t.Number < s.Record.Attempts || !s.Record.Ended.IsZero()
 	}
 	for _, t := range s.Saves {
 		if t.OnlySidecars && !t.JobDeleting && recorded(t) {

@@ -31,7 +31,7 @@ func reportEnd(s Snapshot) (SnapshotDecision, bool) {
 	if s.Record.Phase == SnapshotFailed {
 		status = progress.Stalled
 	}
-	return s.report(status, "", "", 0), s.Record.Final()
+	return s.report(status, "", "", 0), s.Record.IsFinished()
 }
 
 // currentSave returns the last attempt to save, nil if there is none or its Job is gone. An attempt that hangs counts as failed,
@@ -61,7 +61,7 @@ func (s Snapshot) isHanging(t *Attempt) bool {
 
 // activity says what the attempts do, for messages.
 func (s Snapshot) activity() string {
-	if s.Adopts {
+	if s.ReusesStored {
 		return "adopting the stored snapshot"
 	}
 	return "saving the snapshot"
@@ -112,7 +112,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 	d.Failed = t
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
-	case t.Final, s.Adopts && t.StoredDataBad:
+	case t.Final, s.ReusesStored && t.StoredDataBad:
 		d.Status = progress.Stalled
 		d.Record.Phase = SnapshotFailed
 		d.RequeueAfter = 0

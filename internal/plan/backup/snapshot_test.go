@@ -364,7 +364,7 @@ func TestEverySnapshotEnds(t *testing.T) {
 			if random.IntN(4) > 0 { // otherwise it crashes before it writes the status
 				s.Record = d.Record
 			}
-			if done = s.Record.Final() && d.Step == SnapshotStep(Nothing{}) && d.RequeueAfter == 0; done {
+			if done = s.Record.IsFinished() && d.Step == SnapshotStep(Nothing{}) && d.RequeueAfter == 0; done {
 				break
 			}
 			s.Now = s.Now.Add(max(d.RequeueAfter, time.Second))

@@ -21,14 +21,14 @@ type Policy func(*v1alpha2.EtcdCluster) bool
 // Never is for controllers that wait until the adoption is complete.
 func Never(*v1alpha2.EtcdCluster) bool { return false }
 
-// Settling is for controllers that can run once all members are converted, in the phase Settling.
-func Settling(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.TakeOverSettling }
+// OnceConverted is for controllers that can run once all members are converted, in the phase Settling.
+func OnceConverted(c *v1alpha2.EtcdCluster) bool { return phaseOf(c) == v1alpha2.TakeOverSettling }
 
-// Securing is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because the
-// converted EtcdMembers refer to them, and again in the phase Settling.
-func Securing(c *v1alpha2.EtcdCluster) bool {
+// ForCertificates is for the controller that creates certificates. It works in the phase Preparing until the certificates exist, because
+// the converted EtcdMembers refer to them, and again in the phase Settling.
+func ForCertificates(c *v1alpha2.EtcdCluster) bool {
 	needsCertificates := phaseOf(c) == v1alpha2.TakeOverPreparing && !resource.HasReachedTLSStage(c)
-	return needsCertificates || Settling(c)
+	return needsCertificates || OnceConverted(c)
 }
 
 func phaseOf(c *v1alpha2.EtcdCluster) v1alpha2.TakeOverPhase {

@@ -23,7 +23,7 @@ func TestAValidObjectDoesNotReplaceALockedOne(t *testing.T) {
 	}
 	w.folder.Overwrite("archive/a1/timeline.json", []byte(`{"name": "theirs"}`))
 	w.restores(archive.Target{}, w.Keys())
-	equal(t, must(w.a.Outlines(t.Context()))[0].Name, "")
+	equal(t, must(w.a.Timelines(t.Context()))[0].Name, "")
 }
 
 func TestTheFirstIntactVersionOfASegmentCounts(t *testing.T) {

@@ -184,8 +184,8 @@ func (a Archive) snapshotsOf(ctx context.Context, bases []Base) (map[string]stor
 	return snapshots, nil
 }
 
-// Outline has the start, the end and the base snapshots of a timeline. Unlike a History, it takes only a few requests to read.
-type Outline struct {
+// TimelineSummary has the start, the end and the base snapshots of a timeline. Unlike a History, it takes only a few requests to read.
+type TimelineSummary struct {
 	Timeline
 	Bases []Base
 	// End is the last recorded point. A gap may keep it from being restored.
@@ -194,27 +194,29 @@ type Outline struct {
 	Ended bool
 }
 
-// Outlines returns all timelines, oldest first.
-func (a Archive) Outlines(ctx context.Context) ([]Outline, error) { return a.OutlinesFor(ctx, "") }
+// Timelines returns all timelines, oldest first.
+func (a Archive) Timelines(ctx context.Context) ([]TimelineSummary, error) {
+	return a.TimelinesFor(ctx, "")
+}
 
-// OutlinesFor is like Outlines. If named is set, it tolerates unreadable records of all other timelines.
-func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, error) {
+// TimelinesFor is like Timelines. If named is set, it tolerates unreadable records of all other timelines.
+func (a Archive) TimelinesFor(ctx context.Context, named string) ([]TimelineSummary, error) {
 	ids, err := a.timelineIDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := inParallel(ctx, ids, func(ctx context.Context, id string) (Outline, error) {
+	all, err := inParallel(ctx, ids, func(ctx context.Context, id string) (TimelineSummary, error) {
 		timeline, err := a.readTimeline(ctx, id)
 		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !mayBeOtherVersion(err)) {
-			return Outline{}, err
+			return TimelineSummary{}, err
 		}
-		return a.outline(ctx, timeline)
+		return a.summarizeTimeline(ctx, timeline)
 	})
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(o Outline) bool { return o.Start.IsZero() }) // some stores keep empty folders
-	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
+	all = slices.DeleteFunc(all, func(o TimelineSummary) bool { return o.Start.IsZero() }) // some stores keep empty folders
+	slices.SortStableFunc(all, func(x, y TimelineSummary) int { return x.Start.Compare(y.Start) })
 	for i := range all {
 		all[i].capEndAtRestore(all[i+1:])
 	}
@@ -223,7 +225,7 @@ func (a Archive) OutlinesFor(ctx context.Context, named string) ([]Outline, erro
 
 // capEndAtRestore caps End.Time at the start of a timeline restored from End. A stopped cluster keeps renewing its end record, which would
 // otherwise look as if both clusters had run concurrently.
-func (o *Outline) capEndAtRestore(newer []Outline) {
+func (o *TimelineSummary) capEndAtRestore(newer []TimelineSummary) {
 	for _, child := range newer {
 		if o.Ended && child.Parent == o.ID && child.ParentRevision == o.End.Revision && child.Start.Before(o.End.Time) {
 			o.End.Time = child.Start
@@ -231,17 +233,17 @@ func (o *Outline) capEndAtRestore(newer []Outline) {
 	}
 }
 
-func (a Archive) outline(ctx context.Context, timeline Timeline) (Outline, error) {
+func (a Archive) summarizeTimeline(ctx context.Context, timeline Timeline) (TimelineSummary, error) {
 	id := timeline.ID
 	recorded, existing, err := a.listBases(ctx, id)
 	if err != nil {
-		return Outline{}, err
+		return TimelineSummary{}, err
 	}
 	last, found, err := a.LastSegment(ctx, id)
 	if err != nil {
-		return Outline{}, err
+		return TimelineSummary{}, err
 	}
-	o := Outline{Timeline: timeline, Bases: existing, End: Point{Timeline: id}}
+	o := TimelineSummary{Timeline: timeline, Bases: existing, End: Point{Timeline: id}}
 	for _, b := range recorded {
 		o.include(b.Point)
 	}
@@ -252,7 +254,7 @@ func (a Archive) outline(ctx context.Context, timeline Timeline) (Outline, error
 	return o, nil
 }
 
-func (o *Outline) include(p Point) {
+func (o *TimelineSummary) include(p Point) {
 	if o.Start.IsZero() || p.Time.Before(o.Start) {
 		o.Start = p.Time
 	}
@@ -263,4 +265,4 @@ func (o *Outline) include(p Point) {
 
 // HighestRevision returns the highest known revision of the timeline. A restored cluster must start above it, or clients would mistake
 // new revisions for ones they have already seen.
-func (o Outline) HighestRevision() int64 { return max(o.End.Revision, o.ParentRevision) }
+func (o TimelineSummary) HighestRevision() int64 { return max(o.End.Revision, o.ParentRevision) }

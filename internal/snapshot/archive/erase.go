@@ -7,11 +7,11 @@ import (
 )
 
 // Erase deletes all segments and records of the chosen timelines, but no snapshot.
-func (a Archive) Erase(ctx context.Context, isChosen func(Outline) bool) error {
-	outlines, err := a.Outlines(ctx)
-	for i := 0; i < len(outlines) && err == nil; i++ {
-		if isChosen(outlines[i]) {
-			err = a.erase(ctx, outlines[i].ID)
+func (a Archive) Erase(ctx context.Context, isChosen func(TimelineSummary) bool) error {
+	timelines, err := a.Timelines(ctx)
+	for i := 0; i < len(timelines) && err == nil; i++ {
+		if isChosen(timelines[i]) {
+			err = a.erase(ctx, timelines[i].ID)
 		}
 	}
 	return err

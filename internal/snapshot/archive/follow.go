@@ -85,21 +85,21 @@ func (a Archive) recentSegments(ctx context.Context, timeline string, since, unt
 // WatchInterval is the longest allowed time between two refreshes of a timeline. Later, a Watch may miss its last segments.
 const WatchInterval = 10 * time.Minute
 
-// Watch caches the outlines of an archive, and updates them incrementally. The zero value does a full listing at the next Update.
+// Watch caches the timeline summaries of an archive, and updates them incrementally. The zero value does a full listing at the next Update.
 type Watch struct {
 	ids []string
-	all []Outline
+	all []TimelineSummary
 }
 
 // Update returns all timelines, oldest first. After the first call, it only checks for new timelines, and for new segments of those that
 // needsRefresh selects. Bases are only reloaded for a timeline that has none.
-func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, needsRefresh func(Outline) bool) ([]Outline, error) {
+func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, needsRefresh func(TimelineSummary) bool) ([]TimelineSummary, error) {
 	ids, err := listVisible(ctx, a.Folder, store.Listing{Prefix: rootFolder, Shallow: true}, parseTimelineID)
 	slices.Sort(ids)
 	switch {
 	case err != nil:
 	case len(w.all) == 0 || !slices.Equal(ids, w.ids):
-		w.all, err = a.Outlines(ctx)
+		w.all, err = a.Timelines(ctx)
 	default:
 		err = w.refresh(ctx, a, now, needsRefresh)
 	}
@@ -111,7 +111,7 @@ func (w *Watch) Update(ctx context.Context, a Archive, now time.Time, needsRefre
 	return slices.Clone(w.all), nil
 }
 
-func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, needsRefresh func(Outline) bool) error {
+func (w *Watch) refresh(ctx context.Context, a Archive, now time.Time, needsRefresh func(TimelineSummary) bool) error {
 	for i := range w.all {
 		o := &w.all[i]
 		if !needsRefresh(*o) {

@@ -18,18 +18,18 @@ type Window struct {
 type Gap struct {
 	After     Point `json:"after"`
 	ResumedAt int64 `json:"resumedAt"`
-	// Recorded means that the archiver never got these revisions, and marked the gap. Otherwise their segments were lost later.
-	Recorded bool `json:"recorded"`
+	// MissedByArchiver means that the archiver never got these revisions, and marked the gap. Otherwise their segments were lost later.
+	MissedByArchiver bool `json:"recorded"`
 	// ClosedBy is the first base snapshot after the gap, or nil.
 	ClosedBy *Point `json:"closedBy,omitempty"`
 }
 
 // String returns the cause of the gap.
 func (g Gap) String() string {
-	if g.Recorded {
-		return "the archiver has missed " + revisions(g.After.Revision, g.ResumedAt)
+	if g.MissedByArchiver {
+		return "the archiver has missed " + formatRevisions(g.After.Revision, g.ResumedAt)
 	}
-	return "no object has " + revisions(g.After.Revision, g.ResumedAt)
+	return "no object has " + formatRevisions(g.After.Revision, g.ResumedAt)
 }
 
 // GapAfter returns the gap that has the revision after a point.
@@ -134,7 +134,7 @@ func Gaps(segments []Segment, bases []Base) []Gap { return gapsOf(runsOf(segment
 
 func gapsOf(runs []run, bases []Base) (all []Gap) {
 	for i := 1; i < len(runs); i++ {
-		gap := Gap{After: runs[i-1].end, ResumedAt: runs[i].after, Recorded: runs[i].afterGap}
+		gap := Gap{After: runs[i-1].end, ResumedAt: runs[i].after, MissedByArchiver: runs[i].afterGap}
 		if b, found := baseFrom(bases, gap.ResumedAt); found {
 			gap.ClosedBy = &b.Point
 		}
@@ -152,9 +152,9 @@ func baseFrom(bases []Base, revision int64) (Base, bool) {
 }
 
 // newestBase returns the newest base snapshot that matches.
-func newestBase(bases []Base, fits func(Base) bool) (Base, bool) {
+func newestBase(bases []Base, matches func(Base) bool) (Base, bool) {
 	for _, b := range slices.Backward(bases) {
-		if fits(b) {
+		if matches(b) {
 			return b, true
 		}
 	}

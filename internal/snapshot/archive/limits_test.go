@@ -102,7 +102,7 @@ func FuzzRecord(f *testing.F) {
 			folder.Overwrite(name, text)
 		}
 		a := Archive{Folder: folder}
-		all, _ := a.Outlines(t.Context())
+		all, _ := a.Timelines(t.Context())
 		for _, o := range all {
 			if o.HighestRevision() > 1<<62 || len(o.Ancestors) > maxAncestors {
 				t.Fatalf("it accepts %+v", o)

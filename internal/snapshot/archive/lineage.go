@@ -32,7 +32,7 @@ func (t Timeline) DescendsFrom(id string) bool {
 }
 
 // Ancestors returns the restore points of a timeline and of its ancestors, newest first.
-func Ancestors(all []Outline, id string) (found []Point) {
+func Ancestors(all []TimelineSummary, id string) (found []Point) {
 	for _, o := range slices.Backward(all) {
 		isAncestor := slices.ContainsFunc(found, func(p Point) bool { return p.Timeline == o.ID })
 		if o.ID != id && !isAncestor {
@@ -55,7 +55,7 @@ func (t Timeline) hasNameOf(other Timeline) bool {
 
 // continues reports whether o supersedes an earlier timeline. A later timeline of the same EtcdCluster always does, whatever its restore
 // point. Another EtcdCluster must have started with all of the earlier data, after the earlier cluster stopped.
-func (o Outline) continues(earlier Outline) bool {
+func (o TimelineSummary) continues(earlier TimelineSummary) bool {
 	if o.isSameCluster(earlier.Timeline) {
 		return !earlier.DescendsFrom(o.ID) // only a wrong clock puts a child first
 	}
@@ -65,35 +65,35 @@ func (o Outline) continues(earlier Outline) bool {
 
 // HasAllOf reports whether the timeline or one of its ancestors was restored from the last revision of an earlier timeline. An unknown
 // restore revision counts as the last one.
-func (t Timeline) HasAllOf(earlier Outline) bool {
+func (t Timeline) HasAllOf(earlier TimelineSummary) bool {
 	return slices.ContainsFunc(t.origins(), func(p Point) bool {
 		return p.Timeline == earlier.ID && (p.Revision == 0 || p.Revision >= earlier.End.Revision)
 	})
 }
 
 // lineageOf returns a timeline and all timelines that it continues. all must be sorted oldest first.
-func lineageOf(all []Outline, id string) (lineage []Outline) {
+func lineageOf(all []TimelineSummary, id string) (lineage []TimelineSummary) {
 	for _, o := range slices.Backward(all) {
-		if o.ID == id || slices.ContainsFunc(lineage, func(next Outline) bool { return next.continues(o) }) {
+		if o.ID == id || slices.ContainsFunc(lineage, func(next TimelineSummary) bool { return next.continues(o) }) {
 			lineage = append(lineage, o)
 		}
 	}
 	return lineage
 }
 
-func (o Outline) isAmong(all []Outline) bool {
-	return slices.ContainsFunc(all, func(other Outline) bool { return other.ID == o.ID })
+func (o TimelineSummary) isAmong(all []TimelineSummary) bool {
+	return slices.ContainsFunc(all, func(other TimelineSummary) bool { return other.ID == o.ID })
 }
 
 // ranConcurrentlyWith reports whether two clusters have written to the prefix at the same time.
-func (o Outline) ranConcurrentlyWith(other Outline) bool {
+func (o TimelineSummary) ranConcurrentlyWith(other TimelineSummary) bool {
 	isOther := o.UID != other.UID || !o.hasNameOf(other.Timeline)
 	overlaps := o.Start.Before(other.End.Time) && other.Start.Before(o.End.Time)
 	return isOther && overlaps && !o.continues(other) && !other.continues(o)
 }
 
 // passedOver returns the ends of the restorable timelines outside the lineage of id. A restore from id ignores their data.
-func passedOver(all []Outline, id string) (ends []Point) {
+func passedOver(all []TimelineSummary, id string) (ends []Point) {
 	lineage := lineageOf(all, id)
 	for _, o := range all {
 		if len(o.Bases) > 0 && !o.isAmong(lineage) {
@@ -105,9 +105,9 @@ func passedOver(all []Outline, id string) (ends []Point) {
 
 // Newer returns the ends of the timelines that descend from own, or that were active after own started and are outside its lineage. The
 // timelines may come from different prefixes.
-func Newer(all []Outline, own Outline) (ends []Point) {
-	all = append(slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.ID == own.ID }), own)
-	slices.SortStableFunc(all, func(x, y Outline) int { return x.Start.Compare(y.Start) })
+func Newer(all []TimelineSummary, own TimelineSummary) (ends []Point) {
+	all = append(slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return o.ID == own.ID }), own)
+	slices.SortStableFunc(all, func(x, y TimelineSummary) int { return x.Start.Compare(y.Start) })
 	lineage := lineageOf(all, own.ID)
 	for _, o := range all {
 		hasDiverged := !o.isAmong(lineage) && o.End.Time.After(own.Start)
@@ -122,13 +122,15 @@ func Newer(all []Outline, own Outline) (ends []Point) {
 const SilenceLimit = 7 * time.Minute
 
 // IsWriting reports whether the cluster of a timeline seems to run.
-func (o Outline) IsWriting(now time.Time) bool { return !o.Ended && now.Sub(o.End.Time) < SilenceLimit }
+func (o TimelineSummary) IsWriting(now time.Time) bool {
+	return !o.Ended && now.Sub(o.End.Time) < SilenceLimit
+}
 
 // ConcurrentWriter returns the timeline of another cluster that is writing to the same prefix as id.
-func ConcurrentWriter(all []Outline, id string, now time.Time) (Outline, bool) {
-	own := slices.IndexFunc(all, func(o Outline) bool { return o.ID == id })
+func ConcurrentWriter(all []TimelineSummary, id string, now time.Time) (TimelineSummary, bool) {
+	own := slices.IndexFunc(all, func(o TimelineSummary) bool { return o.ID == id })
 	if own < 0 {
-		return Outline{}, false
+		return TimelineSummary{}, false
 	}
 	for _, o := range all {
 		isWriting := o.IsWriting(now) && o.End.Time.After(all[own].Start.Add(overlapTolerance))
@@ -136,7 +138,7 @@ func ConcurrentWriter(all []Outline, id string, now time.Time) (Outline, bool) {
 			return o, true
 		}
 	}
-	return Outline{}, false
+	return TimelineSummary{}, false
 }
 
 // Owner identifies the cluster whose timelines may be pruned.
@@ -147,23 +149,24 @@ type Owner struct {
 }
 
 // Among returns a predicate for the owner's timelines. It excludes an EtcdCluster of the same name in another Kubernetes cluster.
-func (w Owner) Among(all []Outline) func(Outline) bool {
-	all = slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return o.Namespace != w.Namespace || o.Name != w.Name })
+func (w Owner) Among(all []TimelineSummary) func(TimelineSummary) bool {
+	all = slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return o.Namespace != w.Namespace || o.Name != w.Name })
 	uids := []string{w.UID}
 	for _, o := range all {
 		if slices.Contains(w.Timelines, o.ID) {
 			uids = append(uids, o.UID)
 		}
 	}
-	var own []Outline
+	var own []TimelineSummary
 	for _, o := range all {
 		if slices.Contains(uids, o.UID) {
 			own = append(own, lineageOf(all, o.ID)...)
 		}
 	}
-	return func(o Outline) bool {
+	return func(o TimelineSummary) bool {
 		// A predecessor of the same name whose snapshots are all deleted is no longer restorable, so it may be pruned too.
-		isRemnant := len(visible(o.Bases)) == 0 && slices.ContainsFunc(own, func(next Outline) bool { return o.End.Time.Before(next.Start) })
+		startsLater := func(next TimelineSummary) bool { return o.End.Time.Before(next.Start) }
+		isRemnant := len(visible(o.Bases)) == 0 && slices.ContainsFunc(own, startsLater)
 		return o.isAmong(own) || (o.isAmong(all) && isRemnant)
 	}
 }

@@ -45,7 +45,7 @@ func TestTheEndIsChosenOnlyIfItContinuesAllOthers(t *testing.T) {
 			w.live(next, 100, 5000)
 			tc.third.ID, tc.third.Start = "d", start.Add(2*time.Hour)
 			w.live(tc.third, 1000, 9000)
-			if p := w.resolve(archive.Target{Own: "d"}); p.Timeline != "d" || (len(p.PassedOver) == 0) != tc.isChosen {
+			if p := w.resolve(archive.Target{CurrentTimeline: "d"}); p.Timeline != "d" || (len(p.PassedOver) == 0) != tc.isChosen {
 				t.Errorf("the cluster's own end is %s, and passes over %v", p.Point, p.PassedOver)
 			}
 			if !tc.isChosen {
@@ -68,10 +68,10 @@ func TestNamesakesInOnePrefixStayApart(t *testing.T) {
 	w.live(archive.Timeline{ID: "a", Name: "demo", UID: "staging", Start: second(0)}, 10, 6000)
 	w.live(archive.Timeline{ID: "b", Name: "demo", UID: "production", Start: second(100)}, 10, 5000)
 	w.refuses(archive.Target{Time: second(5010)}, archive.ErrAmbiguous)
-	w.refuses(archive.Target{Time: second(5010), Own: "b"}, archive.ErrAmbiguous)
-	equal(t, w.resolve(archive.Target{Time: second(4000), Own: "b"}).Timeline, "b")
+	w.refuses(archive.Target{Time: second(5010), CurrentTimeline: "b"}, archive.ErrAmbiguous)
+	equal(t, w.resolve(archive.Target{Time: second(4000), CurrentTimeline: "b"}).Timeline, "b")
 
-	all := must(w.a.Outlines(t.Context()))
+	all := must(w.a.Timelines(t.Context()))
 	rival, found := archive.ConcurrentWriter(all, "b", second(6000))
 	equal(t, []any{rival.ID, found}, []any{"a", true})
 	for _, owner := range []archive.Owner{{Name: "demo", UID: "production"}, {Name: "demo", Timelines: []string{"b"}}} {
@@ -141,7 +141,7 @@ func TestEmptiedHoursCostNoRequests(t *testing.T) {
 	w := newWorld(t)
 	w.storeUpTo(5)
 	folder := &emptiedHours{Folder: w.folder}
-	equal(t, must(archive.Archive{Folder: folder}.Outlines(t.Context()))[0].End.Revision, int64(5))
+	equal(t, must(archive.Archive{Folder: folder}.Timelines(t.Context()))[0].End.Revision, int64(5))
 	equal(t, folder.listings, 6)
 }
 

@@ -13,7 +13,7 @@ var snapshotName = regexp.MustCompile(`^[a-z0-9.-]+\.db(\.zst)?(\.age)?$`)
 
 // snapshotAfter returns the URI of the newest snapshot that is not a base and was uploaded after all objects of p, or "". Such a snapshot
 // means that the archive is outdated. Only the store's timestamps are compared, so node clocks do not matter.
-func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []Outline) (string, error) {
+func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []TimelineSummary) (string, error) {
 	end := p.Base.Snapshot.Modified
 	for _, s := range p.Segments {
 		end = later(end, s.Modified)
@@ -36,8 +36,8 @@ func (a Archive) snapshotAfter(ctx context.Context, p Plan, all []Outline) (stri
 	return a.Folder.URI() + "/" + newest.Name, nil
 }
 
-func isBase(all []Outline, snapshot string) bool {
-	return slices.ContainsFunc(all, func(o Outline) bool {
+func isBase(all []TimelineSummary, snapshot string) bool {
+	return slices.ContainsFunc(all, func(o TimelineSummary) bool {
 		return slices.ContainsFunc(o.Bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
 	})
 }

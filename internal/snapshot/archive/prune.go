@@ -21,13 +21,13 @@ type Pruned struct {
 
 // PruneFor prunes or erases the timelines of the cluster in the settings.
 func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, error) {
-	all, err := a.Outlines(ctx)
+	all, err := a.Timelines(ctx)
 	if err != nil {
 		return Pruned{}, err
 	}
 	isOwn := Owner{Namespace: s.Namespace, Name: s.Cluster, UID: s.ClusterUID, Timelines: s.Timelines}.Among(all)
 	if s.Erase { // spare the timelines of which a user has kept a snapshot
-		return Pruned{}, a.Erase(ctx, func(o Outline) bool { return isOwn(o) && len(visible(o.Bases)) == 0 })
+		return Pruned{}, a.Erase(ctx, func(o TimelineSummary) bool { return isOwn(o) && len(visible(o.Bases)) == 0 })
 	}
 	return a.Prune(ctx, s.KeepSince, s.Avoid, isOwn)
 }
@@ -36,18 +36,18 @@ func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, 
 // a zero time, everything since the oldest snapshot stays restorable. It never deletes a snapshot, and does not rely on those in avoid.
 //
 // Only the chosen timelines are pruned. Each keeps its last segment and record, which preserve its highest revision.
-func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, isChosen func(Outline) bool) (Pruned, error) {
-	outlines, err := a.Outlines(ctx)
+func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, isChosen func(TimelineSummary) bool) (Pruned, error) {
+	timelines, err := a.Timelines(ctx)
 	if err != nil {
 		return Pruned{}, err
 	}
-	outlines = slices.DeleteFunc(outlines, func(o Outline) bool { return !isChosen(o) })
+	timelines = slices.DeleteFunc(timelines, func(o TimelineSummary) bool { return !isChosen(o) })
 	var p Pruned
-	for i, o := range outlines {
-		r := retention{Outline: o, before: before}
+	for i, o := range timelines {
+		r := retention{TimelineSummary: o, before: before}
 		r.anchor, r.hasAnchor = anchorOf(o.Bases, before, avoid)
 		if before.IsZero() && !r.hasAnchor {
-			r.before = oldestBaseTime(outlines[i+1:])
+			r.before = oldestBaseTime(timelines[i+1:])
 		}
 		if err := a.pruneSegments(ctx, r, &p); err != nil {
 			return p, err
@@ -73,8 +73,8 @@ func anchorOf(bases []Base, before time.Time, avoid []string) (Base, bool) {
 	return baseFrom(bases, 0)
 }
 
-func oldestBaseTime(outlines []Outline) time.Time {
-	for _, o := range outlines {
+func oldestBaseTime(timelines []TimelineSummary) time.Time {
+	for _, o := range timelines {
 		if len(o.Bases) > 0 {
 			return o.Bases[0].Time
 		}
@@ -84,7 +84,7 @@ func oldestBaseTime(outlines []Outline) time.Time {
 
 // retention decides what a timeline keeps.
 type retention struct {
-	Outline
+	TimelineSummary
 	before    time.Time
 	anchor    Base
 	hasAnchor bool

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 )
 
-func anyTimeline(archive.Outline) bool { return true }
+func anyTimeline(archive.TimelineSummary) bool { return true }
 
 func TestPruningKeepsTheWindow(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -66,6 +66,6 @@ func TestAnEarlierTimelineKeepsItsEndAndThenItsHighestRevision(t *testing.T) {
 	w.remove("a1-2.db.age")
 	equal(t, len(must(withoutKeys.Prune(t.Context(), time.Time{}, nil, anyTimeline)).NeededKeys), 0)
 	equal(t, len(w.names("archive/a1/")), 2)
-	equal(t, highestRevision(must(w.a.Outlines(t.Context()))), int64(50))
+	equal(t, highestRevision(must(w.a.Timelines(t.Context()))), int64(50))
 	equal(t, w.resolve(archive.Target{}).Timeline, "b2")
 }

@@ -75,7 +75,7 @@ func (r *reverseReplay) skipTo(revision int64) {
 	if revision >= r.next {
 		return
 	}
-	fault, lastBad := targetErrorf(ErrMissing, "no object has %s", revisions(revision, r.next)), r.next
+	fault, lastBad := targetErrorf(ErrMissing, "no object has %s", formatRevisions(revision, r.next)), r.next
 	for _, l := range r.unusable {
 		if l.After < r.next && l.Last > revision {
 			fault = l.unusable

@@ -37,24 +37,24 @@ var errNoWindow = errors.New("no window has the target")
 
 // Resolve turns a target into a plan. It reads at most a few segments, so only Check and Merge detect all damage.
 func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
-	stored, err := a.allOutlines(ctx, t.Timeline)
+	stored, err := a.requireTimelines(ctx, t.Timeline)
 	if err != nil {
 		return Plan{}, err
 	}
-	all, err := narrow(stored, t.Timeline)
+	all, err := filterByID(stored, t.Timeline)
 	if err != nil {
 		return Plan{}, err
 	}
-	fitting := t.candidates(all)
+	matching := t.candidates(all)
 	switch {
-	case len(fitting) > 1:
-		return Plan{}, chooseAmong(ErrAmbiguous, fitting)
-	case len(fitting) == 0:
-		return Plan{}, a.explain(ctx, t, all)
-	case len(fitting[0].Bases) == 0:
-		return Plan{}, a.explainNoBase(ctx, fitting[0], all)
+	case len(matching) > 1:
+		return Plan{}, timelineChoiceError(ErrAmbiguous, matching)
+	case len(matching) == 0:
+		return Plan{}, a.explainUnrestorable(ctx, t, all)
+	case len(matching[0].Bases) == 0:
+		return Plan{}, a.explainNoBase(ctx, matching[0], all)
 	}
-	p, err := a.resolveIn(ctx, fitting[0], t)
+	p, err := a.resolveIn(ctx, matching[0], t)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -63,7 +63,7 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 		return p, nil
 	}
 	p.NewerSnapshot, err = a.snapshotAfter(ctx, p, stored)
-	if isChosen := t.Timeline != "" || t.Own == p.Timeline; p.NewerSnapshot != "" && !isChosen {
+	if isChosen := t.Timeline != "" || t.CurrentTimeline == p.Timeline; p.NewerSnapshot != "" && !isChosen {
 		return Plan{}, targetErrorf(ErrOutdated, "start from the snapshot %s instead, or name the timeline %s to get %s",
 			p.NewerSnapshot, p.Timeline, p.Point)
 	}
@@ -71,7 +71,7 @@ func (a Archive) Resolve(ctx context.Context, t Target) (Plan, error) {
 }
 
 // explainNoBase returns the error for a timeline without a snapshot. It suggests the ends of the other timelines.
-func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outline) error {
+func (a Archive) explainNoBase(ctx context.Context, wanted TimelineSummary, all []TimelineSummary) error {
 	e := targetErrorf(ErrBeforeStart, "timeline %s has no snapshot", wanted.ID)
 	for _, o := range all {
 		h, err := a.historyWith(ctx, o.ID, o.Bases)
@@ -85,7 +85,7 @@ func (a Archive) explainNoBase(ctx context.Context, wanted Outline, all []Outlin
 	return e
 }
 
-func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, error) {
+func (a Archive) resolveIn(ctx context.Context, o TimelineSummary, t Target) (Plan, error) {
 	a.Progress = nil
 	o.Bases = without(o.Bases, t.Avoid)
 	wantsEnd := t.IsEnd()
@@ -95,7 +95,7 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 	p, err := a.planReadable(ctx, &o, t)
 	switch {
 	case errors.Is(err, errNoWindow):
-		return Plan{}, a.explain(ctx, t, []Outline{o})
+		return Plan{}, a.explainUnrestorable(ctx, t, []TimelineSummary{o})
 	case err != nil:
 		return Plan{}, err
 	case wantsEnd:
@@ -108,7 +108,7 @@ func (a Archive) resolveIn(ctx context.Context, o Outline, t Target) (Plan, erro
 
 // planReadable falls back to an older base if the reader cannot use the newest, for example after a downgrade. If none is usable, it
 // returns the plan with the newest base, whose download then reports the problem.
-func (a Archive) planReadable(ctx context.Context, o *Outline, t Target) (Plan, error) {
+func (a Archive) planReadable(ctx context.Context, o *TimelineSummary, t Target) (Plan, error) {
 	first, err := a.plan(ctx, o, t)
 	if err != nil {
 		return Plan{}, err
@@ -126,7 +126,7 @@ func (a Archive) planReadable(ctx context.Context, o *Outline, t Target) (Plan, 
 	return p, nil
 }
 
-func (a Archive) plan(ctx context.Context, o *Outline, t Target) (Plan, error) {
+func (a Archive) plan(ctx context.Context, o *TimelineSummary, t Target) (Plan, error) {
 	p := Plan{SampledUntil: t.Time}
 	var err error
 	if p.Base, p.Record, err = a.chooseBase(ctx, o, t); err != nil {
@@ -146,7 +146,7 @@ func (a Archive) plan(ctx context.Context, o *Outline, t Target) (Plan, error) {
 }
 
 // chooseBase returns the newest base snapshot before a target. It removes those with a damaged record from o.Bases.
-func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, BaseRecord, error) {
+func (a Archive) chooseBase(ctx context.Context, o *TimelineSummary, t Target) (Base, BaseRecord, error) {
 	for failure := errNoWindow; ; {
 		// Several bases can have one revision, but different users.
 		b, found := newestBase(o.Bases, func(b Base) bool { return t.distance(b.Point) >= 0 && !b.Time.After(t.Time) })
@@ -166,7 +166,7 @@ func (a Archive) chooseBase(ctx context.Context, o *Outline, t Target) (Base, Ba
 }
 
 // segmentsFor lists the segments needed to replay from a base to a target: first in the expected time range, then in the whole timeline.
-func (a Archive) segmentsFor(ctx context.Context, o Outline, from Base, t Target) ([]Segment, error) {
+func (a Archive) segmentsFor(ctx context.Context, o TimelineSummary, from Base, t Target) ([]Segment, error) {
 	var until time.Time
 	if t.Revision == 0 {
 		until = t.Time.Add(margin)

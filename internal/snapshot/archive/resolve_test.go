@@ -106,7 +106,7 @@ func TestATimelineIsChosenOnlyIfThereIsNoDoubt(t *testing.T) {
 		target.Timeline = "c3"
 		equal(t, chosen(target), "c3")
 	}
-	equal(t, highestRevision(must(w.a.Outlines(t.Context()))), int64(5010))
+	equal(t, highestRevision(must(w.a.Timelines(t.Context()))), int64(5010))
 
 	archivetest.New(t, w.folder, archive.Timeline{ID: "d4", Parent: "c3", Start: second(2000)})
 	w.refuses(archive.Target{}, archive.ErrBeforeStart, 20, 5010, 11)
@@ -188,14 +188,14 @@ func TestDiscoveryListsOnlyAFewHoursOfAWeek(t *testing.T) {
 			t.Errorf("listed %d segments, and found revision %d", n, got)
 		}
 	}
-	listsAtMost(2, highestRevision(must(w.a.Outlines(t.Context()))), end.Revision)
+	listsAtMost(2, highestRevision(must(w.a.Timelines(t.Context()))), end.Revision)
 	listsAtMost(1, must(w.a.Continue(t.Context(), end)).Revision, end.Revision)
 	listsAtMost(11, w.resolve(archive.Target{}).Revision, end.Revision)
 	listsAtMost(11, w.resolve(archive.Target{Revision: 300}).Revision, 300)
 	listsAtMost(11, w.resolve(archive.Target{Time: start.Add(50 * time.Hour)}).Revision, 200)
 }
 
-func highestRevision(timelines []archive.Outline) (highest int64) {
+func highestRevision(timelines []archive.TimelineSummary) (highest int64) {
 	for _, o := range timelines {
 		highest = max(highest, o.HighestRevision())
 	}
@@ -215,14 +215,14 @@ func TestASurveyFindsALostSegmentWithoutListingTheWholeWeek(t *testing.T) {
 	counter := &countingFolder{Folder: w.folder}
 	in, survey := archive.Archive{Folder: counter}, archive.Survey{Timeline: "a1"}
 	check(t, survey.Update(t.Context(), in))
-	equal(t, survey.Coverage(w.Revision).Needs, int64(0))
+	equal(t, survey.Coverage(w.Revision).NeedsSnapshot, int64(0))
 
 	lost := segments[len(segments)-8]
 	w.remove(lost.Name)
 	counter.listed.Store(0)
 	survey.InvalidateRecent()
 	check(t, survey.Update(t.Context(), in))
-	equal(t, survey.Coverage(w.Revision).Needs, lost.Last)
+	equal(t, survey.Coverage(w.Revision).NeedsSnapshot, lost.Last)
 	if n := counter.listed.Load(); n > 2*8 {
 		t.Errorf("listed %d segments, which is more than eight hours", n)
 	}

@@ -134,8 +134,8 @@ func (s *Survey) ChangeReader(r task.Reader) bool {
 // InvalidateAll makes the next Update list all segments again.
 func (s *Survey) InvalidateAll() { s.invalidateFrom(time.Time{}) }
 
-// Lists reports whether a stored snapshot is a base.
-func (s *Survey) Lists(snapshot string) bool {
+// HasBase reports whether a stored snapshot is a base.
+func (s *Survey) HasBase(snapshot string) bool {
 	return slices.ContainsFunc(s.bases, func(b Base) bool { return b.Snapshot.Name == snapshot })
 }
 
@@ -214,8 +214,8 @@ func visible(bases []Base) []Base {
 type Coverage struct {
 	Since time.Time // zero if nothing can be restored
 	Gaps  []Gap
-	// Needs is 0 if the latest revision is restorable. Otherwise it is the minimum revision of the snapshot that is missing.
-	Needs int64
+	// NeedsSnapshot is 0 if the latest revision is restorable. Otherwise it is the minimum revision of the snapshot that is missing.
+	NeedsSnapshot int64
 }
 
 // maxReportedGaps limits the size of the status. With more gaps, Since moves forward.
@@ -232,7 +232,7 @@ func (s *Survey) Coverage(end int64) Coverage {
 		windows = windows[1:]
 	}
 	if len(windows) == 0 {
-		return Coverage{Needs: startOfRun(runs, end)}
+		return Coverage{NeedsSnapshot: startOfRun(runs, end)}
 	}
 	p := Coverage{Since: windows[0].From.WholeSecond().Time}
 	for i, next := range windows[1:] {
@@ -240,8 +240,8 @@ func (s *Survey) Coverage(end int64) Coverage {
 		p.Gaps = append(p.Gaps, Gap{After: windows[i].To, ResumedAt: startOfRun(runs, base.Revision), ClosedBy: &base})
 	}
 	if last := windows[len(windows)-1].To; last.Revision < end {
-		p.Needs = startOfRun(runs, end)
-		p.Gaps = append(p.Gaps, Gap{After: last, ResumedAt: p.Needs})
+		p.NeedsSnapshot = startOfRun(runs, end)
+		p.Gaps = append(p.Gaps, Gap{After: last, ResumedAt: p.NeedsSnapshot})
 	}
 	return p
 }

@@ -23,9 +23,9 @@ type Target struct {
 	Revision int64
 	// Timeline is required if several timelines match.
 	Timeline string
-	// Own is the current timeline of the EtcdCluster that the user named, or empty. That cluster's timelines are preferred to those
-	// of other clusters in the prefix.
-	Own string
+	// CurrentTimeline is the current timeline of the EtcdCluster that the user named, or empty. That cluster's timelines are preferred to
+	// those of other clusters in the prefix.
+	CurrentTimeline string
 	// Avoid names damaged snapshots. The restore replays from an older snapshot instead.
 	Avoid []string
 }
@@ -64,17 +64,17 @@ func (t Target) distance(p Point) int64 {
 
 func (t Target) isIn(w Window) bool { return t.distance(w.From) >= 0 && t.distance(w.To) <= 0 }
 
-// Select returns the outline of a timeline, or all outlines for "". Unlike Outlines, it returns an error if there is none.
-func (a Archive) Select(ctx context.Context, timeline string) ([]Outline, error) {
-	all, err := a.allOutlines(ctx, timeline)
+// Select returns the timeline with this ID, or all timelines for "". Unlike Timelines, it returns an error if there is none.
+func (a Archive) Select(ctx context.Context, timeline string) ([]TimelineSummary, error) {
+	all, err := a.requireTimelines(ctx, timeline)
 	if err != nil {
 		return nil, err
 	}
-	return narrow(all, timeline)
+	return filterByID(all, timeline)
 }
 
-func (a Archive) allOutlines(ctx context.Context, named string) ([]Outline, error) {
-	all, err := a.OutlinesFor(ctx, named)
+func (a Archive) requireTimelines(ctx context.Context, named string) ([]TimelineSummary, error) {
+	all, err := a.TimelinesFor(ctx, named)
 	if err == nil && len(all) == 0 {
 		return nil, a.explainEmpty(ctx)
 	}
@@ -83,17 +83,17 @@ func (a Archive) allOutlines(ctx context.Context, named string) ([]Outline, erro
 
 func isSameID(a, b string) bool { return strings.TrimLeft(a, "0") == strings.TrimLeft(b, "0") }
 
-// narrow returns only the timeline with this ID, or all timelines for "".
-func narrow(all []Outline, timeline string) ([]Outline, error) {
+// filterByID returns only the timeline with this ID, or all timelines for "".
+func filterByID(all []TimelineSummary, timeline string) ([]TimelineSummary, error) {
 	if timeline == "" {
 		return all, nil
 	}
 	for _, o := range all {
 		if isSameID(o.ID, timeline) {
-			return []Outline{o}, nil
+			return []TimelineSummary{o}, nil
 		}
 	}
-	return nil, chooseAmong(ErrNoTimeline, all)
+	return nil, timelineChoiceError(ErrNoTimeline, all)
 }
 
 // overlapTolerance is how long consecutive timelines may appear to overlap because of clock skew.
@@ -103,43 +103,43 @@ const overlapTolerance = time.Minute
 //
 // Several results mean that the target is ambiguous. Even a single match is ambiguous if the prefix has unrelated data that the user
 // may have meant. Those timelines are then returned too, unless the match belongs to the cluster that the user named.
-func (t Target) candidates(all []Outline) []Outline {
+func (t Target) candidates(all []TimelineSummary) []TimelineSummary {
 	newest := all[len(all)-1]
-	if own := t.ownCandidates(all); len(own) == 1 {
+	if own := t.namedClusterCandidates(all); len(own) == 1 {
 		return own
 	}
-	fitting := slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !t.fits(o, newest) })
-	if len(fitting) != 1 || len(fitting[0].Bases) == 0 {
-		return fitting
+	matching := slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !t.mayBeIn(o, newest) })
+	if len(matching) != 1 || len(matching[0].Bases) == 0 {
+		return matching
 	}
-	chosen := fitting[0]
+	chosen := matching[0]
 	lineage := lineageOf(all, chosen.ID)
 	for _, o := range all {
 		// After a disaster, a GitOps tool may recreate the cluster empty, or from an old snapshot. Its timeline must not hide the earlier data.
-		isLeftBehind := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(lineage)
-		if isLeftBehind || o.ranConcurrentlyWith(chosen) {
-			fitting = append(fitting, o)
+		hasUnrelatedData := len(o.Bases) > 0 && !o.Start.After(chosen.Start) && !o.isAmong(lineage)
+		if hasUnrelatedData || o.ranConcurrentlyWith(chosen) {
+			matching = append(matching, o)
 		}
 	}
-	return fitting
+	return matching
 }
 
-// ownCandidates returns the timelines that may contain the target, among those of the EtcdCluster that the user named.
-func (t Target) ownCandidates(all []Outline) []Outline {
-	i := slices.IndexFunc(all, func(o Outline) bool { return o.ID == t.Own })
+// namedClusterCandidates returns the timelines that may contain the target, among those of the EtcdCluster that the user named.
+func (t Target) namedClusterCandidates(all []TimelineSummary) []TimelineSummary {
+	i := slices.IndexFunc(all, func(o TimelineSummary) bool { return o.ID == t.CurrentTimeline })
 	if i < 0 {
 		return nil
 	}
 	own := all[i]
-	if t.fits(own, own) {
-		return []Outline{own}
+	if t.mayBeIn(own, own) {
+		return []TimelineSummary{own}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(o Outline) bool { return !o.isSameCluster(own.Timeline) || !t.fits(o, own) })
+	return slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !o.isSameCluster(own.Timeline) || !t.mayBeIn(o, own) })
 }
 
-// fits reports whether the target lies in the range of timeline o, ignoring gaps. The end of the archive is in the newest timeline,
+// mayBeIn reports whether the target lies in the range of timeline o, ignoring gaps. The end of the archive is in the newest timeline,
 // or in any timeline that was still written after the newest one began.
-func (t Target) fits(o, newest Outline) bool {
+func (t Target) mayBeIn(o, newest TimelineSummary) bool {
 	switch {
 	case t.IsEnd():
 		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(overlapTolerance))
@@ -149,10 +149,10 @@ func (t Target) fits(o, newest Outline) bool {
 	return t.isIn(Window{Point{Time: o.Start}, o.End})
 }
 
-// chooseAmong returns an error that lists the timelines for the user to choose from.
-func chooseAmong(cause error, outlines []Outline) error {
+// timelineChoiceError returns an error that lists the timelines for the user to choose from.
+func timelineChoiceError(cause error, timelines []TimelineSummary) error {
 	var texts []string
-	for _, o := range outlines {
+	for _, o := range timelines {
 		origin := "not restored from another"
 		if isTimelineID(o.Parent) {
 			origin = "restored from " + o.Parent
@@ -166,11 +166,12 @@ func chooseAmong(cause error, outlines []Outline) error {
 	return targetErrorf(cause, "name the timeline %s", strings.Join(texts, " or "))
 }
 
-// explain returns the error for a target outside all restorable windows of these timelines. It suggests the nearest restorable points.
-func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) error {
+// explainUnrestorable returns the error for a target outside all restorable windows of these timelines. It suggests the nearest restorable
+// points.
+func (a Archive) explainUnrestorable(ctx context.Context, t Target, timelines []TimelineSummary) error {
 	var before, after []Point
 	var gaps []Gap
-	for _, o := range outlines {
+	for _, o := range timelines {
 		h, err := a.historyWith(ctx, o.ID, o.Bases)
 		if err != nil {
 			return err
@@ -190,7 +191,7 @@ func (a Archive) explain(ctx context.Context, t Target, outlines []Outline) erro
 		last := slices.MinFunc(before, byDistance)
 		e = t.errorAfter(last, gaps)
 		e.Nearest = []Point{last}
-		if !slices.ContainsFunc(outlines, func(o Outline) bool { return t.distance(o.End) <= 0 }) {
+		if !slices.ContainsFunc(timelines, func(o TimelineSummary) bool { return t.distance(o.End) <= 0 }) {
 			e.Cause = ErrAfterEnd
 		}
 	}
@@ -205,15 +206,15 @@ func (t Target) errorAfter(last Point, gaps []Gap) *TargetError {
 	switch gap, found := GapAfter(gaps, last); {
 	case !found:
 		return targetErrorf(ErrGap, "%s cannot be restored", t)
-	case gap.Recorded:
+	case gap.MissedByArchiver:
 		return targetErrorf(ErrGap, "%s cannot be restored, because %s", t, gap)
 	default:
 		return targetErrorf(ErrMissing, "%s cannot be restored, because %s", t, gap)
 	}
 }
 
-// revisions formats the range from after+1 to last for a message.
-func revisions(after, last int64) string {
+// formatRevisions formats the range from after+1 to last for a message.
+func formatRevisions(after, last int64) string {
 	if last == after+1 {
 		return fmt.Sprintf("revision %d", last)
 	}

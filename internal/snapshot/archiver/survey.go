@@ -29,11 +29,11 @@ const (
 // gaps.
 type surveyor struct {
 	*Archiver
-	own     archive.Survey
-	earlier map[string]*archive.Survey // the other timelines with the cluster's name
-	rival   string
-	orders  task.Orders // of the last survey
-	stored  int64       // the last uploaded revision at that time
+	own         archive.Survey
+	earlier     map[string]*archive.Survey // the other timelines with the cluster's name
+	otherWriter string
+	orders      task.Orders // of the last survey
+	stored      int64       // the last uploaded revision at that time
 
 	startedAt, listedAt, recentAt, fullListAt, othersAt time.Time
 }
@@ -61,7 +61,7 @@ func (s *surveyor) isDue(f status) bool {
 
 func (s *surveyor) areOthersDue() bool {
 	interval := min(max(s.othersAt.Sub(s.startedAt), minOthersInterval), maxOthersInterval)
-	if s.rival != "" {
+	if s.otherWriter != "" {
 		interval = min(interval, recentInterval)
 	}
 	return s.Now().Sub(s.othersAt) >= interval
@@ -89,9 +89,9 @@ func (s *surveyor) survey(ctx context.Context, in archive.Archive) error {
 		f.isSurveyed = f.lastBreak == before.lastBreak
 		f.setCoverage(coverage)
 		f.Keys = keys
-		f.Rival = s.rival
+		f.OtherWriter = s.otherWriter
 		f.Unlisted = ""
-		if !s.own.Lists(s.orders.Newest) {
+		if !s.own.HasBase(s.orders.Newest) {
 			f.Unlisted = s.orders.Newest
 		}
 	})
@@ -110,7 +110,7 @@ func (s *surveyor) reevaluate(reader task.Reader) {
 func (f *status) setCoverage(p archive.Coverage) {
 	f.Since = p.Since
 	f.Gaps = gapsOf(p)
-	f.NeedsSnapshot = p.Needs
+	f.NeedsSnapshot = p.NeedsSnapshot
 }
 
 // invalidateStale makes the next listing cover the segments that may have changed.
@@ -127,7 +127,7 @@ func (s *surveyor) invalidateStale(f status) {
 }
 
 func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
-	all, err := in.Outlines(ctx)
+	all, err := in.Timelines(ctx)
 	if err != nil {
 		return err
 	}
@@ -146,9 +146,9 @@ func (s *surveyor) surveyOthers(ctx context.Context, in archive.Archive) error {
 	}
 	s.earlier = earlier
 	s.othersAt = s.Now()
-	s.rival = ""
+	s.otherWriter = ""
 	if o, found := archive.ConcurrentWriter(all, s.Timeline.ID, s.Now()); found {
-		s.rival = fmt.Sprintf("timeline %s of %.128q with the UID %.36q", o.ID, o.Namespace+"/"+o.Name, o.UID)
+		s.otherWriter = fmt.Sprintf("timeline %s of %.128q with the UID %.36q", o.ID, o.Namespace+"/"+o.Name, o.UID)
 	}
 	return nil
 }

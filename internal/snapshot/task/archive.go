@@ -101,8 +101,8 @@ type ArchiverState struct {
 	Unlisted string `json:"unlisted,omitempty"`
 	// Keys are the encryption keys that restores of the cluster need, including restores of its earlier timelines.
 	Keys []v1alpha2.ArchiveKey `json:"keys,omitempty"`
-	// Rival describes another cluster that writes to the same prefix.
-	Rival string `json:"rival,omitempty"`
+	// OtherWriter describes another cluster that writes to the same prefix.
+	OtherWriter string `json:"rival,omitempty"`
 	// AheadUntil is the timestamp of the last segment, if it is in the future. Until then, new changes get that timestamp.
 	AheadUntil time.Time `json:"aheadUntil,omitzero"`
 	// NeedsSnapshot is set while the newest changes lack a base snapshot. It is the minimum revision of that snapshot.

@@ -211,8 +211,8 @@ const (
 // Final reports whether retrying does not help.
 func (r Reason) Final() bool { return r == ForeignObject || r == BadTask }
 
-// ConcernsStored reports whether the stored data is missing or differs from the saved data.
-func (r Reason) ConcernsStored() bool {
+// IsStoredDataBad reports whether the stored data is missing or differs from the saved data.
+func (r Reason) IsStoredDataBad() bool {
 	return r == SnapshotMissing || r == SnapshotDamaged || r == ReadBackDiffers || r == VerificationFailed
 }
 

@@ -8,8 +8,8 @@ type Until struct {
 	// AtLeast is the revision that the user has confirmed. If the end of the archive cannot be restored, Fetch falls back to an earlier
 	// point, but never below this revision.
 	AtLeast int64 `json:"atLeast,omitempty"`
-	// Own is the current timeline of a cluster that is restored in place.
-	Own string `json:"own,omitempty"`
+	// CurrentTimeline is the current timeline of a cluster that is restored in place.
+	CurrentTimeline string `json:"own,omitempty"`
 	// RevisionBump is added to the archive's highest revision to get the cluster's first revision. 0 keeps the revisions.
 	RevisionBump int64 `json:"revisionBump,omitempty"`
 	// ClockFloor also raises the first revision to revision.Floor, evaluated when the download is complete.
@@ -18,8 +18,8 @@ type Until struct {
 	OrEmpty bool `json:"orEmpty,omitempty"`
 	// Standby follows the end of the archive until the file PromotedPath has content.
 	Standby bool `json:"standby,omitempty"`
-	// Plain means that the standby has no client TLS, without which the operator does not authenticate.
-	Plain bool `json:"plain,omitempty"`
+	// NoClientTLS means that the standby has no client TLS, without which the operator does not authenticate.
+	NoClientTLS bool `json:"plain,omitempty"`
 }
 
 // FetchState is an agent's response to GET /progress.

@@ -74,12 +74,12 @@ func (q *search) view(ctx context.Context) (cli.Result, error) {
 	}
 	defer release()
 	defer ShowProgress(q.Session, &a)()
-	outlines, err := a.Select(ctx, q.timeline)
+	summaries, err := a.Select(ctx, q.timeline)
 	if err != nil {
 		return cli.Result{}, err
 	}
-	for i := len(outlines) - 1; i >= 0 && !q.found.Limited; i-- {
-		segments, err := q.segmentsOf(ctx, a, outlines[i].ID)
+	for i := len(summaries) - 1; i >= 0 && !q.found.Limited; i-- {
+		segments, err := q.segmentsOf(ctx, a, summaries[i].ID)
 		if err == nil {
 			err = q.read(ctx, a, segments)
 		}
@@ -87,7 +87,7 @@ func (q *search) view(ctx context.Context) (cli.Result, error) {
 			return cli.Result{}, err
 		}
 	}
-	end := outlines[len(outlines)-1].End.Time
+	end := summaries[len(summaries)-1].End.Time
 	return cli.Result{Object: q.found, Text: func(p ui.Page) string { return q.text(p, end) }}, nil
 }
 

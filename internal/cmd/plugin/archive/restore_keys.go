@@ -52,7 +52,7 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 	if err != nil {
 		return err
 	}
-	target.Own = cluster.Status.ClusterID
+	target.CurrentTimeline = cluster.Status.ClusterID
 	if err := r.find(ctx, cmp.Or(r.from, r.name)); err != nil {
 		return err
 	}

@@ -56,14 +56,14 @@ func (s *source) viewTimelines(ctx context.Context) (cli.Result, error) {
 	}
 	defer release()
 	a.Reader = s.reader(ctx)
-	outlines, err := a.Select(ctx, s.timeline)
+	summaries, err := a.Select(ctx, s.timeline)
 	if err != nil {
 		return cli.Result{}, err
 	}
 	progress := ui.NewProgress(s.ErrOut)
 	defer progress.End()
 	all := overview{APIVersion: cli.Schema, Kind: "Archive", URI: a.Folder.URI()}
-	for _, o := range outlines {
+	for _, o := range summaries {
 		progress.Update("", "Listing timeline "+o.ID)
 		t := timeline{Timeline: o.Timeline, End: o.End, Ended: o.Ended, Current: s.cluster != nil && s.cluster.Status.ClusterID == o.ID}
 		if t.History, err = a.History(ctx, o.ID); err != nil {
@@ -214,7 +214,7 @@ func (t timeline) periodsText(p ui.Page) string {
 
 func (t timeline) causeAfter(last archive.Point) string {
 	switch gap, found := archive.GapAfter(t.Gaps, last); {
-	case len(t.Obstacles) > 0 && !gap.Recorded:
+	case len(t.Obstacles) > 0 && !gap.MissedByArchiver:
 		return "the changes are unusable or missing"
 	case found:
 		return gap.String()

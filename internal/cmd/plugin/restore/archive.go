@@ -129,7 +129,7 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	}
 	defer release()
 	if named := (&v1alpha2.EtcdCluster{}); r.kube.Get(ctx, r.namedCluster(), named) == nil {
-		target.Own = named.Status.ClusterID
+		target.CurrentTimeline = named.Status.ClusterID
 		from.Reader.Version = resource.WantedVersion(named)
 	}
 	from.Reader.Version = cmp.Or(r.version, from.Reader.Version)
@@ -150,7 +150,7 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 	if notice := pluginarchive.PlainNotice(from, found); notice != "" {
 		r.note("%s; --require-encryption refuses it", notice)
 	}
-	timelines, err := from.OutlinesFor(ctx, found.Timeline)
+	timelines, err := from.TimelinesFor(ctx, found.Timeline)
 	for _, o := range timelines {
 		if o.ID == found.Timeline {
 			r.archived.origin = client.ObjectKey{Namespace: o.Namespace, Name: o.Name}

@@ -16,7 +16,7 @@ import (
 // findNewer adds newer timelines from the standby's own backups, which the standby Pod cannot see. They exist if this cluster was
 // promoted earlier, and then recreated from its old manifest.
 func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
-	own := archive.Outline{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
+	own := archive.TimelineSummary{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
 	if since := p.Comparison.Since; since != nil {
 		own.Start = since.Time
 	}
@@ -34,7 +34,7 @@ func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster,
 }
 
 // archivedTimelines lists the archives of the cluster's schedules.
-func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
+func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
 	locations, err := archivesOf(ctx, r.kube, client.ObjectKeyFromObject(c))
 	if err != nil {
 		p.unchecked = append(p.unchecked, "whether the archives of this site have newer data: "+remote.ShortError(err))
@@ -43,8 +43,8 @@ func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.Etcd
 		at.EncryptionSecretRef = nil // listing needs no encryption key
 		from, release, err := pluginarchive.Open(ctx, r.Session, c.Namespace, at)
 		if err == nil {
-			var found []archive.Outline
-			found, err = from.Outlines(ctx)
+			var found []archive.TimelineSummary
+			found, err = from.Timelines(ctx)
 			all = append(all, found...)
 			release()
 		}
@@ -56,7 +56,7 @@ func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.Etcd
 }
 
 // savedTimelines derives timelines from the cluster's EtcdSnapshots, which needs no access to the object store.
-func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.Outline) {
+func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
 	var list v1alpha2.EtcdSnapshotList
 	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
 		p.unchecked = append(p.unchecked, "whether an EtcdSnapshot has newer data: "+remote.ShortError(err))
@@ -65,7 +65,7 @@ func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdClu
 		s := &list.Items[i]
 		if a := s.Status.Artifact; s.Spec.ClusterRef.Name == c.Name && a != nil && a.ClusterID != "" && s.Status.CompletedAt != nil {
 			end := archive.Point{Timeline: a.ClusterID, Revision: a.Revision, Time: s.Status.CompletedAt.Time}
-			all = append(all, archive.Outline{Timeline: archive.Timeline{ID: a.ClusterID}, End: end, Ended: true})
+			all = append(all, archive.TimelineSummary{Timeline: archive.Timeline{ID: a.ClusterID}, End: end, Ended: true})
 		}
 	}
 	return all
