@@ -143,6 +143,6 @@ func disputeMessage(c Cluster) string {
 	for _, names := range c.Consistency.Groups {
 		groups = append(groups, strings.Join(names, ", "))
 	}
-	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups,
-		"), (") + "the data has diverged between these groups of members, and no group is an independent majority: ("
+	return "these groups of members hold different data, and none is an independent majority: (" + strings.Join(groups, "), (") + "); " +
+		"find the right data, then annotate all EtcdMembers with wrong data with etcd-operator.cozystack.io/replace=diverged"
 }
