@@ -27,7 +27,7 @@ var Checks = []Check{
 		oldServiceAstray},
 	{"RecoveryPending", Warning, "A request will replace the data. If you do not want that: `kubectl etcd recover CLUSTER --cancel`",
 		requestIs(observe.RequestWaiting)},
-	{"RecoveryRefused", Warning, "Remove the obstacle, or withdraw the request: `kubectl etcd recover CLUSTER --cancel`",
+	{"RecoveryRefused", Warning, "Remove the obstacle, or cancel the request: `kubectl etcd recover CLUSTER --cancel`",
 		requestIs(observe.RequestNoEffect)},
 	{"RecoveryFailed", Warning, "The data was not replaced. Make a new request, or remove `spec.recovery`.", requestIs(observe.RequestFailed)},
 	{"AccessKept", Warning, "Until you update `spec.auth`, a restore from the bucket brings back the declared users and passwords.",

@@ -19,7 +19,7 @@ type Subject struct {
 	Now     time.Time
 	Cluster *v1alpha2.EtcdCluster
 	State   *observe.State // nil if the members could not be reached
-	Planned plan.Cluster   // the cluster as the operator's rules see it
+	Planned plan.Cluster   // the observed state that package plan decides on
 
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // those of the cluster

@@ -15,7 +15,7 @@ import (
 const heapGrowth = 2
 
 // logNearVolume finds a member whose WAL can fill its volume. It assumes the largest writes, because a measurement would warn only minutes
-// before all members stop. Users who set the option know their writes better.
+// before all members stop. If options.snapshotCount is set, the check is skipped: the user knows the write sizes better.
 func logNearVolume(s *Subject) string {
 	space := s.Planned.Space
 	if s.State == nil || space.Volume == 0 || s.options().SnapshotCount != nil {

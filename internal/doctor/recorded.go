@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// RisksMessage returns the message of the condition AtRisk. Earlier plugins read the names from it.
+// RisksMessage returns the message of the condition AtRisk. Older plugin versions parse the check names from it.
 func RisksMessage(c *v1alpha2.EtcdCluster, checks []string) string {
 	return fmt.Sprintf("these checks found risks: %s; \"kubectl etcd -n %s doctor %s\" explains them",
 		strings.Join(checks, ", "), c.Namespace, c.Name)

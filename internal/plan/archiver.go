@@ -27,7 +27,7 @@ func awaitSync(c Cluster) (Decision, bool) {
 	return waitFor(reasons.Pausing, fmt.Sprintf("waiting up to %s for the archiver to upload the latest changes", archiverTimeout), etcdDelay)
 }
 
-// awaitUnsealing delays resuming until the archive's end record is withdrawn. A standby takes that record as proof that no writes follow.
+// awaitUnsealing delays resuming until the archive's end record is revoked. A standby takes that record as proof that no writes follow.
 func awaitUnsealing(c Cluster) (Decision, bool) {
 	if a := c.Archiving; !a.Sealed || c.count(isNotPaused) > 0 || a.Waited >= archiverTimeout {
 		return noDecision()

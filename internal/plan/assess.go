@@ -13,8 +13,8 @@ type Assessment struct {
 	ReservesDisruption bool           // a ready voter is about to stop responding, so the PDB allows one eviction less
 }
 
-// Facts is a Cluster as package observe has read it: its members have Findings, but none is lost yet. It is a type of its own, so that
-// no rule, invariant or condition can be called with members that were not judged.
+// Facts is a Cluster as package observe has read it: its members have Findings, but none is marked as lost yet. Assess does that. Facts is
+// a separate type, so that no rule, invariant or condition can be called before Assess.
 type Facts Cluster
 
 // Assess draws the conclusions that Next, the conditions, the other controllers and the plugin share: which members are lost, which

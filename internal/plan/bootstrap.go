@@ -39,8 +39,8 @@ func stallForNames(c Cluster) (Decision, bool) {
 func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects, Object{Kind: kind}) }
 
 // applyObjects creates or corrects a Service or the PodDisruptionBudget. The client Service is created only once MayServeClients allows it.
-// An orphaned client Service is left alone until then, too: it is the evidence that makes awaitInitialDataChoice wait for the user's
-// choice.
+// Until then, a client Service that a previous cluster has orphaned is not adopted either: awaitInitialDataChoice needs it as evidence that
+// the previous cluster existed.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
 		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.Orphaned) && !MayServeClients(c)
@@ -113,6 +113,7 @@ func resumeUnrecorded(c Cluster) (Decision, bool) {
 	return resumeMembers(c)
 }
 
+// awaitRoot keeps members that start with authentication enabled from being created until the root credentials are recorded.
 func awaitRoot(c Cluster) (Decision, bool) {
 	if !c.RootUnprepared {
 		return noDecision()
@@ -155,6 +156,7 @@ func formCluster(c Cluster) (Decision, bool) {
 	return waitFor(reasons.Bootstrapping, message, etcdDelay)
 }
 
+// provideInitialMembers creates the missing initial members, and allows each of them to start on an empty volume.
 func provideInitialMembers(c Cluster) (Decision, bool) {
 	if d, ok := dropReplacedStandby(c); ok {
 		return d, ok

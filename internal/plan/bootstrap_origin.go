@@ -9,6 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A new EtcdCluster normally starts empty, or from spec.bootstrap. That is dangerous if it only looks new: for example, Velero has
+// recreated the object without the etcd data, and clients would find an empty database. The rule in this file stalls such a cluster
+// until the user chooses its initial data, with "kubectl etcd restore" or with startWithAnnotation.
+
 const startWithAnnotation = "etcd-operator.cozystack.io/start-with"
 
 // Origin holds the evidence that a new cluster replaces one that had data, and the user's choice of initial data.
@@ -19,32 +23,32 @@ type Origin struct {
 	Protected       bool     // spec.deletionProtection
 	Orphaned        bool     // Services or the PodDisruptionBudget of a previous cluster are left, as after --cascade=orphan
 	RetainedVolumes []string // volumes that a previous cluster with this name has retained
-	Archives        []string // URIs of the continuous backups of this name
+	Archives        []string // URIs of the continuous backups of a cluster with this name
 	Bootstrap       BootstrapKind
 
 	StartedFromVolumes bool   // the first member has copied a retained volume
-	StartWith          string // the decision in startWithAnnotation, in the form of StartDecision
+	StartWith          string // the user's choice in startWithAnnotation, as InitialDataChoice formats it
 	StartWithError     string // why that annotation is invalid
 }
 
-// BootstrapKind says what spec.bootstrap names.
+// BootstrapKind is the kind of data source in spec.bootstrap.
 type BootstrapKind string
 
 // The values of BootstrapKind.
 const (
 	BootstrapNothing    BootstrapKind = ""
-	BootstrapFixedPoint BootstrapKind = "fixed-point" // a snapshot, or a point in an archive
-	BootstrapArchiveEnd BootstrapKind = "archive-end"
+	BootstrapFixedPoint BootstrapKind = "fixed-point" // a snapshot, or a given time or revision in an archive
+	BootstrapArchiveEnd BootstrapKind = "archive-end" // the latest point in an archive
 	BootstrapStandby    BootstrapKind = "standby"
 )
 
-// AwaitsStartDecision reports whether a cluster with this reason in its condition Ready waits for a decision about its initial data.
+// AwaitsStartDecision reports whether this reason of the Ready condition means that the user has to choose the initial data.
 func AwaitsStartDecision(reason string) bool {
 	return slices.Contains([]string{reasons.ClusterFromBackup, reasons.VolumesFromBackup, reasons.VolumesRetained}, reason)
 }
 
-// StartDecision returns the value of the annotation that lets the cluster with this UID start. It names the kind of start, so that a tool
-// that removes spec.bootstrap does not turn the decision for a snapshot into an empty cluster.
+// StartDecision returns the value of startWithAnnotation that lets the cluster with this UID start. The value says whether the user chose a
+// snapshot or an empty start. So if a tool removes spec.bootstrap afterwards, the cluster does not start empty by accident.
 func StartDecision(uid string, fromSnapshot bool) string {
 	if fromSnapshot {
 		return "snapshot-" + uid
@@ -55,7 +59,8 @@ func StartDecision(uid string, fromSnapshot bool) string {
 // awaitInitialDataChoice blocks a new cluster if the user probably expects it to have the data of a previous one. It also blocks while the
 // chosen snapshot is unusable, because the choice cannot be changed later.
 func awaitInitialDataChoice(c Cluster) (Decision, bool) {
-	asksLater := c.Want == 0 && !c.Origin.Orphaned // a paused cluster would adopt the orphaned objects, which destroys the evidence
+	// A paused cluster can wait until it is resumed. The exception is one with orphaned objects: it would adopt them, and lose that evidence.
+	asksLater := c.Want == 0 && !c.Origin.Orphaned
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()
 	}
@@ -100,8 +105,8 @@ func (c Cluster) initialDataOptions() (offers []string) {
 	return offers
 }
 
-// evidenceOfEarlierData returns why a new cluster needs a decision, empty if it needs none. No member starts on a volume from a backup,
-// because a voter with old data has forgotten its later votes.
+// evidenceOfEarlierData returns why the user has to choose the initial data, or empty strings. A member never starts directly on a volume
+// from a backup: its Raft state is stale, so it could vote twice in one term.
 func (c Cluster) evidenceOfEarlierData() (reason, message string) {
 	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
 	switch {

@@ -10,7 +10,7 @@ import (
 // ClientTraffic says whether a member receives client traffic. Clients are always drained from a member in two steps:
 //
 //  1. WithholdClients: the client Service routes no new connections to the member.
-//  2. BeginRestart: its container restarts. Nothing else closes its open connections, and clients of a Service keep theirs.
+//  2. BeginRestart: its container restarts. Nothing else closes its open connections, which outlive a change of the Service's endpoints.
 //
 // The member keeps voting. At most a minority is drained, so every quorum has a member in the Service.
 type ClientTraffic struct {

@@ -34,8 +34,8 @@ type Cluster struct {
 
 	Objects         []Object       // Services and PDB without a name conflict, in creation order
 	PreviousObjects []string       // leftovers of a previous cluster with the same name, as "Kind name"
-	HasPreviousPVC  bool           // one of them is a PVC, which is deleted with its owner
-	LeftBehind      []string       // leftovers without an owner, which Kubernetes does not delete
+	HasPreviousPVC  bool           // one of PreviousObjects is a PVC, which is deleted with its owner
+	LeftBehind      []string       // such leftovers without an ownerReference, which are never garbage-collected
 	Copies          []Copy         // objects that a backup tool or a user has created from an export of the operator's objects
 	CopiedVolumes   []string       // unused PVCs that a backup tool has restored; their data may be stale
 	NameConflicts   []string       // objects outside this cluster that have a needed name, as "Kind name"
@@ -58,7 +58,7 @@ type Cluster struct {
 
 	Measuring    bool      // a member may be slow or stuck, so another measurement is due soon
 	Remediations []Attempt // the last attempt of each kind of remediation
-	Limits       string    // hash of the members' names, CPU, memory, quota and volume size
+	Limits       string    // hash of the members' names, CPU, memory, quota and volume size; see isWorthAnotherTry
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
@@ -299,7 +299,8 @@ func (c Cluster) canDoWithout(step Step) bool {
 	if IsOptionalCompaction(step) { // compacting a large database may outlast the request timeout
 		return true
 	}
-	// If the Service cannot be updated, the member is defragmented without being drained. Afterwards no update is needed.
+	// If the Service cannot be updated to exclude a member, the member is defragmented without being drained. After that, the Service is
+	// correct as it is.
 	isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
 	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
 }

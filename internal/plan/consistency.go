@@ -34,6 +34,7 @@ func IsCorruptionUnexplained(c Cluster) bool {
 	return slices.ContainsFunc(c.Alarms, func(a Alarm) bool { return a.Corrupt && !c.isCauseRemoved(a) })
 }
 
+// isDisputed reports whether the voters' data differs, and no majority shows which data is right.
 func (c Cluster) isDisputed() bool { return len(c.Consistency.Groups) > 1 && c.Join == nil }
 
 func hasDiverged(m Member) bool { return isVoter(m) && m.LossReason == reasons.DataDiverged }

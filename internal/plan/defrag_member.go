@@ -65,7 +65,7 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 }
 
 const (
-	// forDefragmentation is the value of Clients.Withheld for a member that is drained for a defragmentation.
+	// forDefragmentation is the value of ClientTraffic.Withheld for a member that is drained for a defragmentation.
 	forDefragmentation = "Defragmentation"
 	// serviceUpdateTimeout limits the wait until the client Service excludes a member. An admission policy may reject that update.
 	serviceUpdateTimeout = 30 * time.Second
@@ -85,7 +85,7 @@ func awaitsClientDrain(c Cluster, m Member) bool {
 	return !isWithheld(m) || isLeavingService || hasLingeringClients(m)
 }
 
-// drainClients drains the clients from m: see Clients. m stays in the Service while its restart is not allowed.
+// drainClients drains the clients from m: see ClientTraffic. m stays in the Service while its restart is not allowed.
 func drainClients(c Cluster, m Member) (Decision, bool) {
 	switch {
 	case !mayRestartOptionally(c, m):

@@ -20,7 +20,7 @@
 //	volume     volumes grow, or are deleted to free quota
 //	space      the database is full, or nearly so
 //	defrag     an EtcdDefrag asks for a defragmentation
-//	recovery   the cluster forms again from one copy of its data
+//	recovery   the cluster is re-bootstrapped from one copy of its data
 //	join       members join an etcd that runs outside the operator
 //	slot       concurrency limits: only some clusters do the same kind of work at once
 //

@@ -221,7 +221,7 @@ func Judge(f Finding) Judgement {
 	return j
 }
 
-// Findings are the failures of a member that each source shows. The zero Finding means none.
+// Findings are the failures of a member, one from each source of evidence. The zero Finding means none.
 type Findings struct {
 	Comparison Finding // its data differs from that of the majority
 	Record     Finding // the member controller has recorded a failure

@@ -39,8 +39,8 @@ func relieveLeader(c Cluster) (Decision, bool) {
 		fmt.Sprintf("transferring leadership from %[1]s to %[2]s, because %[1]s has %[3]s", m.Name, to.Name, m.Slow.Explain()))
 }
 
-// relieveFollower drains the clients from a follower that stays far slower than a majority: see Clients. The follower need not be healthy:
-// under load, a WAL fsync latency of 300 ms makes a read take more than two seconds.
+// relieveFollower drains the clients from a follower that stays far slower than a majority: see ClientTraffic. The follower need not be
+// healthy: under load, a WAL fsync latency of 300 ms makes a read take more than two seconds.
 func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {

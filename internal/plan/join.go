@@ -14,10 +14,10 @@ type JoinStage string
 
 // The stages of a join.
 const (
-	JoinLearn JoinStage = "Learn"
-	JoinVote  JoinStage = "Vote"
-	JoinOwn   JoinStage = "Own"
-	JoinLeave JoinStage = "Leave"
+	JoinLearn JoinStage = "Learn" // one managed learner replicates the data; the quorum is unchanged
+	JoinVote  JoinStage = "Vote"  // all managed members vote, next to the external ones
+	JoinOwn   JoinStage = "Own"   // the external members are stopped and removed
+	JoinLeave JoinStage = "Leave" // the join is undone: the managed members are removed
 )
 
 // minJoinVoters is the minimum number of managed voters. With fewer, stopping an external member would put the quorum at risk.
@@ -106,7 +106,8 @@ var compatibilityInvariants = []Invariant{
 		func(c Cluster, _ Member) string { return c.Join.Barred }),
 }
 
-// ownInvariants apply both to stopping and to removing an external member.
+// ownInvariants apply in the stage Own, both to stopping and to removing an external member. In invariant names, which are released, "Ours"
+// means the managed members.
 var ownInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"StageAllows", "The stage is Own.", stageIsOneOf(JoinOwn)},

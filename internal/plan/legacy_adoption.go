@@ -28,7 +28,7 @@ type LegacyAdoptionPhase string
 // Phases of a legacy adoption.
 const (
 	LegacyAdoptionPreparing LegacyAdoptionPhase = "Preparing" // members get records and labels
-	LegacyAdoptionSettling  LegacyAdoptionPhase = "Settling"  // all Pods have their labels, and the endpoints of the Services catch up
+	LegacyAdoptionSettling  LegacyAdoptionPhase = "Settling"  // all Pods have their labels; see settlingTime
 	LegacyAdoptionComplete  LegacyAdoptionPhase = "Complete"
 )
 
@@ -38,14 +38,14 @@ const settlingTime = 10 * time.Second
 
 const allLabelled = "all member Pods and PVCs have the labels of this operator version"
 
-// isInherited reports whether version 0.5 of the operator created m, and m still lacks the records of this one.
+// isInherited reports whether version 0.5 of the operator created m, and m still lacks the status and annotations that this version needs.
 func isInherited(m Member) bool { return m.Inherited }
 
 // isVoterOnRecord reports whether m is known to vote, by etcd's member list or by its records while that cannot be read.
 func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 
-// takeOverLegacyCluster decides the next step of a legacy adoption, and blocks all other rules until it is complete. To them, members
-// without the new labels would seem to be missing, and their volumes would seem foreign.
+// takeOverLegacyCluster decides the next step of a legacy adoption, and blocks all other rules until it is complete. To those rules,
+// members without the new labels would seem to be missing, and their volumes would seem foreign.
 func takeOverLegacyCluster(c Cluster) (Decision, bool) {
 	t := c.LegacyAdoption
 	switch {
@@ -85,7 +85,7 @@ func replaceRecords(c Cluster) (Decision, bool) {
 	return removeUnfinishedMembers(c)
 }
 
-// beginLegacyAdoption records the first phase. If all members are converted, only the record of an earlier legacy adoption was lost.
+// beginLegacyAdoption records the first phase. If all members are converted, the adoption was done before, and only its status was lost.
 func beginLegacyAdoption(c Cluster) (Decision, bool) {
 	if c.count(isInherited) == 0 && c.count(lacksLabels) == 0 {
 		return takeStep(RecordTakeOver{LegacyAdoptionSettling}, reasons.TakingOver, allLabelled)

@@ -42,7 +42,7 @@ type Member struct {
 	Findings *Findings
 }
 
-// Membership say how far a member has joined, according to its EtcdMember, its PVC and etcd.
+// Membership says how far a member has joined, according to its EtcdMember, its PVC and etcd.
 type Membership struct {
 	InitialMember     bool // it is one of the members that form the cluster
 	Admitted          bool // its EtcdMember contains the list of members to join, so its Pod may start

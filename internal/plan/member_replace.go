@@ -56,8 +56,9 @@ func startRemoval(c Cluster, m Member) (Decision, bool) {
 // replacementFirst reports whether m stays for now, so that a new member joins first.
 func replacementFirst(c Cluster, m Member) bool { return keepsTolerance(c, m) || awaitsNewMember(c, m) }
 
-// keepsTolerance reports whether the voter m stays until its replacement votes: four healthy voters tolerate a failure, and two do not.
-// That needs all voters to serve. With one of them down, a fourth voter would only raise the quorum.
+// keepsTolerance reports whether the voter m stays until its replacement votes. With three replicas, adding first gives four voters, which
+// tolerate a failure. Removing first gives two, which do not. This applies only while all voters serve: with one of them down, a fourth
+// voter would only raise the quorum.
 func keepsTolerance(c Cluster, m Member) bool {
 	serving := c.count(func(o Member) bool { return isHealthyVoter(o) && isUseful(o) && isStaying(o) })
 	joiner, joining := c.firstMember(isJoiningReplacement)

@@ -91,7 +91,7 @@ func voterSummary(c Cluster) string {
 // The values are those of package v1alpha2: Root gives root the password that the operator knows, Everyone turns authentication off, and an
 // empty string changes nothing.
 //
-// desired means that the spec enables authentication, enabled that it is on now, and knowsRoot that the operator has root's password.
+// wanted means that the spec enables authentication, enabled that it is on now, and knowsRoot that the operator has root's password.
 func RestoredAccess(wanted, enabled, knowsRoot bool) string {
 	switch {
 	case wanted && knowsRoot:

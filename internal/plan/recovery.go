@@ -22,22 +22,22 @@ const (
 	RecoveryForming   RecoveryPhase = "Forming"
 	RecoveryGrowing   RecoveryPhase = "Growing"
 	RecoveryComplete  RecoveryPhase = "Complete"
-	RecoveryFailed    RecoveryPhase = "Failed"
+	RecoveryFailed    RecoveryPhase = "Failed" // also the final phase of a canceled or expired recovery
 )
 
 // Recovery is the state of a recovery, which rebuilds the cluster in place from one data source. For example, a user restores a snapshot
 // into a cluster with the members a, b and c:
 //
-//	Checking    a, b and c serve. The Pod of d, the successor, restores the snapshot, lets etcd open it, and waits.
-//	Stopping    a, b and c pause. Up to here, a failure, the deadline or a withdrawal resumes them.
-//	Replacing   a, b and c are retired, and their volumes are set aside.
+//	Checking    a, b and c serve. The Pod of d, the successor, restores the snapshot, checks that etcd can open it, and waits.
+//	Stopping    a, b and c pause. Up to here, a failure, a timeout or a cancellation resumes them.
+//	Replacing   a, b and c are retired (marked as removed), and their PVCs are set aside. There is no way back.
 //	Forming     d becomes a member, and serves.
 //	Growing     e and f join.
 //
 // If the source is the volume of a, then d gets its data in the phase Stopping, when a no longer writes to it.
 type Recovery struct {
 	Phase     RecoveryPhase // of the last recovery, as recorded in status; empty if there was none
-	Requested bool          // the spec permits a recovery that is not recorded yet
+	Requested bool          // spec.recovery has a valid new request, which the status does not record yet
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Confirmation
 
@@ -49,20 +49,20 @@ type Recovery struct {
 	Sources   []DataSource // candidates to recover from
 	Voters    int          // how many voters the cluster may have had
 	Successor Successor
-	Leftovers []Leftover
+	Leftovers []Leftover // Pods and PVCs to delete
 
 	Reuse  Reuse
-	Unused []UnusedData
+	Unused []UnusedData // data directories to delete
 }
 
 // Confirmation is what the user has confirmed for the recorded recovery.
 type Confirmation struct {
-	Agreed    Promise  // the data source and possible loss that the status showed
+	Agreed    Promise  // the data source and possible loss that the user has accepted
 	AfterLoss bool     // valid only while the quorum is lost
 	Force     bool     // also valid if the quorum could return, or if not all data can be read
 	NamesData bool     // the request names the snapshot or the volumes to recover from
 	NodesOff  []string // nodes that the user has confirmed to be powered off
-	Detached  bool     // the request stays valid without spec.recovery, so it must fail rather than wait unnoticed
+	Detached  bool     // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
 	Withdrawn bool
 	Expired   bool
 }
@@ -90,7 +90,7 @@ func (r Recovery) HasStopped() bool {
 
 func (r Recovery) isActive() bool { return r.Phase == RecoveryChecking || r.HasStopped() }
 
-// ReachedPhase returns the phase that the status should record. The last two need no step: they only report how far the cluster is.
+// ReachedPhase returns the phase that the status should record. Growing and Complete need no step: they follow from the cluster's state.
 func ReachedPhase(c Cluster) RecoveryPhase {
 	switch {
 	case c.Recovery.Phase == RecoveryForming && c.isFormed():
@@ -101,15 +101,15 @@ func ReachedPhase(c Cluster) RecoveryPhase {
 	return c.Recovery.Phase
 }
 
-// canAbortRecovery reports whether the previous members can still be resumed. Earlier operators also entered the phase Stopping from
-// Forming, when those members were already retired.
+// canAbortRecovery reports whether the previous members can still be resumed. The phase Stopping alone does not prove that: older operator
+// versions also went back from Forming to Stopping, when the previous members were already retired.
 func (c Cluster) canAbortRecovery() bool {
 	isForming := !c.isFormed() && len(c.InitialMembers) > 0 && len(c.SetAside) > 0
 	return c.Recovery.Phase == RecoveryChecking || (c.Recovery.Phase == RecoveryStopping && !isForming)
 }
 
-// recoverCluster drives a recovery until the cluster can form again. While the recovery is only waiting and no member has stopped, the
-// later rules keep maintaining the cluster.
+// recoverCluster drives a recovery until the cluster can be re-bootstrapped. While the recovery is only waiting and no member has stopped,
+// the later rules keep maintaining the cluster.
 func recoverCluster(c Cluster) (Decision, bool) {
 	if d, ok := cleanUpAfterRecovery(c); ok {
 		return d, ok
@@ -139,6 +139,8 @@ func Recovering(c Cluster, d Decision) (Condition, RecoveryObstacle) {
 	return Condition{true, reasons.RecoveryPending, d.Message}, d.RecoveryObstacle
 }
 
+// decideRecovery returns the next step of the recovery, or aborts it if the request is no longer valid. If Kubernetes refuses either step,
+// it waits.
 func decideRecovery(c Cluster) (Decision, bool) {
 	d, ok := advanceRecovery(c)
 	if why := c.refusalOf(d.Step); why != "" {
@@ -156,7 +158,7 @@ func decideRecovery(c Cluster) (Decision, bool) {
 // whyConfirmationEnded returns why the confirmation is no longer valid, or an empty string. next is what the recovery would do otherwise.
 func (c Cluster) whyConfirmationEnded(next Decision) string {
 	switch r := c.Recovery; {
-	case r.Withdrawn || r.Requested:
+	case r.Withdrawn || r.Requested: // a new request supersedes the recorded one
 		return "the request was withdrawn"
 	case r.AfterLoss && c.Listed:
 		return "the quorum is back"
@@ -246,7 +248,8 @@ func (c Cluster) needsCapacityOfMembers(d Decision) bool {
 // election.
 func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed && !c.IsQuorumGone() }
 
-// saveUnpausable takes a snapshot of a cluster that serves, if the members that can pause are too few to keep its data.
+// saveUnpausable takes a safety snapshot of a serving cluster if too many members would lose their data when they stop, as in-memory
+// members do.
 func saveUnpausable(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
 	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.SafetySnapshot.Complete:
@@ -284,7 +287,7 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	switch {
 	case ok:
 		return d, ok
-	case source.InUse: // its member has become unable to pause
+	case source.InUse: // the PVC was deleted meanwhile, so its member cannot pause
 		return c.failRecovery(source.Name + " was deleted, and its data is lost when its member stops")
 	}
 	return takeStep(ChooseData{source.Name}, reasons.Recovering,
@@ -312,7 +315,7 @@ func describeStopObstacle(c Cluster, howToAsk string) string {
 func isOnUnreachableNode(m Member) bool { return IsOutOfReach(m.LossReason) }
 
 // replaceAllMembers retires all previous members and sets their volumes aside, which keeps their data. Then it gives the cluster a new
-// identity, so that the successor forms it again.
+// identity, so that the successor re-bootstraps it.
 func replaceAllMembers(c Cluster) (Decision, bool) {
 	for _, m := range c.withSpares().Members {
 		if !m.RemovalConfirmed() {
@@ -335,8 +338,8 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 	return finishSuccessor(c)
 }
 
-// finishSuccessor bootstraps the cluster from the successor, which is usually verified by now. If it was lost, or an earlier operator began
-// the recovery, it is prepared here, after the point of no return.
+// finishSuccessor bootstraps the cluster from the successor, which is usually verified by now. If the successor was lost, or an older
+// operator version began the recovery without one, a successor is prepared here, after the point of no return.
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
@@ -350,8 +353,9 @@ func finishSuccessor(c Cluster) (Decision, bool) {
 	return takeStep(FormAgain{}, reasons.Recovering, "bootstrapping the recovered cluster from "+r.Successor.Name+"; the others join it later")
 }
 
-// startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. The same
-// helps if an earlier operator has created that member, and it gets no volume or node. No write is lost: no client has had access yet.
+// startOver goes back to the phase Replacing if the first new member has lost its copy of the data before the cluster has formed. It also
+// does so if an older operator version created that member without verifying it, and the member gets no volume or node. No write is lost:
+// no client has had access yet.
 func startOver(c Cluster) (Decision, bool) {
 	isFirst := func(m Member) bool { return slices.Contains(c.InitialMembers, m.Name) }
 	m, ok := c.firstMember(c.cannotForm)
@@ -367,6 +371,8 @@ func startOver(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
+// cannotForm reports whether the first new member m will never start: its data is gone, or it was never verified and gets no volume or
+// node.
 func (c Cluster) cannotForm(m Member) bool {
 	isUnproven := c.Recovery.Successor.State == NoSuccessor
 	isStuck := m.LacksVolumeQuota || (m.LacksCapacity && m.UnreadyFor >= lastingFailureTimeout)
@@ -377,7 +383,7 @@ func (c Cluster) cannotForm(m Member) bool {
 func (c Cluster) failRecovery(why string) (Decision, bool) {
 	if !c.canAbortRecovery() {
 		return noUsableData.mark(stall(reasons.NoUsableData, "the recovery cannot continue, and the previous members are already retired: "+why+
-			"; fix that, or choose other data with kubectl etcd restore --in-place"))
+			"; fix this cause, or choose other data with kubectl etcd restore --in-place"))
 	}
 	return takeStep(RecordRecovery{RecoveryFailed, why}, reasons.RecoveryFailed,
 		"recovery aborted; the cluster keeps its members and its data: "+why)

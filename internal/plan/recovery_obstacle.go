@@ -5,7 +5,7 @@ type RecoveryObstacle string
 
 const (
 	hasNoEffect  RecoveryObstacle = "NoEffect"     // the request must not be carried out now
-	noUsableData RecoveryObstacle = "NoUsableData" // the previous members cannot be resumed, and another restore may replace this one
+	noUsableData RecoveryObstacle = "NoUsableData" // the previous members cannot be resumed, and the user may choose another data source
 )
 
 // mark adds the obstacle to the result of a rule.

@@ -9,6 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A recovery restores one copy of the data: a member's volume, a snapshot, an archive or a running member. This file chooses the copy.
+// Inspection Pods mount the volumes read-only, and report where each Raft log ends. The newest copy wins, unless it could lose more writes
+// than the user has confirmed.
+
 // SourceKind says where a copy of the data is, with the same values as in package v1alpha2.
 type SourceKind string
 
@@ -57,7 +61,7 @@ type DataSource struct {
 	Why        string // why it cannot be used, or what its Pod waits for
 
 	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
-	Revision    int64     // its newest revision, or a little more; 0 if that is unknown
+	Revision    int64     // its newest revision, or a slightly higher estimate; 0 if that is unknown
 	ClusterID   string
 	Term, Index uint64 // of the last entry in its Raft log; 0 unless it is a volume that was read
 }
@@ -151,8 +155,8 @@ func (c Cluster) PlannedData() (DataSource, bool) {
 	})
 }
 
-// PromiseOf returns what a recovery from s, the newest source, may lose. Only the Raft logs of voters prove that no write is missing. A
-// newer Raft log has all their acknowledged writes, even if it is a learner's.
+// PromiseOf returns what a recovery from s, the newest source, may lose. It loses nothing if the Raft logs of enough voters were read (see
+// IsDataComplete), and s is a Raft log too. Being the newest, s then has all their acknowledged writes, even if it is a learner's.
 func (r Recovery) PromiseOf(s DataSource) Promise {
 	logs := 0
 	for _, other := range r.Sources {
@@ -168,6 +172,7 @@ func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
 	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
 		return complete
 	}
+	// s is the newest source. So if the confirmed source was read too, s is at least as new.
 	isNewer := slices.ContainsFunc(r.Sources, func(o DataSource) bool { return o.Name == agreed.Name && o.State == Read && !o.isSilent() })
 	isLater := !agreed.CurrentAt.IsZero() && !s.CurrentAt.Before(agreed.CurrentAt)
 	return agreed.Name == "" || agreed.Name == s.Name || isNewer || isLater
@@ -211,6 +216,7 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	if !ok {
 		d, ok = awaitReading(c, suffices)
 	}
+	// If the user named the volumes of a serving cluster, an unreadable one may have the last writes. Skipping it needs force.
 	isInUseUnreadable := slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable })
 	switch {
 	case ok:

@@ -14,8 +14,8 @@ type Successor struct {
 	State    SuccessorState
 	Name     string
 	Age      time.Duration // since it was named
-	Beside   string        // volume that it shares with the previous data; empty if it has its own
-	Hosts    []string      // volumes that it could share and has not tried, the best first
+	Beside   string        // PVC of a previous member, on which it gets a second data directory; empty if it has its own PVC
+	Hosts    []string      // PVCs that it could share in this way and has not tried yet, the best first
 	Source   string        // name of its data source; empty while any member's volume would do
 	Outdated bool          // it would get other settings, certificates or passwords now
 	Lacks    Shortage
@@ -28,7 +28,7 @@ type Successor struct {
 // SuccessorState is the progress of a successor.
 type SuccessorState int
 
-// The states of a successor. Up to SuccessorProven, it passes them in this order.
+// The states of a successor. Up to SuccessorProven, it goes through them in this order.
 const (
 	NoSuccessor        SuccessorState = iota
 	SuccessorNamed                    // the status names it
@@ -55,7 +55,7 @@ const (
 )
 
 const (
-	// volumeTimeout is how long a successor waits after Kubernetes has denied it a volume: one may be about to be released.
+	// volumeTimeout is how long a successor waits for its own volume after it was denied one. Another disk may be released soon.
 	volumeTimeout = 15 * time.Second
 	// placementTimeout is how long a new member waits for a node and a volume before it falls back to a previous member's volume.
 	placementTimeout = 2 * time.Minute

@@ -9,8 +9,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// Reuse says whether members that join after a recovery reuse the previous members' volumes. With one disk per node, or a quota, those
-// volumes prevent new ones. Deleting them would lose the previous data, and a local disk may never become available again.
+// Reuse says whether members that join after a recovery reuse the previous members' volumes. Those volumes are retained, so with one disk
+// per node, or with a storage quota, no new volume can be provisioned. Deleting them is no solution: it would lose the previous data, and a
+// released local disk may never become available again.
 type Reuse struct {
 	Recorded   bool     // the status records that no new volumes are available
 	Volumes    []string // volumes that a recovery has set aside, the best first
@@ -24,7 +25,7 @@ type Reuse struct {
 type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
-	Unproven     bool // its last member could not start on it
+	Unproven     bool // the last member that reused it failed to start
 	BesideMember bool // a member has its volume on the same node
 	InMemberZone bool // a member has its volume in the same zone
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
@@ -40,6 +41,7 @@ func RankReusableVolumes(all []ReusableVolume) (volumes []string) {
 	return volumes
 }
 
+// drawback scores a volume; lower is better. Each criterion outweighs all later ones together.
 func (b ReusableVolume) drawback() (points int) {
 	if b.Unproven {
 		return 8
@@ -81,12 +83,12 @@ func (p RecoveryPod) IsLeftover() bool {
 	return !p.HasWork || p.Displaced || (p.Broken && p.Age >= podRetry) || (p.IsCleanup && p.Age >= cleanupTimeout)
 }
 
-// UnusedData is an unused data directory on a volume that another member uses.
+// UnusedData is an obsolete data directory that a recovery has left on a PVC, next to the directory of another member.
 type UnusedData struct {
 	Volume, Directory string
 	Since             time.Duration // since it was set aside
 	Abandoned         bool          // a successor has left it without ever serving
-	Redundant         bool          // another volume has the data of its last leader
+	Redundant         bool          // another volume has the data of the previous cluster's last leader
 	Cleanup           CleanupState
 }
 
@@ -100,8 +102,8 @@ const (
 	CleanupDone
 )
 
-// cleanUpAfterRecovery deletes the leftovers of recoveries. Once members have stopped, the later rules do not run, so it also applies the
-// retention policy.
+// cleanUpAfterRecovery deletes the leftovers of recoveries. It also applies the PVC retention policy, because the rule "retain-volumes"
+// does not run while a recovery has stopped the members.
 func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 	if d, ok := ensureVolumeRetention(c); ok && c.Recovery.HasStopped() && !c.wasRefused(d.Step) {
 		return d, ok

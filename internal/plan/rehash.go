@@ -14,7 +14,7 @@ import (
 // maxBatchBytes is how much a batch of an optional compaction may read. From the disk, that blocks the writes of all members for 0.5 s.
 const maxBatchBytes = 16 << 20
 
-// CompactTwice compacts two more revisions, up to this one, so that no leader asks for the hash of the last compaction.
+// CompactTwice runs two compactions of one revision each, ending at Revision, so that no leader asks for the hash of the last compaction.
 type CompactTwice struct{ Revision int64 }
 
 // LeadForHash transfers leadership to the member without the hash.

@@ -25,8 +25,8 @@ type Attempt struct {
 	Before, After int64 // the metric before and after the attempt
 	Outcome       Outcome
 
-	Limits string // Cluster.Limits at the time
-	Data   int64  // bytes in use at the time
+	Limits string // Cluster.Limits at the time of the attempt
+	Data   int64  // bytes in use at the time of the attempt
 }
 
 // Outcome says whether a remediation has helped. Its values appear in the status.

@@ -16,8 +16,8 @@ const (
 	hashingRemediation    RemediationStep = "EndHashing"
 )
 
-// slownessWindow is how long no other member may become slow for a remediation to count as successful. A routine measurement may take a
-// third of that.
+// slownessWindow is how long no other member may become slow for a remediation to count as successful. It is long because an idle cluster
+// is measured only every five minutes.
 const slownessWindow = 15 * time.Minute
 
 // remediationKinds says what differs between the remediations.
@@ -168,8 +168,8 @@ func (a Attempt) Report() string {
 		return fmt.Sprintf("another member became slow after clients were moved off %s, so the operator will not move them again: %s", a.Member,
 			findLoad)
 	case a.Step == hashingRemediation:
-		return fmt.Sprintf("%s still hashes its whole database at every etcd corruption check, after %d attempts to fix that: "+
-			"run kubectl etcd compact", a.Member, a.Times)
+		return fmt.Sprintf("%s hashes its whole database at every etcd corruption check, which stalls its writes; "+
+			"the operator gave up after %d remediation attempts: run kubectl etcd compact", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
 		return fmt.Sprintf("%s was OOM-killed during defragmentation, so the operator will not retry: raise spec.resources.limits.memory, "+
 			"or delete keys", a.Member)

@@ -62,7 +62,7 @@ type Autoscaling struct {
 	DataMemory int64   // size of the in-memory volume, if any
 
 	SinceChange  time.Duration // since a recommendation was taken or withdrawn; the age of the autoscaler if none was
-	NewPolicy    bool          // the autoscaler's spec has changed since, or no recommendation was taken yet
+	NewPolicy    bool          // the autoscaler's spec has changed since the last recommendation was taken, or none was taken yet
 	Untried      bool          // not all members have run with the last recommendation yet
 	AfterFailure bool          // the rollout had already failed before the last recommendation was taken
 	Failures     int           // consecutive withdrawn recommendations; 0 if the last one was kept

@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A member that ran out of memory gets more outside any rollout, because rollouts wait for its health. For example, an upgrade waits for
-// its snapshot while a, b and c are OOM-killed at 512 MiB:
+// A member that ran out of memory gets more memory without a rollout, because a rollout would wait until it is healthy. For example, an
+// upgrade waits for its snapshot while a, b and c are OOM-killed at 512 MiB:
 //
 //	autoscale        records the recommendation of 1 GiB. Or a user raises spec.resources.
 //	add-memory       gives a, b and c that memory and nothing else, and marks them. No rollback lowers the memory of a marked member.

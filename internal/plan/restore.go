@@ -15,7 +15,7 @@ type Source struct {
 	Name               string
 	Found              bool
 	Failed             bool
-	Leaving            bool   // it is being deleted
+	Leaving            bool   // it has a deletionTimestamp
 	Complete           bool   // it is complete, and its status describes its content
 	Message            string // message of its condition Ready
 	EtcdVersion        string // version of etcd that it was taken from; empty if unknown
@@ -134,7 +134,8 @@ func snapshotAuthMessage(o Origin) string {
 }
 
 // ExtraRestoreTime returns how much longer than usual a restore may take: 15 minutes for each GiB by which the quota is above the default.
-// With less memory than data, etcdutl and etcd read the file eight times, page by page. The quota is the only known bound on its size.
+// If the database does not fit into memory, etcdutl and etcd together read it from disk eight times, page by page. Its size is unknown, so
+// the quota serves as an upper bound.
 func ExtraRestoreTime(extraQuota int64) time.Duration {
 	const bytesPerMinute = 1 << 30 / 15
 	const most = 23 * 60 // a request is valid for a day at most

@@ -9,6 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A new cluster can start from the PVCs that a deleted cluster with the same name has retained ("kubectl etcd restore --from volumes").
+// Inspection Pods read the chosen PVCs, as in a recovery, and the first member copies the newest one. After a deletion with
+// --cascade=orphan, the previous members may still be running on those PVCs, and have to stop first.
+
 // PreviousMember is an EtcdMember that a deleted cluster with the same name has orphaned. It may still serve.
 type PreviousMember struct {
 	Name, Volume string

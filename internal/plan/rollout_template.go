@@ -21,7 +21,7 @@ const (
 
 // TemplateFacts are the input of ChooseTemplate.
 type TemplateFacts struct {
-	FormingAgain     bool // a recovery bootstraps the cluster
+	FormingAgain     bool // a recovery re-bootstraps the cluster
 	LacksMutualTrust bool // members reject each other's certificates
 	TrialBlocked     bool // the only members with the requested template cannot restart
 	SpecBlocked      bool // the spec has an obstacle, or has not passed the startup check

@@ -24,7 +24,7 @@ const (
 	markShare     = 50
 	compactShare  = 70 // below maxShareForSpare, and below the share at which an upgrade waits
 	archiverShare = 85 // up to here, compaction waits for a lagging archiver; beyond it, the archive gets a gap
-	lastShare     = 95 // from here on, the operator relies neither on a client nor on its estimate of what is freed
+	lastShare     = 95 // from here on, the operator compacts even if a client may do so soon, or if little seems to be freed
 	noticedShare  = 2  // a smaller change may come from the pages of open transactions
 )
 
@@ -95,7 +95,8 @@ func (c Cluster) willOutgrow(quota int64) bool {
 	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
 }
 
-// hasMark reports whether a mark is set. A record without UsedAtMark is none: it was made for an alarm, or an older CRD pruned the field.
+// hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or an
+// older CRD pruned the field.
 func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAtMark > 0 }
 
 // NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,

@@ -20,7 +20,8 @@ const (
 )
 
 // hasFreeSpace reports whether a defragmentation would bring the database of m well below its quota. Every database holds some data, so a
-// used space of 0 means that it is unknown. After a failure, compactions continue, and so show whether keys were deleted.
+// used space of 0 means that it is unknown. After a failed defragmentation the result is false. That keeps compactHistory running, which
+// shows whether keys were deleted since.
 func hasFreeSpace(c Cluster, m Member) bool {
 	used := usedSpace(c, m)
 	return used > 0 && used <= m.Quota/100*maxUsedShare && !c.lastAttempt(defragRemediation).HasFailed()

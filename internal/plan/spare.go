@@ -40,7 +40,7 @@ const (
 	// spareTimeout is how long a spare may be unready, in addition to the time that its database needs at learnerRate.
 	spareTimeout = 5 * time.Minute
 	// maxShareForSpare is how full the databases may be for a new spare, in percent of the quota. It is below maxQuotaShare, where a
-	// spare is dropped, so that the two do not alternate.
+	// spare is dropped, so that a spare is not created and dropped in a loop.
 	maxShareForSpare = 80
 	// spareSlack is by how many bytes the databases of two members may differ without a defragmentation, however small they are.
 	spareSlack = 16 << 20
@@ -152,8 +152,8 @@ func spareFailure(c Cluster, m Member) string {
 // spareMismatch returns why a new spare would be better than m, or an empty string. While a voter is in trouble, any spare is better than
 // none.
 //
-// A spare lacks new settings only once a voter runs with them. It then leaves before the next voter restarts, so it is never the last
-// member with a lower quota, which would raise NOSPACE, or with an older version, which would keep the cluster version from rising.
+// The spare counts as outdated once the first voter runs with new settings, and is removed before the next voter restarts. So it is never
+// the last member with a lower quota, which would raise NOSPACE, or with an older version, which would hold back the cluster version.
 func spareMismatch(c Cluster, m Member) string {
 	nodes := countByDomain(c, nodeOf)
 	mayUse := func(node string) bool { return !slices.Contains(DomainsToAvoidForSpare(c).Nodes, node) }

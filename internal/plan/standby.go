@@ -14,7 +14,7 @@ import (
 type Standby struct {
 	Wanted    bool // the cluster is a standby, and not promoted yet
 	Promoted  bool
-	Paused    bool // it would stop right after its promotion
+	Paused    bool // spec.replicas is 0, so it would stop right after its promotion
 	Asked     bool // a user has asked for the promotion
 	Unstarted bool // its member has never started etcd, so any setting can still change
 
@@ -28,7 +28,7 @@ type Standby struct {
 	Lacks         string // pending changes of settings that can only be applied before the first start
 	SourceChanged bool   // Lacks includes spec.bootstrap, which says how to reach the archive
 	Unsecured     bool   // the certificates of spec.tls are not ready
-	OldPod        bool   // an older operator created its Pod, which would overwrite the root password
+	OldPod        bool   // an older operator version created its Pod, which would overwrite the root password
 	Distrusts     bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck
@@ -141,7 +141,7 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 	return takeStep(DeleteMember{m.Name}, reasons.Restoring, "deleting "+m.Name+", which has never run etcd")
 }
 
-// promoteStandby records the promotion. It first waits for everything that cannot be fixed once etcd has started.
+// promoteStandby records the promotion. It first waits until all problems are solved that could not be fixed after etcd has started.
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
@@ -155,7 +155,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 	return takeStep(RecordPromotion{KeepsAccess: !s.AuthOff}, reasons.Restoring, "promoting the standby")
 }
 
-// laterSettings returns a note on the settings that only a new volume can have.
+// laterSettings returns a message suffix about changed settings that need a new member, and so must wait until the cluster serves.
 func laterSettings(c Cluster) string {
 	if m, ok := c.firstMember(needsReplacement); ok {
 		return fmt.Sprintf("; the change of %s is applied once the cluster is serving", m.NeedsReplacement)

@@ -6,6 +6,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
+// A promoted standby serves the primary's data, including its users and passwords, but with its own spec. This file finds the differences
+// that would lock out clients or the operator. It also detects a split brain after the promotion.
+
 // Site is the part of a primary's or standby's spec that affects clients.
 type Site struct {
 	Version, Options string
@@ -52,7 +55,7 @@ func (t PromotionCheck) Obstacle() string {
 	return t.rootObstacle()
 }
 
-// OverwritingRootSuffices reports whether replacing the root password removes every obstacle. It needs only Own and AuthOn.
+// OverwritingRootSuffices reports whether replacing the root password removes every obstacle. It needs only Standby and AuthOn.
 func (t PromotionCheck) OverwritingRootSuffices() bool {
 	t.ReplacesRoot = true
 	return t.AuthOn && t.Own.EnablesAuth && t.Obstacle() == ""
@@ -95,6 +98,7 @@ func (t PromotionCheck) Differences() (all []string) {
 	return all
 }
 
+// clientsNeed returns how the primary's clients must change their TLS configuration to connect after the promotion, or an empty string.
 func (t PromotionCheck) clientsNeed() string {
 	own := t.Own
 	primary := t.Own

@@ -162,8 +162,8 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	return waitFor(reasons.Rehearsing, message, progress.RetryDelay)
 }
 
-// reportIgnoredSettings reports custom settings that are not allowed. That state may be permanent, so the rule comes after all that it
-// would hide.
+// reportIgnoredSettings reports custom settings that are not allowed. That state may be permanent, so this rule comes last: it must not
+// hide the messages of other rules.
 func reportIgnoredSettings(c Cluster) (Decision, bool) {
 	if ignored := c.StartupCheck.Ignored; ignored.Holds {
 		return stall(ignored.Reason, ignored.Message)

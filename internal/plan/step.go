@@ -122,7 +122,7 @@ type (
 	RenewStandby struct{ Name string }
 	// RecordStandbyMember records that member as the initial one, after the status was lost.
 	RecordStandbyMember struct{ Name string }
-	// RecordPromotion records that a standby may serve.
+	// RecordPromotion records that a standby may serve. With KeepsAccess, the primary's users and passwords take precedence over spec.auth.
 	RecordPromotion struct{ KeepsAccess bool }
 	// UpdateMember writes the settings that need a restart into an EtcdMember, and the desired peer URL once etcd lists it. Then the
 	// operator replaces the Pod. If ByHand is set, it waits until a user deletes the Pod.
@@ -164,13 +164,13 @@ type (
 	EnableDowngrade struct{ Target string }
 	// CancelDowngrade cancels the downgrade in etcd.
 	CancelDowngrade struct{}
-	// RecordTakeOver records in status how far the legacy adoption of a cluster of version 0.5 is.
+	// RecordTakeOver records the phase of a legacy adoption in status. The name is released.
 	RecordTakeOver struct{ Phase LegacyAdoptionPhase }
 	// ShareVolume makes the cluster a second owner of the volume of an inherited member: one that version 0.5 of the operator created.
 	ShareVolume struct{ Name string }
 	// ConvertMember records the address, the data directory and the settings of an inherited member in its EtcdMember.
 	ConvertMember struct{ Name string }
-	// ReleaseMember removes the finalizer of the earlier operator from the EtcdMember of a member that has left etcd.
+	// ReleaseMember removes the finalizer of operator 0.5 from the EtcdMember of a member that has left etcd.
 	ReleaseMember struct{ Name string }
 	// PauseMember stops a member's Pod and keeps its volume and its etcd membership.
 	PauseMember struct{ Name string }
@@ -187,7 +187,7 @@ type (
 	ReadData struct{ Source string }
 	// DeleteLeftover deletes a Pod or a volume that a recovery has created.
 	DeleteLeftover Leftover
-	// NameSuccessor records the first new member of a recovery in status, and the volume that it shares, if any.
+	// NameSuccessor records the first new member of a recovery in status, and in Beside the previous member's PVC that it shares, if any.
 	NameSuccessor struct{ Beside string }
 	// CreateSuccessorVolume creates the successor's volume, or records its directory on the shared one.
 	CreateSuccessorVolume struct{}
@@ -197,15 +197,15 @@ type (
 	RecordSuccessor struct{}
 	// ConnectSuccessor gives the successor the address of the Pod that streams the data.
 	ConnectSuccessor struct{ Source string }
-	// SavePresentData creates an EtcdSnapshot of members that cannot pause.
+	// SavePresentData takes the safety snapshot of a recovery, before members stop that would lose their data.
 	SavePresentData struct{}
 	// BeginStop records in status that the members pause for a recovery.
 	BeginStop struct{}
-	// ChooseData records in status from which copy of the data the cluster forms again. It is the point of no return.
+	// ChooseData records in status from which copy of the data the cluster is re-bootstrapped. It is the point of no return.
 	ChooseData struct{ Source string }
 	// RecordReuse records in status that new members reuse volumes that a recovery has set aside.
 	RecordReuse struct{}
-	// CreateHeir creates the EtcdMember of an additional member that reuses such a volume.
+	// CreateHeir creates the EtcdMember of an additional member that reuses a volume that a recovery has set aside. The name is released.
 	CreateHeir struct{ Volume string }
 	// SweepData creates a cleanup Pod that deletes an unused data directory.
 	SweepData struct{ Volume, Directory string }
@@ -213,7 +213,7 @@ type (
 	ForgetData struct{ Volume, Directory string }
 	// RetireMember marks a member as removed during a recovery, when no etcd is left to remove it from. Its volume is set aside.
 	RetireMember struct{ Name string }
-	// FormAgain gives the cluster a new identity: one status write clears the cluster ID, and sets a new cluster token and initial member.
+	// FormAgain re-bootstraps the cluster: one status write clears the cluster ID, and sets a new cluster token and initial member.
 	FormAgain struct{}
 )
 

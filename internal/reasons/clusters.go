@@ -36,7 +36,7 @@ var clusters = []Reason{
 	},
 	{TakingOver, "Version 0.5 of cozystack/etcd-operator created this cluster. The operator records what it needs to manage it. Members " +
 		"keep running meanwhile.", ""},
-	{MadeByEarlierOperator, "An earlier operator created this cluster, and this one cannot adopt it, for " +
+	{MadeByEarlierOperator, "Operator 0.5 created this cluster, and this version cannot adopt it, for " +
 		"example because it is unknown which members form it. The operator changes nothing.",
 		"Repair what the message names. [Taking over clusters](../operations/migrating.md#clusters-of-version-05) has examples."},
 	{NameTaken, "The cluster needs an object whose name is already used by an object that does not belong to it.",
@@ -54,7 +54,7 @@ var clusters = []Reason{
 	{VolumesFromBackup, "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty while they exist.",
 		"[Start with the data of one of them](../operations/velero.md#volumes-from-a-backup), or start empty with the command in the message."},
-	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. Any kind can have this Event.",
+	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. This Event can appear on any kind of object.",
 		"Correct or remove the field that the message names."},
 	{ObjectRefused, "Kubernetes refuses an object that the cluster needs, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},
@@ -64,7 +64,7 @@ var clusters = []Reason{
 	{BootstrapFailed, "The initial members did not form a cluster within `spec.progressDeadlineSeconds`.",
 		"See the message for the problem of each member. Correct the spec, or delete the EtcdCluster and create it again: it holds no data yet."},
 	{Recording, "The operator records the cluster ID.", ""},
-	{RecordingMember, "The operator records which volume holds the data of which etcd member.", ""},
+	{RecordingMember, "The operator records a member's etcd member ID and its PVC in the status of the EtcdMember.", ""},
 	{ApplyingObjects, "The operator creates or corrects a Service or the PodDisruptionBudget.", ""},
 	{ClientServiceMissing, "The client Service is created once the status records a majority of the voters.", ""},
 	{Restoring, "The first member is being created from the snapshot in `spec.bootstrap`.", ""},
@@ -144,7 +144,7 @@ var clusters = []Reason{
 	{Overloaded, "A member is slow while it uses all its cores, or far more CPU than another one. It is not restarted for that.",
 		"Find the busy client with `kubectl etcd top CLUSTER --clients`, or raise the CPU request in `spec.resources`."},
 	{RelievingLeader, "Leadership is transferred away from a slow member.", "See the condition `MembersSlow`."},
-	{WithholdingClients, "A slow member is removed from the client Service. It keeps its vote.", "See the condition `MembersSlow`."},
+	{WithholdingClients, "A slow member is removed from the client Service. It remains a voter.", "See the condition `MembersSlow`."},
 	{FreeingClients, "A slow or stuck member is restarted, so that its clients connect to the others.",
 		"Look for the cause that the message names."},
 	{RemedyFailed, "A remediation, such as a leadership transfer or a compaction, had no effect or caused an OOM kill.",
@@ -206,12 +206,12 @@ var clusters = []Reason{
 	{Recovering, "The cluster is being rebuilt from [one copy of its data](../operations/recovery.md): a volume or a snapshot.",
 		"The message says what the operator waits for. If a node does not respond, delete it, or name it in `spec.recovery.nodesOff`."},
 	{RecoveryPending, "A recovery or restore is being prepared. No member has stopped yet.",
-		"The message says what the operator waits for. `kubectl etcd recover --cancel` withdraws the request."},
+		"The message says what the operator waits for. `kubectl etcd recover --cancel` cancels the request."},
 	{RecoveryRefused, "`spec.recovery` has no effect, for example because its token is outdated.",
 		"Remove `spec.recovery`, or retry with a new token."},
-	{RecoveryFailed, "The recovery has failed, has expired or was withdrawn. The cluster has its previous members and data.",
+	{RecoveryFailed, "The recovery has failed, has expired or was canceled. The cluster has its previous members and data.",
 		"Repair what the message names, and retry with a new token."},
-	{NoUsableData, "The previous members are retired, and the new one cannot get their data or the snapshot.",
+	{NoUsableData, "A recovery has already removed the previous members, and the new member cannot restore the chosen data.",
 		"Repair what the message names, or choose other data with `kubectl etcd restore --in-place`."},
 	{SingleCopy, "The cluster serves again after a recovery, but so far only one member has the data.",
 		"Wait until another member has joined. If none does, see the message of the condition `Ready`."},
@@ -222,9 +222,9 @@ var clusters = []Reason{
 		"Restore the status, or [save the data](../operations/storage.md#recover-data-from-a-retained-volume) before you delete anything.",
 	},
 	{AdoptingVolume, "An EtcdMember was deleted, but its volume still exists. The operator creates the EtcdMember again.", ""},
-	{SettingVolumeAside, "A volume without a member is set aside. Nothing uses it, and it is deleted later.", ""},
+	{SettingVolumeAside, "A PVC without a member is set aside: it is retained unused for a while, and then deleted.", ""},
 	{Orphaned, "The volume was set aside because no member uses it.", ""},
-	{DeletingVolume, "A volume that was set aside is deleted.", ""},
+	{DeletingVolume, "The operator deletes a PVC that was set aside: its retention has expired, or it is empty and uses up quota.", ""},
 
 	// Alarms of etcd.
 	{NoSpaceAlarm, "A database has reached its quota. Clients can read and delete, but not write.",
@@ -319,8 +319,8 @@ var clusters = []Reason{
 	{VolumeExpansionImpossible, "The StorageClass of a volume does not exist any more, so volumes can be neither enlarged nor created.",
 		"Create it again, or set another one in `spec.storage.storageClassName`."},
 	{VolumeFull, "The volume of a member is full and cannot be enlarged.", "Have the member replaced: use the command in the message."},
-	{RetainingVolume, "A volume is changed so that it stays when the cluster is deleted.", ""},
-	{OwningVolume, "A volume is changed so that it is deleted with the cluster.", ""},
+	{RetainingVolume, "The operator removes the ownerReference from a PVC, so that the PVC is retained when the cluster is deleted.", ""},
+	{OwningVolume, "The operator adds an ownerReference to a PVC, so that the PVC is deleted together with the cluster.", ""},
 
 	// Versions.
 	{VersionRefused, "The cluster cannot change to `spec.version` in one step.", "Set the version that the message names."},
@@ -334,7 +334,7 @@ var clusters = []Reason{
 		SnapshotFailed, "The snapshot before the change of the minor version failed.",
 		"See the EtcdSnapshot that the message names. The operator takes another one.",
 	},
-	{AwaitingClusterVersion, "All members run the new version. etcd takes some seconds to agree on it.", ""},
+	{AwaitingClusterVersion, "All members run the new version. etcd takes some seconds to update the cluster version.", ""},
 	{EnablingDowngrade, "etcd prepares its data for the older minor version.", ""},
 	{Downgrading, "Members restart with the older minor version.", ""},
 	{AwaitingDowngrade, "All members run the older version. etcd takes some seconds to finish the downgrade.", ""},

@@ -81,7 +81,7 @@ var members = []Reason{
 	{AddressInUse, "Another process uses one of etcd's ports.",
 		"Find that process. It must run in the member's Pod, because members do not use the host network."},
 	{
-		VersionRefused, "This version of etcd does not start on the data of another one.",
+		VersionRefused, "This version of etcd cannot read the data directory, which another version wrote.",
 		"Set `spec.version` to the version that the message names.",
 	},
 	{ConfigurationRefused, "etcd does not accept its flags.", "Correct the option that the message names."},

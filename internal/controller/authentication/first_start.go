@@ -22,8 +22,8 @@ func mayStartWithAuth(c *v1alpha2.EtcdCluster) bool {
 }
 
 // chooseWork decides whether a reconcile connects to etcd, or prepares the first start. denied means that etcd rejects the operator.
-// Before a cluster has formed, the operator connects only if the initial data has a different root password. Otherwise it at most
-// prepares the first start, or undoes that preparation while no member exists.
+// Before a cluster has formed, the operator connects only if the initial data has a different root password. In the other cases, it
+// prepares the first start if that needs authentication, or undoes the preparation if the spec has changed and no member exists yet.
 func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) {
 	c := observed.Cluster
 	hasInitialAuth := observed.InitialAuth() != ""

@@ -17,7 +17,7 @@
 //
 // There are two exceptions. A CA that the operator did not create stays trusted for clients until it expires, because the operator does
 // not know all its clients (keepFormerClientCAs). And if so many certificates or CAs have expired that no quorum of peers trusts each
-// other, the peers restart together (decideJointRestart).
+// other, the peers restart together (decideUrgentRestarts in package trust).
 //
 // A plane is one kind of connection: from clients to members, or between peers. Each plane has its own CAs and its own phase. A holder is
 // the owner of a certificate: a member, the operator or an application. One reconcile works as follows:

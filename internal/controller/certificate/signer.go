@@ -16,8 +16,9 @@ const (
 	signerKey   = "signer.key"
 )
 
-// publishSigner writes the CA of the operator's own certificate into the data of the Secret, followed by the other trusted CAs. That CA
-// changes when all members accept the next one, and stays trusted for the grace period. If its key was deleted, there is no signer.
+// publishSigner writes signer.crt and signer.key into data. The signer is the CA that issued the operator's own certificate, because all
+// members accept that CA. In signer.crt, the other trusted CAs follow it. During a rotation, the signer changes once all members accept the
+// new CA, and the old CA stays trusted for the grace period. If the signer's key was deleted, neither entry is written.
 func (a *caSecret) publishSigner(p *plane, data map[string][]byte) {
 	operator := p.certificates[p.operatorSecret()]
 	delete(data, signerChain)

@@ -86,7 +86,7 @@ func (r *Reconciler) readComparisons(
 	if err := from.Get(ctx, key, cluster); err != nil {
 		return consistency.Comparisons{}, fmt.Errorf("get EtcdCluster: %w", err)
 	}
-	// The metrics follow the status, so that an operator that has just started reports what an earlier one has found.
+	// The metrics follow the status, so that an operator that has just started reports the result from before its restart.
 	last := ptr.Deref(cluster.Status.Consistency, v1alpha2.ConsistencyCheck{})
 	if len(last.Groups) > 0 {
 		last.Verdict = v1alpha2.ConsistencyDiverged // the alert has to fire without a majority too

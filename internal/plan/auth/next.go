@@ -23,9 +23,9 @@ type State struct {
 	Restored     bool   // the cluster was created from a snapshot
 	WasOn        bool   // authentication was on when etcd was last observed
 	Promoted     bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
-	KeepsAccess  bool   // the spec at the promotion may be older than the data: see held.go
+	KeepsAccess  bool   // after a promotion, the users in etcd take precedence over the spec: see held.go
 	Overwrites   bool   // the user has asked to apply the spec anyway
-	KeyID        string // changes with the key of the fingerprints
+	KeyID        string // identifies the key with which the password fingerprints are computed
 	Want         Want
 	Record       Record
 	History      History

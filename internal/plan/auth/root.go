@@ -77,7 +77,7 @@ func (a State) changeRootPassword() (Decision, bool) {
 	return a.keepOn()
 }
 
-// keepOn takes over authentication that someone else has enabled.
+// keepOn records that the operator manages authentication from now on, although someone else has enabled it.
 func (a State) keepOn() (Decision, bool) {
 	if a.Record.Enabled {
 		return Decision{}, false

@@ -15,7 +15,7 @@ type (
 	// RecordAuth records whether the operator keeps authentication on. If not, it also forgets root's password, which others can
 	// change from then on.
 	RecordAuth struct{ Enabled bool }
-	// RecordAdopted records that the operator has taken over the declared users and roles that came with a snapshot. From then on, a user or
+	// RecordAdopted records that the operator has adopted the declared users and roles that came with a snapshot. From then on, a user or
 	// role that is not in the Record is unmanaged.
 	RecordAdopted struct{}
 	// Hold records that a declaration is not applied until it changes: see held.go.

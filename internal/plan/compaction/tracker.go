@@ -64,7 +64,7 @@ type Findings struct {
 	CompactRevision, Keys int64
 
 	AgedRevision int64 // a revision that is at least as old as KeptHistory
-	Growth       int64 // of the space in use since then, in bytes per second
+	Growth       int64 // of the space in use since AgedRevision, in bytes per second
 
 	NewKeysUpTo    int64 // up to this revision, the history has hardly any old values or deleted keys
 	ClientCompacts bool  // a client, such as kube-apiserver, has compacted recently
@@ -74,7 +74,7 @@ type Findings struct {
 	Rehashes  string // a member that has hashed its whole database for such a query
 }
 
-// Tracker has what earlier rounds have shown. The zero value knows nothing.
+// Tracker accumulates Findings over successive rounds. The zero value is ready to use.
 type Tracker struct {
 	Findings
 

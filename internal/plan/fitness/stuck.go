@@ -40,7 +40,8 @@ func (c Cause) Advice() string {
 }
 
 const (
-	// stuckAfter is how much more time of failing rounds than of good rounds makes a member stuck. An election takes two seconds.
+	// stuckAfter is the balance at which a member counts as stuck: the time of its failing rounds minus that of its good rounds. It is far
+	// longer than an election, which takes two seconds.
 	stuckAfter = 20 * time.Second
 	// maxStuckFor caps that balance. A member that loses packets stays stuck after one lucky round, and a recovered one is cleared soon.
 	maxStuckFor = 30 * time.Second

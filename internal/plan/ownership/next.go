@@ -1,9 +1,12 @@
 // Package ownership decides which installation of the operator, called a shard, acts on a cluster.
 //
 // Only the owner in the cluster's status acts, and each change of the owner fails if the cluster has changed since it was read. An owner
-// releases a cluster after its last reconcile has finished. If the owner has stopped, another shard first records a claim, and then reads
-// the owner's Lease again. An owner that starts first takes its Lease, and then reads the cluster. So at least one of them notices the
-// other.
+// releases a cluster after its last reconcile has finished.
+//
+// If the owner has stopped, it may restart while another shard takes its cluster. Both write before they read, so at least one of them
+// notices the other:
+//   - The other shard records a claim in the cluster, and then reads the owner's Lease again.
+//   - The restarting owner acquires its Lease, and then reads the cluster.
 package ownership
 
 // Owner says which shard the cluster's status names.

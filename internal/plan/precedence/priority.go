@@ -26,8 +26,8 @@ type Snapshot struct {
 	LastSnapshot time.Time // of its cluster; zero if there is none
 }
 
-// OfSnapshot puts a degraded cluster first, and then the one with the oldest snapshot. Further attempts and verifications queue as of their
-// own time, so that broken stores cannot occupy all slots.
+// OfSnapshot puts overdue work first, then degraded clusters, and then the cluster whose last snapshot is the oldest. Retries and
+// verifications are ordered by when they became due instead, so that clusters with a broken store cannot occupy all slots.
 func OfSnapshot(s Snapshot, now time.Time) Priority {
 	switch {
 	case now.Sub(s.Due) >= overdueAfter:

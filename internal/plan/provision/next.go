@@ -53,8 +53,8 @@ const shortGrace = 2 * time.Second
 //
 // A member may start on an empty volume only once. This permission is called its grant. A Pod with a grant is created with a scheduling
 // gate. Then the status records that this Pod uses the grant, and only then the gate is removed. So wherever a crash interrupts this, a
-// grant that is not recorded as used was never used. A used grant is opened again only if no other member can have counted on the first
-// start.
+// grant that is not recorded as used was never used. A used grant is opened again only if no other member can have relied on the Raft state
+// from the first start.
 func Next(p Objects) Decision {
 	r := chooseMemberStep(p)
 	if r.IfReplaceable && p.NextPodRefused {

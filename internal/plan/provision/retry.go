@@ -5,10 +5,11 @@ import "time"
 // After repeated crashes, the kubelet waits up to five minutes before it restarts a container. This file decides when to skip that
 // back-off by recreating the Pod.
 
-// MaxBackOff is how long a member waits for the kubelet's next attempt.
+// MaxBackOff is how long the operator waits for the kubelet to restart a failed container, before it recreates the Pod.
 const MaxBackOff = time.Minute
 
-// Repair says what has to be repaired before a container can succeed. Such a repair changes no setting, so it causes no restart.
+// Repair names an external fault that a user has to fix before a container can succeed. The fix does not change the Pod spec, so nothing
+// else would restart the Pod.
 type Repair int
 
 // The repairs that a Pod may wait for.
@@ -26,7 +27,7 @@ type BackOff struct {
 	Debugged    bool          // somebody may be working in the Pod with kubectl debug
 }
 
-// isRetryDue reports whether a new Pod should find out whether this repair is done.
+// isRetryDue reports whether the Pod waits for this repair, and should be recreated now to test whether the fault is gone.
 func (b BackOff) isRetryDue(repair Repair) bool {
 	return b.Awaits == repair && !b.Debugged && (b.For >= MaxBackOff || (repair == VolumeRepair && b.VolumeGrown))
 }
@@ -39,7 +40,7 @@ func (p Objects) retryReason() string {
 	case !p.Recorded: // its next Pod might not be allowed to start on the empty volume
 		return ""
 	case p.NeedsAnotherRun, p.BackOff.isRetryDue(VolumeRepair):
-		return "etcd has crashed; recreating the Pod to check, without the kubelet's back-off, whether etcd can use the data"
+		return "etcd has crashed, and its data may be unusable; recreating the Pod to retry now instead of waiting in CrashLoopBackOff"
 	case p.Pod.StaleNodePreference:
 		return "the Pod is unschedulable, and some autoscalers add no node for a Pod that prefers its last node"
 	}

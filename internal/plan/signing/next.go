@@ -50,7 +50,7 @@ func (k Key) next() Step {
 		source = k.Mounted
 	}
 	switch {
-	case source.Sum == "" && len(k.Unmarked) > 0: // first, because nothing shows the loss once there is a new key
+	case source.Sum == "" && len(k.Unmarked) > 0: // the key is lost; mark its Pods first, because a new key would hide the loss
 		return Step{Action: MarkPod, Name: k.Unmarked[0]}
 	case source.Sum == "":
 		return Step{Action: Generate, Name: k.Mounted.Name}

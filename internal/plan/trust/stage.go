@@ -14,8 +14,8 @@ const (
 	StageSecured  Stage = "Secured"
 	StageMutual   Stage = "Mutual" // clients only: clients need certificates too, as peers always do
 
-	// Members that an earlier operator created may use peer certificates that etcd signs itself, and that cannot be verified. They can
-	// connect to each other and to peers that listen without TLS, but not to peers with certificates of a CA.
+	// Members that were inherited from another operator or from operator 0.5 may use peer certificates that etcd signs itself, and that cannot
+	// be verified. They can connect to each other and to peers that listen without TLS, but not to peers with certificates of a CA.
 	StageSelfSigned        Stage = "SelfSigned"
 	StageLeavingSelfSigned Stage = "LeavingSelfSigned" // members listen without TLS, but can connect to self-signed peers
 )
