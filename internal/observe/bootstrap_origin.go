@@ -31,15 +31,15 @@ func (s *State) readPreviousSchedules(ctx context.Context, from client.Reader) e
 }
 
 // buildOrigin collects the signs that a previous cluster of this name had data, and the user's choice of initial data.
-func (s *State) buildOrigin() plan.Origin {
+func (s *State) buildOrigin() plan.PreviousClusterSigns {
 	c := s.Cluster
-	o := plan.Origin{
+	o := plan.PreviousClusterSigns{
 		Namespace: c.Namespace, Name: c.Name, UID: string(c.UID),
 		Copied: resource.IsCopiedCluster(c), Protected: c.Spec.DeletionProtection, RetainedVolumes: s.RetainedVolumes,
-		StartWith: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
+		Choice: c.Annotations[v1alpha2.AnnotationStartWith], Bootstrap: bootstrapKind(c),
 	}
 	if chosen := resource.InitialDataOf(c); chosen != nil { // normalize the choice: it may be JSON, or be recorded only in the status
-		o.StartWith = plan.StartDecision(o.UID, chosen.Restore != nil)
+		o.Choice = plan.InitialDataChoice(o.UID, chosen.Restore != nil)
 	}
 	if resource.HasBootstrapStarted(c) {
 		from := resource.RestoreOf(c)
@@ -47,10 +47,10 @@ func (s *State) buildOrigin() plan.Origin {
 		return o
 	}
 	if _, err := resource.ParseInitialData(c); err != nil {
-		o.StartWithError = err.Error()
+		o.ChoiceError = err.Error()
 	}
 	for _, object := range s.Objects {
-		o.Orphaned = o.Orphaned || resource.IsPreviousOrphan(object, c.Name, c.UID)
+		o.HasOwnerlessObjects = o.HasOwnerlessObjects || resource.IsPreviousOrphan(object, c.Name, c.UID)
 	}
 	for _, schedule := range s.schedules {
 		if schedule.Spec.Continuous == nil {
@@ -73,5 +73,5 @@ func bootstrapKind(c *v1alpha2.EtcdCluster) plan.BootstrapKind {
 	case from.Until != nil && *from.Until == v1alpha2.ArchiveTarget{}: // an empty target means the latest point
 		return plan.BootstrapArchiveEnd
 	}
-	return plan.BootstrapFixedPoint
+	return plan.BootstrapPointInTime
 }

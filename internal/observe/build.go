@@ -34,7 +34,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 		Listed:           s.MemberList != nil,
 		PreviousObjects:  s.PreviousObjects,
 		HasPreviousPVC:   s.hasPreviousPVC,
-		LeftBehind:       s.PreviousOrphans,
+		OwnerlessObjects: s.PreviousOrphans,
 		CopiedVolumes:    s.CopiedVolumes,
 		Origin:           s.buildOrigin(),
 		LegacyAdoption:   s.buildLegacyAdoption(now),

@@ -33,7 +33,7 @@ func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 		return plan.LegacyAdoption{}
 	}
 	t := plan.LegacyAdoption{
-		Open: true, Unstarted: s.isLegacyUnstarted(), Secured: resource.HasReachedTLSStage(s.Cluster), Conflict: s.adoptionConflict(),
+		Open: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: resource.HasReachedTLSStage(s.Cluster), Conflict: s.adoptionConflict(),
 	}
 	if record := s.Cluster.Status.TakeOver; record != nil {
 		t.Phase = plan.LegacyAdoptionPhase(record.Phase)

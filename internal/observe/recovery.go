@@ -79,7 +79,9 @@ func (o *Observer) readRecovery(ctx context.Context, from client.Reader, s *Stat
 
 // buildRecovery returns the input for the decisions about a recovery.
 func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
-	r := plan.Recovery{Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), Unused: ro.unusedData(now)}
+	r := plan.Recovery{
+		Voters: ro.possibleVoters(), Leftovers: ro.leftovers(now), Reuse: ro.buildReuse(), UnusedDirectories: ro.unusedData(now),
+	}
 	r.Requested, r.Inactive = ro.validateRequest(now)
 	for _, source := range ro.Sources {
 		data := source.DataSource
@@ -101,7 +103,7 @@ func (ro *RecoveryObserver) buildRecovery(now time.Time) plan.Recovery {
 		return r
 	}
 	r.Confirmation = ro.buildConfirmation(active, now)
-	r.Served = active.LostSince == nil // the cluster still had a quorum
+	r.HadQuorum = active.LostSince == nil // the cluster still had a quorum
 	r.Successor = ro.buildSuccessor(now)
 	r.SafetySnapshot = ro.buildSafetySnapshot()
 	hasMember := func(name string) bool { return findMember(ro.membersAndSpares, name) != nil }
@@ -170,19 +172,19 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Confirmation{
-		Agreed: PromiseOf(r.Data), AfterLoss: kind == resource.QuorumToken, NamesData: resource.HasDataSource(r.Request),
+		Agreed: PromiseOf(r.Data), AfterQuorumLoss: kind == resource.QuorumToken, HasDataSource: resource.HasDataSource(r.Request),
 		Detached: !r.FollowsSpec,
-		Expired:  now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Withdrawn: r.FollowsSpec,
+		Expired:  now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Canceled: r.FollowsSpec,
 	}
 	c.NodesOff, c.Force = resource.RecoveryConfirmation(ro.cluster)
 	if asked := ro.cluster.Spec.Recovery; asked != nil && asked.Token == r.Request.Token {
-		c.Withdrawn = asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
+		c.Canceled = asked.Cancel || !resource.HasSameDataSource(*asked, r.Request)
 	}
 	switch {
 	case r.Data == nil:
 	case resource.IsIrreversible(r): // the chosen data is the only source now
 		c.Agreed.Complete = false
-	case c.NamesData && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
+	case c.HasDataSource && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
 		c.Agreed = plan.Promise{}
 	}
 	return c

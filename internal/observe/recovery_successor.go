@@ -98,12 +98,12 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	}
 	m := ro.SuccessorMember()
 	pod := ro.SuccessorPod()
-	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), Beside: record.Beside}
-	n.GetsProven = ro.cluster.Status.Recovery.ProvenSettings
+	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
+	n.UsesLastGoodSettings = ro.cluster.Status.Recovery.ProvenSettings
 	n.HasAlternative = ro.hasUnprovenSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
-		n.Hosts = ro.shareableVolumes(record)
+		n.ShareableVolumes = ro.shareableVolumes(record)
 	}
 	switch lost := ro.lostPart(record); {
 	case lost != "":
@@ -119,7 +119,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	case inMemory, ro.hasSuccessorVolume(record):
 		n.State = plan.SuccessorHasVolume
 		n.Problem = ro.successor.missingMount
-		n.Outdated = inMemory && n.Beside != ""
+		n.Outdated = inMemory && n.SharedVolume != ""
 	}
 	return n
 }
@@ -190,7 +190,7 @@ func setProgress(n *plan.Successor, pod *corev1.Pod) {
 		n.Problem = OneLine("the Pod " + pod.Name + " has terminated: " + pod.Status.Reason + " " + pod.Status.Message)
 		return
 	case isRunning(pod):
-		n.State = plan.SuccessorProven
+		n.State = plan.SuccessorVerified
 	case kube.ResultOf(pod, resource.FetchContainer).Succeeded():
 		n.State = plan.SuccessorRestoring
 	case kube.ResultOf(pod, resource.SettingsContainer).Succeeded():

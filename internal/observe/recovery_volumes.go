@@ -263,7 +263,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 	for _, pvc := range ro.recoveredPVCs() {
 		place := ro.volumeTopology[pvc.Name]
 		all = append(all, plan.ReusableVolume{
-			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), Unproven: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
+			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
 			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
 		})
 	}

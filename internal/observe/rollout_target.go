@@ -32,7 +32,7 @@ func (ro *RolloutObserver) Target() *v1alpha2.EtcdCluster {
 func (ro *RolloutObserver) templateFacts() plan.TemplateFacts {
 	isBlocked := ro.templateObstacle().Holds || !ro.passedStartupCheck()
 	return plan.TemplateFacts{
-		FormingAgain:     resource.IsRebootstrapping(ro.cluster),
+		Rebootstrapping:  resource.IsRebootstrapping(ro.cluster),
 		LacksMutualTrust: lacksMutualTrust(ro.cluster),
 		TrialBlocked:     ro.isTrialBlocked(),
 		SpecBlocked:      isBlocked,

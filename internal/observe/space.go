@@ -45,7 +45,7 @@ func (s *State) buildHistory(now time.Time) plan.History {
 	if planned := s.Cluster.Status.Compaction; planned != nil {
 		h.Planned = planned.Revision
 		h.Since = timeSince(planned.Time.Time, now)
-		h.Dropped = planned.Done
+		h.Compacted = planned.Done
 		h.UsedAtMark = planned.BytesInUse
 	}
 	return h

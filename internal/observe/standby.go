@@ -76,7 +76,7 @@ func (s *State) WasStandby() bool {
 func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 	overwrite := resource.OverwriteOf(s.Cluster)
 	t := plan.PromotionCheck{
-		Name: s.Cluster.Name, Own: SiteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
+		Name: s.Cluster.Name, Standby: SiteOf(s.Cluster), AuthOn: p.AuthEnabled, RootAccepted: p.RootAccepted,
 		ReplacesRoot: overwrite != "", ReplacesAll: overwrite == v1alpha2.OverwriteAll,
 	}
 	if p.Spec != nil {
@@ -140,15 +140,15 @@ func (s *State) buildStandby() plan.Standby {
 	}
 	if standby.Unstarted {
 		changed := resource.FirstStartChanges(s.Cluster, s.Members[0].Object)
-		standby.Lacks = strings.Join(changed, ", ")
+		standby.PendingSettings = strings.Join(changed, ", ")
 		standby.SourceChanged = slices.Contains(changed, "bootstrap")
-		standby.Unsecured = !resource.HasReachedTLSStage(s.Cluster)
+		standby.TLSPending = !resource.HasReachedTLSStage(s.Cluster)
 		standby.OldPod = s.hasOldStandbyPod()
 		standby.Distrusts = s.standbyDistrusts
 	}
 	answer := s.standbyState
 	standby.Loading = !standby.HasData && answer != task.FetchState{}
 	standby.ReachesStore = answer.Standby != nil && (answer.Standby.Listed || answer.Standby.Problem == "")
-	standby.Asked = standby.Wanted && resource.AsksForPromotion(s.Cluster)
+	standby.PromotionRequested = standby.Wanted && resource.AsksForPromotion(s.Cluster)
 	return standby
 }

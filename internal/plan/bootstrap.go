@@ -43,7 +43,7 @@ func (c Cluster) Lacks(kind ObjectKind) bool { return slices.Contains(c.Objects,
 // the previous cluster existed.
 func applyObjects(c Cluster) (Decision, bool) {
 	for _, o := range c.Objects {
-		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.Orphaned) && !MayServeClients(c)
+		isTooEarly := o.Kind == ClientService && (!o.Exists || c.Origin.HasOwnerlessObjects) && !MayServeClients(c)
 		if o.Current || c.wasRefused(Apply{o.Kind}) || isTooEarly {
 			continue
 		}
@@ -126,7 +126,7 @@ func formCluster(c Cluster) (Decision, bool) {
 	if c.isFormed() {
 		return noDecision()
 	}
-	if d, ok := provideInitialMembers(c); ok {
+	if d, ok := ensureInitialMembers(c); ok {
 		return d, ok
 	}
 	if c.ObservedID != 0 {
@@ -156,8 +156,8 @@ func formCluster(c Cluster) (Decision, bool) {
 	return waitFor(reasons.Bootstrapping, message, etcdDelay)
 }
 
-// provideInitialMembers creates the missing initial members, and allows each of them to start on an empty volume.
-func provideInitialMembers(c Cluster) (Decision, bool) {
+// ensureInitialMembers creates the missing initial members, and allows each of them to start on an empty volume.
+func ensureInitialMembers(c Cluster) (Decision, bool) {
 	if d, ok := dropReplacedStandby(c); ok {
 		return d, ok
 	}

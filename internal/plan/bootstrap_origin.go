@@ -15,20 +15,20 @@ import (
 
 const startWithAnnotation = "etcd-operator.cozystack.io/start-with"
 
-// Origin holds the evidence that a new cluster replaces one that had data, and the user's choice of initial data.
-type Origin struct {
+// PreviousClusterSigns holds the evidence that a new cluster replaces one that had data, and the user's choice of initial data.
+type PreviousClusterSigns struct {
 	Namespace, Name, UID string // of the EtcdCluster
 
-	Copied          bool     // the EtcdCluster was created from a backup or an export
-	Protected       bool     // spec.deletionProtection
-	Orphaned        bool     // Services or the PodDisruptionBudget of a previous cluster are left, as after --cascade=orphan
-	RetainedVolumes []string // volumes that a previous cluster with this name has retained
-	Archives        []string // URIs of the continuous backups of a cluster with this name
-	Bootstrap       BootstrapKind
+	Copied              bool     // the EtcdCluster was created from a backup or an export
+	Protected           bool     // spec.deletionProtection
+	HasOwnerlessObjects bool     // Services or the PodDisruptionBudget of a previous cluster are left, as after --cascade=orphan
+	RetainedVolumes     []string // volumes that a previous cluster with this name has retained
+	Archives            []string // URIs of the continuous backups of a cluster with this name
+	Bootstrap           BootstrapKind
 
 	StartedFromVolumes bool   // the first member has copied a retained volume
-	StartWith          string // the user's choice in startWithAnnotation, as InitialDataChoice formats it
-	StartWithError     string // why that annotation is invalid
+	Choice             string // the user's choice in startWithAnnotation, as InitialDataChoice formats it
+	ChoiceError        string // why that annotation is invalid
 }
 
 // BootstrapKind is the kind of data source in spec.bootstrap.
@@ -36,20 +36,20 @@ type BootstrapKind string
 
 // The values of BootstrapKind.
 const (
-	BootstrapNothing    BootstrapKind = ""
-	BootstrapFixedPoint BootstrapKind = "fixed-point" // a snapshot, or a given time or revision in an archive
-	BootstrapArchiveEnd BootstrapKind = "archive-end" // the latest point in an archive
-	BootstrapStandby    BootstrapKind = "standby"
+	BootstrapNothing     BootstrapKind = ""
+	BootstrapPointInTime BootstrapKind = "fixed-point" // a snapshot, or a given time or revision in an archive
+	BootstrapArchiveEnd  BootstrapKind = "archive-end" // the latest point in an archive
+	BootstrapStandby     BootstrapKind = "standby"
 )
 
-// AwaitsStartDecision reports whether this reason of the Ready condition means that the user has to choose the initial data.
-func AwaitsStartDecision(reason string) bool {
+// AwaitsInitialDataChoice reports whether this reason of the Ready condition means that the user has to choose the initial data.
+func AwaitsInitialDataChoice(reason string) bool {
 	return slices.Contains([]string{reasons.ClusterFromBackup, reasons.VolumesFromBackup, reasons.VolumesRetained}, reason)
 }
 
-// StartDecision returns the value of startWithAnnotation that lets the cluster with this UID start. The value says whether the user chose a
-// snapshot or an empty start. So if a tool removes spec.bootstrap afterwards, the cluster does not start empty by accident.
-func StartDecision(uid string, fromSnapshot bool) string {
+// InitialDataChoice returns the value of startWithAnnotation that lets the cluster with this UID start. The value says whether the user
+// chose a snapshot or an empty start. So if a tool removes spec.bootstrap afterwards, the cluster does not start empty by accident.
+func InitialDataChoice(uid string, fromSnapshot bool) string {
 	if fromSnapshot {
 		return "snapshot-" + uid
 	}
@@ -60,21 +60,21 @@ func StartDecision(uid string, fromSnapshot bool) string {
 // chosen snapshot is unusable, because the choice cannot be changed later.
 func awaitInitialDataChoice(c Cluster) (Decision, bool) {
 	// A paused cluster can wait until it is resumed. The exception is one with orphaned objects: it would adopt them, and lose that evidence.
-	asksLater := c.Want == 0 && !c.Origin.Orphaned
+	asksLater := c.Want == 0 && !c.Origin.HasOwnerlessObjects
 	if c.isFormed() || c.Recovery.HasStopped() || asksLater || len(c.InitialMembers)+len(c.Members)+len(c.Orphans)+len(c.SetAside) > 0 {
 		return noDecision()
 	}
-	reason, sign := c.evidenceOfEarlierData()
-	decided := c.Origin.StartWith == StartDecision(c.Origin.UID, c.Restore.Wanted)
+	reason, evidence := c.evidenceOfEarlierData()
+	decided := c.Origin.Choice == InitialDataChoice(c.Origin.UID, c.Restore.Wanted)
 	switch {
 	case reason == "", decided && c.Restore.Obstacle == "":
 		return noDecision()
 	case decided:
-		sign = c.Restore.Obstacle
-	case c.Origin.StartWithError != "":
-		sign = "the annotation " + startWithAnnotation + " is invalid: " + c.Origin.StartWithError
+		evidence = c.Restore.Obstacle
+	case c.Origin.ChoiceError != "":
+		evidence = "the annotation " + startWithAnnotation + " is invalid: " + c.Origin.ChoiceError
 	}
-	return stall(reason, sign+"; "+strings.Join(c.initialDataOptions(), "; "))
+	return stall(reason, evidence+"; "+strings.Join(c.initialDataOptions(), "; "))
 }
 
 // initialDataOptions returns the commands that start a waiting cluster, the newest data first. None of them changes the spec.
@@ -98,7 +98,7 @@ func (c Cluster) initialDataOptions() (offers []string) {
 	if len(c.CopiedVolumes) > 0 {
 		offer("choose a volume from the backup", o.restoreCommand("volume/PVC"))
 	}
-	if o.Bootstrap == BootstrapFixedPoint {
+	if o.Bootstrap == BootstrapPointInTime {
 		offer("start from the snapshot in spec.bootstrap, which may be old", o.annotateCommand(true))
 	}
 	offer("start empty", o.annotateCommand(false))
@@ -108,7 +108,7 @@ func (c Cluster) initialDataOptions() (offers []string) {
 // evidenceOfEarlierData returns why the user has to choose the initial data, or empty strings. A member never starts directly on a volume
 // from a backup: its Raft state is stale, so it could vote twice in one term.
 func (c Cluster) evidenceOfEarlierData() (reason, message string) {
-	isDataWanted := c.Origin.Protected || c.Origin.Orphaned
+	isDataWanted := c.Origin.Protected || c.Origin.HasOwnerlessObjects
 	switch {
 	case len(c.CopiedVolumes) > 0 && c.Origin.Bootstrap == BootstrapNothing:
 		return reasons.VolumesFromBackup, "PVCs of a previous cluster with this name were restored from a backup, " +
@@ -128,15 +128,15 @@ func (c Cluster) evidenceOfEarlierData() (reason, message string) {
 func (c Cluster) ExpectsEarlierData() bool {
 	c.Origin.Bootstrap = BootstrapNothing
 	reason, _ := c.evidenceOfEarlierData()
-	return reason != "" || c.Origin.StartWith == StartDecision(c.Origin.UID, true)
+	return reason != "" || c.Origin.Choice == InitialDataChoice(c.Origin.UID, true)
 }
 
-func (o Origin) annotateCommand(fromSnapshot bool) string {
+func (o PreviousClusterSigns) annotateCommand(fromSnapshot bool) string {
 	return fmt.Sprintf("kubectl -n %s annotate --overwrite etcdcluster %s %s=%s",
-		o.Namespace, o.Name, startWithAnnotation, StartDecision(o.UID, fromSnapshot))
+		o.Namespace, o.Name, startWithAnnotation, InitialDataChoice(o.UID, fromSnapshot))
 }
 
-func (o Origin) restoreCommand(from string) string {
+func (o PreviousClusterSigns) restoreCommand(from string) string {
 	return fmt.Sprintf("kubectl etcd -n %s restore %s --from %s --apply", o.Namespace, o.Name, from)
 }
 

@@ -11,13 +11,13 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 	case "copied-volumes":
 		c.CopiedVolumes = a.Vals
 	case "orphaned":
-		c.Origin.Orphaned = true
+		c.Origin.HasOwnerlessObjects = true
 	case "bootstrap":
 		c.Origin.Bootstrap = BootstrapKind(a.Vals[0])
 	case "earlier-archives":
 		c.Origin.Archives = a.Vals
 	case "start-with-error":
-		c.Origin.StartWithError = a.Vals[0]
+		c.Origin.ChoiceError = a.Vals[0]
 	case "protected":
 		c.Origin.Protected = true
 	case "started-from-volumes":
@@ -25,7 +25,7 @@ func (c *Cluster) parseOrigin(a datadriven.CmdArg) bool {
 	case "retained-volumes":
 		c.Origin.RetainedVolumes = a.Vals
 	case "start-with":
-		c.Origin.StartWith = a.Vals[0]
+		c.Origin.Choice = a.Vals[0]
 	default:
 		return false
 	}

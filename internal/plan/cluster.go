@@ -32,15 +32,15 @@ type Cluster struct {
 	Standby  Standby
 	Recovery Recovery
 
-	Objects         []Object       // Services and PDB without a name conflict, in creation order
-	PreviousObjects []string       // leftovers of a previous cluster with the same name, as "Kind name"
-	HasPreviousPVC  bool           // one of PreviousObjects is a PVC, which is deleted with its owner
-	LeftBehind      []string       // such leftovers without an ownerReference, which are never garbage-collected
-	Copies          []Copy         // objects that a backup tool or a user has created from an export of the operator's objects
-	CopiedVolumes   []string       // unused PVCs that a backup tool has restored; their data may be stale
-	NameConflicts   []string       // objects outside this cluster that have a needed name, as "Kind name"
-	Origin          Origin         // signs of a previous cluster with data
-	LegacyAdoption  LegacyAdoption // only if version 0.5 of the operator created the cluster
+	Objects          []Object             // Services and PDB without a name conflict, in creation order
+	PreviousObjects  []string             // leftovers of a previous cluster with the same name, as "Kind name"
+	HasPreviousPVC   bool                 // one of PreviousObjects is a PVC, which is deleted with its owner
+	OwnerlessObjects []string             // such leftovers without an ownerReference, which are never garbage-collected
+	Copies           []Copy               // objects that a backup tool or a user has created from an export of the operator's objects
+	CopiedVolumes    []string             // unused PVCs that a backup tool has restored; their data may be stale
+	NameConflicts    []string             // objects outside this cluster that have a needed name, as "Kind name"
+	Origin           PreviousClusterSigns // signs of a previous cluster with data
+	LegacyAdoption   LegacyAdoption       // only if version 0.5 of the operator created the cluster
 
 	Orphans            []Orphan         // volumes of this cluster without an EtcdMember
 	SetAside           []SetAsideVolume // volumes that were taken out of use and are kept for a while
@@ -301,8 +301,8 @@ func (c Cluster) canDoWithout(step Step) bool {
 	}
 	// If the Service cannot be updated to exclude a member, the member is defragmented without being drained. After that, the Service is
 	// correct as it is.
-	isCleared := func(m Member) bool { return m.Withheld == forDefragmentation }
-	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isCleared) > 0
+	isDrained := func(m Member) bool { return m.Withheld == forDefragmentation }
+	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isDrained) > 0
 }
 
 func (c Cluster) wasRefused(s Step) bool {

@@ -106,9 +106,9 @@ var compatibilityInvariants = []Invariant{
 		func(c Cluster, _ Member) string { return c.Join.Barred }),
 }
 
-// ownInvariants apply in the stage Own, both to stopping and to removing an external member. In invariant names, which are released, "Ours"
-// means the managed members.
-var ownInvariants = []Invariant{
+// stageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In invariant names, which are released,
+// "Ours" means the managed members.
+var stageOwnInvariants = []Invariant{
 	{"MemberListKnown", "etcd's member list was read linearizably in this reconcile.", memberListKnown},
 	{"StageAllows", "The stage is Own.", stageIsOneOf(JoinOwn)},
 	{"OursHaveTheData", "Managed and external members were found to have the same data, and a majority of the managed members is serving.",
@@ -116,7 +116,7 @@ var ownInvariants = []Invariant{
 }
 
 // stopInvariants have to hold before users may stop an external member.
-var stopInvariants = append(slices.Clone(ownInvariants), []Invariant{
+var stopInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 	{"OursAreWhole", "All desired members are healthy and recorded voters, and the client Service exists.", oursAreWhole},
 	{"OursLead", "A managed member is the leader, so that the stop causes no election.", oursLead},
 	{"OneAtATime", "All other members of etcd are healthy.", othersAreHealthy},
@@ -124,7 +124,7 @@ var stopInvariants = append(slices.Clone(ownInvariants), []Invariant{
 }...)
 
 // retirementInvariants have to hold before an external member is removed.
-var retirementInvariants = append(slices.Clone(ownInvariants), []Invariant{
+var retirementInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"HasStopped", "Neither the operator nor the leader can reach it. If a running member is removed, " +
 		"its start script may erase its data and add it again.", hasStopped},

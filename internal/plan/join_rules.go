@@ -161,7 +161,7 @@ func retireExternal(c Cluster) (Decision, bool) {
 	}
 	from, leads := c.external().firstMember(isLeader)
 	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isProvenVoter(m) && !isSettling(m) })
-	if !leads || !ok || !checkInvariants(ownInvariants, c, from).Allowed() {
+	if !leads || !ok || !checkInvariants(stageOwnInvariants, c, from).Allowed() {
 		return noDecision()
 	}
 	return askEtcd(MoveLeader{from.Ref(), to.Ref()}, reasons.MovingLeader,
@@ -193,17 +193,17 @@ func adviceAfterLearning(c Cluster) string {
 }
 
 // correctLearner removes a learner before it can raise NOSPACE, and updates it to the spec if the spec is compatible.
-func correctLearner(c Cluster, fits bool) (Decision, bool) {
+func correctLearner(c Cluster, isCompatible bool) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool { return isLearner(m) && isStaying(m) })
 	switch {
 	case !ok:
 	case m.Quota > 0 && !FitsQuota(c.DBSize, m.Quota):
 		return takeStep(MarkLeaving{Name: m.Name, Reason: reasons.QuotaBelowDatabase}, reasons.Leaving,
 			fmt.Sprintf("removing the learner %s: the database is close to its quota, and NOSPACE would block all writes", m.Name))
-	case fits && needsReplacement(m):
+	case isCompatible && needsReplacement(m):
 		return takeStep(MarkLeaving{Name: m.Name, Reason: reasons.Renewed}, reasons.Leaving,
 			fmt.Sprintf("removing the learner %s: changing %s requires a new member", m.Name, m.NeedsReplacement))
-	case fits && needsRestart(m):
+	case isCompatible && needsRestart(m):
 		return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
 			fmt.Sprintf("restarting the learner %s to update its %s", m.Name, m.NeedsRestart))
 	}

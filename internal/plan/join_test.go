@@ -138,17 +138,17 @@ func servesWithout(members []Member, stopped, removed uint64) bool {
 }
 
 func isSafeInJoin(c Cluster, step Step) bool {
-	all, stage, fits := slices.Concat(c.Members, c.Join.External), c.Join.Stage, c.DBSize == 0
+	all, stage, isCompatible := slices.Concat(c.Members, c.Join.External), c.Join.Stage, c.DBSize == 0
 	switch s := step.(type) {
 	case Nothing, MarkLeaving:
 		return true
 	case CreateMember, AddLearner:
-		return fits && stage != JoinLeave && !slices.ContainsFunc(all, isLearner)
+		return isCompatible && stage != JoinLeave && !slices.ContainsFunc(all, isLearner)
 	case Promote:
-		return fits && (stage == JoinVote || stage == JoinOwn) && servesWithout(all, 0, 0)
+		return isCompatible && (stage == JoinVote || stage == JoinOwn) && servesWithout(all, 0, 0)
 	case UpdateMember:
 		m, _ := c.findMember(s.Name)
-		return fits && !isHealthyVoter(m)
+		return isCompatible && !isHealthyVoter(m)
 	case MoveLeader:
 		return slices.ContainsFunc(all, func(m Member) bool { return m.ID == s.To.ID && isHealthyVoter(m) })
 	case FinishJoin:

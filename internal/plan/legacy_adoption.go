@@ -14,12 +14,12 @@ import (
 // The operator first records the state of the members, and changes labels last. It takes each step for all members before the next one
 // begins. Every step can be repeated, and none affects version 0.5, which can manage the cluster again until the first new member joins.
 type LegacyAdoption struct {
-	Open      bool                // a member is not converted yet, or the status does not say that the legacy adoption is complete
-	Unstarted bool                // no member has ever had a Pod
-	Phase     LegacyAdoptionPhase // as recorded in status; empty before the first step
-	PhaseFor  time.Duration       // how long ago that phase began
-	Secured   bool                // the certificates and CAs that the next Pods of the members mount exist
-	Conflict  string              // why the cluster cannot be adopted until a user has repaired it; empty if it can
+	Open            bool                // a member is not converted yet, or the status does not say that the legacy adoption is complete
+	Unstarted       bool                // no member has ever had a Pod
+	Phase           LegacyAdoptionPhase // as recorded in status; empty before the first step
+	PhaseFor        time.Duration       // how long ago that phase began
+	HasCertificates bool                // the certificates and CAs that the next Pods of the members mount exist
+	Conflict        string              // why the cluster cannot be adopted until a user has repaired it; empty if it can
 }
 
 // LegacyAdoptionPhase is the progress of a legacy adoption.
@@ -44,9 +44,9 @@ func isInherited(m Member) bool { return m.Inherited }
 // isVoterOnRecord reports whether m is known to vote, by etcd's member list or by its records while that cannot be read.
 func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 
-// takeOverLegacyCluster decides the next step of a legacy adoption, and blocks all other rules until it is complete. To those rules,
+// adoptLegacyCluster decides the next step of a legacy adoption, and blocks all other rules until it is complete. To those rules,
 // members without the new labels would seem to be missing, and their volumes would seem foreign.
-func takeOverLegacyCluster(c Cluster) (Decision, bool) {
+func adoptLegacyCluster(c Cluster) (Decision, bool) {
 	t := c.LegacyAdoption
 	switch {
 	case !t.Open:
@@ -70,7 +70,7 @@ func takeOverLegacyCluster(c Cluster) (Decision, bool) {
 // and the cluster ID recorded.
 func replaceRecords(c Cluster) (Decision, bool) {
 	switch {
-	case !c.LegacyAdoption.Secured:
+	case !c.LegacyAdoption.HasCertificates:
 		return waitFor(reasons.TakingOver, "waiting until the certificates of the members are copied"+prefixed(": ", c.TLSProblem),
 			progress.RetryDelay)
 	case !c.isFormed() && c.ObservedID != 0:

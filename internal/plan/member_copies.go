@@ -23,8 +23,8 @@ func deleteCopies(c Cluster) (Decision, bool) {
 func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	switch {
 	case c.isFormed(), c.Recovery.HasStopped():
-	case len(c.LeftBehind) > 0:
-		return askAboutLeftBehind(c)
+	case len(c.OwnerlessObjects) > 0:
+		return reportOwnerlessObjects(c)
 	case len(c.PreviousObjects) > 0:
 		return waitFor(reasons.AwaitingNamesake, "waiting until Kubernetes has deleted the objects of a previous cluster with this name: "+
 			progress.JoinNames(c.PreviousObjects), progress.RetryDelay)
@@ -32,9 +32,10 @@ func awaitPreviousCluster(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// askAboutLeftBehind stalls on ownerless objects of a previous cluster, and tells the user how to keep their data.
-func askAboutLeftBehind(c Cluster) (Decision, bool) {
-	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " + progress.JoinNames(c.LeftBehind)
+// reportOwnerlessObjects stalls on ownerless objects of a previous cluster, and tells the user how to keep their data.
+func reportOwnerlessObjects(c Cluster) (Decision, bool) {
+	found := "objects of a previous cluster with this name have no owner, and may still serve clients: " +
+		progress.JoinNames(c.OwnerlessObjects)
 	if c.InMemory || c.HasPreviousPVC || len(c.Origin.RetainedVolumes) == 0 {
 		return stall(reasons.AwaitingNamesake, found+"; deleting them may delete their data, "+
 			"so save a snapshot with etcdctl before you delete them by name, or create this cluster under another name")

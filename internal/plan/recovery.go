@@ -41,7 +41,7 @@ type Recovery struct {
 	Inactive  Condition     // why the request in the spec has failed or has no effect; empty otherwise
 	Confirmation
 
-	Served         bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
+	HadQuorum      bool     // the cluster had a quorum when the recovery was requested or, later, when members began to stop
 	Unpausable     []string // members and spares that lose their data when they stop
 	StrayPods      []string // Pods of members whose EtcdMembers are gone
 	SafetySnapshot SafetySnapshot
@@ -51,20 +51,20 @@ type Recovery struct {
 	Successor Successor
 	Leftovers []Leftover // Pods and PVCs to delete
 
-	Reuse  Reuse
-	Unused []UnusedData // data directories to delete
+	Reuse             Reuse
+	UnusedDirectories []UnusedData // data directories to delete
 }
 
 // Confirmation is what the user has confirmed for the recorded recovery.
 type Confirmation struct {
-	Agreed    Promise  // the data source and possible loss that the user has accepted
-	AfterLoss bool     // valid only while the quorum is lost
-	Force     bool     // also valid if the quorum could return, or if not all data can be read
-	NamesData bool     // the request names the snapshot or the volumes to recover from
-	NodesOff  []string // nodes that the user has confirmed to be powered off
-	Detached  bool     // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
-	Withdrawn bool
-	Expired   bool
+	Agreed          Promise  // the data source and possible loss that the user has accepted
+	AfterQuorumLoss bool     // valid only while the quorum is lost
+	Force           bool     // also valid if the quorum could return, or if not all data can be read
+	HasDataSource   bool     // the request names the snapshot or the volumes to recover from
+	NodesOff        []string // nodes that the user has confirmed to be powered off
+	Detached        bool     // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
+	Canceled        bool
+	Expired         bool
 }
 
 // SafetySnapshot is the state of the snapshot that is taken before stopping members that would lose their data.
@@ -158,9 +158,9 @@ func decideRecovery(c Cluster) (Decision, bool) {
 // whyConfirmationEnded returns why the confirmation is no longer valid, or an empty string. next is what the recovery would do otherwise.
 func (c Cluster) whyConfirmationEnded(next Decision) string {
 	switch r := c.Recovery; {
-	case r.Withdrawn || r.Requested: // a new request supersedes the recorded one
+	case r.Canceled || r.Requested: // a new request supersedes the recorded one
 		return "the request was withdrawn"
-	case r.AfterLoss && c.Listed:
+	case r.AfterQuorumLoss && c.Listed:
 		return "the quorum is back"
 	case r.Expired:
 		return "the recovery request timed out; last step: " + next.Message
@@ -192,7 +192,7 @@ func (c Cluster) isRecoveryStuck() bool {
 	if c.Recovery.Phase == RecoveryForming {
 		return !c.isFormed() && c.ObservedID == 0 && c.count(func(m Member) bool { return m.LossReason != "" || m.AccessDenied() }) > 0
 	}
-	return !c.canAbortRecovery() && c.Recovery.Successor.State != SuccessorProven
+	return !c.canAbortRecovery() && c.Recovery.Successor.State != SuccessorVerified
 }
 
 // prepareRecovery verifies as much as possible while the members are still running.
@@ -209,7 +209,7 @@ func prepareRecovery(c Cluster) (Decision, bool) {
 	if ok && !c.needsCapacityOfMembers(d) {
 		return d, ok
 	}
-	if d, ok := saveUnpausable(c); ok {
+	if d, ok := ensureSafetySnapshot(c); ok {
 		return d, ok
 	}
 	d, ok = takeStep(BeginStop{}, reasons.Recovering, "pausing all members to rebuild the cluster from "+source.describe())
@@ -225,7 +225,7 @@ func recoveryObstacle(c Cluster) string {
 		return "the cluster is paused: set replicas above 0 first"
 	case r.Force || c.IsQuorumGone():
 		return ""
-	case r.AfterLoss:
+	case r.AfterQuorumLoss:
 		return "enough members still have their data, and the quorum returns once they start"
 	case c.HasLostQuorum() && slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse }):
 		return "the request names member volumes, and not all of them can be read: repair the members first"
@@ -246,11 +246,11 @@ func (c Cluster) needsCapacityOfMembers(d Decision) bool {
 
 // isInterrupted reports whether a cluster that was serving when the recovery was requested is temporarily unreachable, as during an
 // election.
-func (c Cluster) isInterrupted() bool { return c.Recovery.Served && !c.Listed && !c.IsQuorumGone() }
+func (c Cluster) isInterrupted() bool { return c.Recovery.HadQuorum && !c.Listed && !c.IsQuorumGone() }
 
-// saveUnpausable takes a safety snapshot of a serving cluster if too many members would lose their data when they stop, as in-memory
+// ensureSafetySnapshot takes a safety snapshot of a serving cluster if too many members would lose their data when they stop, as in-memory
 // members do.
-func saveUnpausable(c Cluster) (Decision, bool) {
+func ensureSafetySnapshot(c Cluster) (Decision, bool) {
 	switch r := c.Recovery; {
 	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.SafetySnapshot.Complete:
 		return noDecision()
@@ -273,9 +273,9 @@ func stopForRecovery(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	d, stopping := stopMembers(c.withMembersToPause())
 	switch why := stopObstacle(c); {
-	case r.Served && why != "": // the request fails here, so the user needs a new one
+	case r.HadQuorum && why != "": // the request fails here, so the user needs a new one
 		return c.failRecovery(describeStopObstacle(c, "retry with"))
-	case r.Served && r.Successor.State == SuccessorLost && c.canAbortRecovery():
+	case r.HadQuorum && r.Successor.State == SuccessorLost && c.canAbortRecovery():
 		return c.failRecovery(r.Successor.Problem)
 	case why != "" && (!stopping || !d.Advances()):
 		return c.awaitInRecovery(why)
@@ -343,7 +343,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
-	if r.Successor.State != SuccessorProven || r.Agreed.Name == "" || (r.Successor.Outdated && hasSource) {
+	if r.Successor.State != SuccessorVerified || r.Agreed.Name == "" || (r.Successor.Outdated && hasSource) {
 		source, d, ok := prepareSuccessor(c)
 		if ok {
 			return d, ok
@@ -363,7 +363,7 @@ func startOver(c Cluster) (Decision, bool) {
 	case ok && c.ObservedID == 0:
 		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasons.Recovering,
 			fmt.Sprintf("copying the data again, because %s cannot start (%s)", m.Name, m.Problem))
-	case c.count(isFirst) == 0 && c.Recovery.Successor.State != SuccessorProven:
+	case c.count(isFirst) == 0 && c.Recovery.Successor.State != SuccessorVerified:
 		return takeStep(RecordRecovery{Phase: RecoveryReplacing}, reasons.Recovering, "copying the data again, because no new member has it")
 	case c.ObservedID == 0 && c.count(isOnUnreachableNode) > 0 && stopObstacle(c) != "":
 		return c.awaitInRecovery(stopObstacle(c))

@@ -19,7 +19,7 @@ func TestOnlyPassingSetbacksAreRetried(t *testing.T) {
 		{ContainerFailure{Reason: "NoRoom"}, "", SuccessorFailed, LacksNothing},
 		{ContainerFailure{Reason: "NoRoom"}, "data-a", SuccessorFetching, LacksSpace},
 	} {
-		got := Successor{State: SuccessorFetching, Beside: c.beside}.After(c.ContainerFailure)
+		got := Successor{State: SuccessorFetching, SharedVolume: c.beside}.After(c.ContainerFailure)
 		if got.State != c.state || got.Lacks != c.lacks {
 			t.Errorf("%+v: got %+v", c, got)
 		}
@@ -46,7 +46,7 @@ func TestAPodOfARecoveryStaysWhileItCanDoItsWork(t *testing.T) {
 
 func TestHeirsSpreadOutAndSpareTheVolumeOfTheLeader(t *testing.T) {
 	got := RankReusableVolumes([]ReusableVolume{
-		{Volume: "e", Unproven: true, SetAsideAt: time.Unix(1, 0)}, {Volume: "d", Unproven: true, OfLeader: true},
+		{Volume: "e", FailedBefore: true, SetAsideAt: time.Unix(1, 0)}, {Volume: "d", FailedBefore: true, OfLeader: true},
 		{Volume: "c2", BesideMember: true}, {Volume: "c1", InMemberZone: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
 	})
 	if !slices.Equal(got, []string{"a", "b", "c1", "c2", "d", "e"}) {

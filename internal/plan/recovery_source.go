@@ -167,8 +167,8 @@ func (r Recovery) PromiseOf(s DataSource) Promise {
 	return Promise{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
 }
 
-// Keeps reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
-func (r Recovery) Keeps(agreed Promise, s DataSource) bool {
+// IsWithinPromise reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
+func (r Recovery) IsWithinPromise(agreed Promise, s DataSource) bool {
 	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
 		return complete
 	}
@@ -211,7 +211,7 @@ func (c Cluster) isOnNodeOff(s DataSource) bool {
 func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	r := c.Recovery
 	newest, found := r.NewestData()
-	suffices := found && r.Keeps(r.Agreed, newest)
+	suffices := found && r.IsWithinPromise(r.Agreed, newest)
 	d, ok := readVolumes(c)
 	if !ok {
 		d, ok = awaitReading(c, suffices)
@@ -220,7 +220,7 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	isInUseUnreadable := slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable })
 	switch {
 	case ok:
-	case !found, r.NamesData && isInUseUnreadable && c.Listed && !r.Force && !r.PromiseOf(newest).Complete:
+	case !found, r.HasDataSource && isInUseUnreadable && c.Listed && !r.Force && !r.PromiseOf(newest).Complete:
 		d, ok = c.failRecovery("the data cannot be used: " + sourceProblems(r.Sources))
 	case !suffices:
 		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %[2]s, "+

@@ -11,24 +11,24 @@ import (
 // Successor is the first new member of a recovery. Until the phase Forming it is only a Pod and a volume: it has no EtcdMember, no Service
 // selects it, and its etcd listens only on loopback. So it can be discarded at any time. The next one gets a new name.
 type Successor struct {
-	State    SuccessorState
-	Name     string
-	Age      time.Duration // since it was named
-	Beside   string        // PVC of a previous member, on which it gets a second data directory; empty if it has its own PVC
-	Hosts    []string      // PVCs that it could share in this way and has not tried yet, the best first
-	Source   string        // name of its data source; empty while any member's volume would do
-	Outdated bool          // it would get other settings, certificates or passwords now
-	Lacks    Shortage
-	Problem  string // why it has failed, or what it waits for
+	State            SuccessorState
+	Name             string
+	Age              time.Duration // since it was named
+	SharedVolume     string        // PVC of a previous member, on which it gets a second data directory; empty if it has its own PVC
+	ShareableVolumes []string      // PVCs that it could share in this way and has not tried yet, the best first
+	Source           string        // name of its data source; empty while any member's volume would do
+	Outdated         bool          // it would get other settings, certificates or passwords now
+	Lacks            Shortage
+	Problem          string // why it has failed, or what it waits for
 
-	GetsProven     bool // it gets the last known good settings instead of those in the spec
-	HasAlternative bool // the last known good settings differ from the spec
+	UsesLastGoodSettings bool // it gets the last known good settings instead of those in the spec
+	HasAlternative       bool // the last known good settings differ from the spec
 }
 
 // SuccessorState is the progress of a successor.
 type SuccessorState int
 
-// The states of a successor. Up to SuccessorProven, it goes through them in this order.
+// The states of a successor. Up to SuccessorVerified, it goes through them in this order.
 const (
 	NoSuccessor        SuccessorState = iota
 	SuccessorNamed                    // the status names it
@@ -37,7 +37,7 @@ const (
 	SuccessorStarting                 // it waits for its node, its volume or its images, or checks them
 	SuccessorFetching                 // etcd accepts its settings, its volume is large enough, and it can reach the source
 	SuccessorRestoring                // it has a copy of the data
-	SuccessorProven                   // etcd has opened the restored data
+	SuccessorVerified                 // etcd has opened the restored data
 	SuccessorFailed                   // it cannot use the data or the settings
 	SuccessorLost                     // its Pod, its volume or its node is gone
 )
@@ -76,9 +76,9 @@ const maxRestarts = 3
 // After returns the state of the successor after a container failure.
 func (n Successor) After(s ContainerFailure) Successor {
 	switch {
-	case n.Beside != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
+	case n.SharedVolume != "" && (s.Reason == reasons.NoRoom || s.Reason == reasons.DataUnreadable):
 		n.Lacks = LacksSpace
-		n.Problem = n.Beside + ": " + s.Message
+		n.Problem = n.SharedVolume + ": " + s.Message
 	case slices.Contains(transientFailures, s.Reason) && s.Restarts <= maxRestarts:
 		n.Problem = s.Message
 	default:
@@ -131,10 +131,10 @@ func moveSuccessor(c Cluster) (Decision, bool) {
 	switch {
 	case !isShort || n.Age < timeout:
 		return noDecision()
-	case len(n.Hosts) > 0:
-		return takeStep(NameSuccessor{n.Hosts[0]}, reasons.Recovering,
-			"restoring into a separate directory on the existing PVC "+n.Hosts[0]+": "+n.Problem)
-	case n.Beside == "":
+	case len(n.ShareableVolumes) > 0:
+		return takeStep(NameSuccessor{n.ShareableVolumes[0]}, reasons.Recovering,
+			"restoring into a separate directory on the existing PVC "+n.ShareableVolumes[0]+": "+n.Problem)
+	case n.SharedVolume == "":
 		return noDecision()
 	case !c.canAbortRecovery() && c.SinceLastStep >= placementTimeout:
 		return takeStep(NameSuccessor{}, reasons.Recovering, "retrying: "+n.Problem)
@@ -168,7 +168,7 @@ func awaitSuccessorData(c Cluster, source DataSource) (Decision, bool) {
 		return c.awaitInRecovery("reading " + source.Name + source.Why)
 	case needsData && source.Sender == SenderReady:
 		return takeStep(ConnectSuccessor{source.Name}, reasons.Recovering, "connecting "+n.Name+" to "+source.Name)
-	case n.State == SuccessorProven, n.State == SuccessorFetching && source.InUse:
+	case n.State == SuccessorVerified, n.State == SuccessorFetching && source.InUse:
 		return noDecision()
 	case n.Lacks == LacksNodeCapacity && c.Recovery.Phase == RecoveryChecking && !c.InMemory:
 		n.Problem += "; free capacity for one more Pod, or pause the members first with kubectl etcd recover --yes --force"

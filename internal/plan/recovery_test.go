@@ -12,14 +12,14 @@ import (
 // recoveryWords are the arguments of a scenario that concern a recovery, and have no value.
 var recoveryWords = map[string]func(*Recovery){
 	"consent":            func(r *Recovery) { r.Requested = true },
-	"after-loss":         func(r *Recovery) { r.AfterLoss = true },
-	"names-data":         func(r *Recovery) { r.NamesData = true },
+	"after-loss":         func(r *Recovery) { r.AfterQuorumLoss = true },
+	"names-data":         func(r *Recovery) { r.HasDataSource = true },
 	"force":              func(r *Recovery) { r.Force = true },
 	"detached":           func(r *Recovery) { r.Detached = true },
-	"withdrawn":          func(r *Recovery) { r.Withdrawn = true },
+	"withdrawn":          func(r *Recovery) { r.Canceled = true },
 	"request-expired":    func(r *Recovery) { r.Expired = true },
 	"agreed-complete":    func(r *Recovery) { r.Agreed.Complete = true },
-	"served":             func(r *Recovery) { r.Served = true },
+	"served":             func(r *Recovery) { r.HadQuorum = true },
 	"saving":             func(r *Recovery) { r.SafetySnapshot.Begun = true },
 	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
 	"saving-failed":      func(r *Recovery) { r.SafetySnapshot.Problem = "the bucket is full" },
@@ -48,7 +48,7 @@ var (
 		"lacks-space":  {State: SuccessorStarting, Lacks: LacksSpace, Problem: "the volume is full"},
 		"fetching":     {State: SuccessorFetching},
 		"restoring":    {State: SuccessorRestoring},
-		"proven":       {State: SuccessorProven},
+		"proven":       {State: SuccessorVerified},
 		"failed":       {State: SuccessorFailed, Problem: "etcd cannot open the data"},
 		"lost":         {State: SuccessorLost, Problem: "the Pod n is gone"},
 	}
@@ -77,7 +77,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 		return true
 	}
 	lists := map[string]*[]string{
-		"nodes-off": &r.NodesOff, "unpausable": &r.Unpausable, "stray-pods": &r.StrayPods, "hosts": &r.Successor.Hosts,
+		"nodes-off": &r.NodesOff, "unpausable": &r.Unpausable, "stray-pods": &r.StrayPods, "hosts": &r.Successor.ShareableVolumes,
 		"reusable": &r.Reuse.Volumes, "volumeless": &r.Reuse.Volumeless, "heirs": &r.Reuse.ReusedBy,
 	}
 	if list, ok := lists[a.Key]; ok {
@@ -94,7 +94,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 	case "unused":
 		u := lookUp(t, d, unusedStates, a.Vals[0])
 		u.Volume, u.Directory = "data-a", "data"
-		r.Unused = append(r.Unused, u)
+		r.UnusedDirectories = append(r.UnusedDirectories, u)
 	case "from-volumes": // the values are orphaned voters
 		c.Restore.Wanted, c.Restore.FromVolumes = true, true
 		for _, name := range a.Vals {
@@ -124,9 +124,9 @@ func parseSuccessor(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriv
 		n.Age, _ = time.ParseDuration(a.Vals[0])
 	case "settings": // proven or spec, if the two differ
 		n.HasAlternative = true
-		n.GetsProven = a.Vals[0] == "proven"
+		n.UsesLastGoodSettings = a.Vals[0] == "proven"
 	case "beside":
-		n.Beside = a.Vals[0]
+		n.SharedVolume = a.Vals[0]
 	case "quota-refuses":
 		step := lookUp(t, d, successorSteps, a.Vals[0])
 		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: step, Why: "exceeded quota", ByQuota: true})

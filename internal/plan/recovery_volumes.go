@@ -25,7 +25,7 @@ type Reuse struct {
 type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
-	Unproven     bool // the last member that reused it failed to start
+	FailedBefore bool // the last member that reused it failed to start
 	BesideMember bool // a member has its volume on the same node
 	InMemberZone bool // a member has its volume in the same zone
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
@@ -43,7 +43,7 @@ func RankReusableVolumes(all []ReusableVolume) (volumes []string) {
 
 // drawback scores a volume; lower is better. Each criterion outweighs all later ones together.
 func (b ReusableVolume) drawback() (points int) {
-	if b.Unproven {
+	if b.FailedBefore {
 		return 8
 	}
 	if b.BesideMember {
@@ -113,7 +113,7 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 			return takeStep(step, reasons.CleaningUp, fmt.Sprintf("deleting %s %s, which is left over from a recovery", o.Kind, o.Name))
 		}
 	}
-	for _, u := range c.Recovery.Unused {
+	for _, u := range c.Recovery.UnusedDirectories {
 		if d, ok := deleteUnusedData(c, u); ok && !c.wasRefused(d.Step) {
 			return d, ok
 		}

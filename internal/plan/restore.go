@@ -125,7 +125,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	return waitFor(reasons.Restoring, message, etcdDelay)
 }
 
-func snapshotAuthMessage(o Origin) string {
+func snapshotAuthMessage(o PreviousClusterSigns) string {
 	return fmt.Sprintf("the snapshot has authentication enabled, and etcd rejects the operator: require client certificates in "+
 		"spec.tls.client, or set both spec.tls.client and spec.auth.rootCredentialsSecretRef, "+
 		"with the password that root had when the snapshot was taken; "+

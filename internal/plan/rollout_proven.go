@@ -110,12 +110,12 @@ func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Clu
 		n := c.Recovery.Successor
 		_, renews := d.Step.(NameSuccessor)
 		_, fails := d.Step.(RecordRecovery)
-		endsOutage := fails && c.Recovery.Served && c.Recovery.HasStopped() // the members do not stay paused for another try
+		endsOutage := fails && c.Recovery.HadQuorum && c.Recovery.HasStopped() // the members do not stay paused for another try
 		if renews || endsOutage || !n.HasAlternative {
 			return d, ok
 		}
 		switch stuck := isSuccessorStuck(c, source); {
-		case n.GetsProven && (ok || stuck):
+		case n.UsesLastGoodSettings && (ok || stuck):
 			return takeStep(SwitchSettings{}, reasons.Recovering,
 				n.Name+" fails to start with the last known good configuration"+n.problemNote()+": trying the current spec")
 		case !ok && stuck && MayRecoverWithProven(c):

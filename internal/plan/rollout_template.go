@@ -21,7 +21,7 @@ const (
 
 // TemplateFacts are the input of ChooseTemplate.
 type TemplateFacts struct {
-	FormingAgain     bool // a recovery re-bootstraps the cluster
+	Rebootstrapping  bool // a recovery re-bootstraps the cluster
 	LacksMutualTrust bool // members reject each other's certificates
 	TrialBlocked     bool // the only members with the requested template cannot restart
 	SpecBlocked      bool // the spec has an obstacle, or has not passed the startup check
@@ -34,7 +34,7 @@ type TemplateFacts struct {
 // wait is short, the other changes wait too, so that members restart only once. If it is long, or if they have begun, they go ahead.
 func (r RolloutChoice) ChooseTemplate(f TemplateFacts) TemplateSource {
 	switch {
-	case f.FormingAgain:
+	case f.Rebootstrapping:
 		return SpecWithoutFailedSettings
 	case r.Version.Settings == TargetLastCommon, f.LacksMutualTrust, f.TrialBlocked:
 		return PreviousTemplate // several members may restart now, so none gets untested settings

@@ -29,7 +29,7 @@ var stages = []stage{
 var formingRules = []rule{
 	{name: "disabled", decide: reportDisabled, blocks: allWork, join: alsoInJoin,
 		doc: "The annotation etcd-operator.cozystack.io/reconcile=disabled stops the operator for this cluster."},
-	{name: "take-over", decide: takeOverLegacyCluster, does: repairs, blocks: allWork,
+	{name: "take-over", decide: adoptLegacyCluster, does: repairs, blocks: allWork,
 		doc: "Legacy adoption: a cluster of operator 0.5 gets the records and labels of this version. Its Pods keep running, " +
 			"and no other step is taken until that is complete."},
 	{name: "recover", decide: recoverCluster, does: repairs, blocks: allWork, interrupts: Stop, mayFail: true,

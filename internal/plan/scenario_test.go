@@ -96,13 +96,13 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "disabled":
 		c.Disabled = true
 	case "take-over": // the phase and how long ago it began, or nothing before the first step
-		c.LegacyAdoption.Open, c.LegacyAdoption.Secured = true, true
+		c.LegacyAdoption.Open, c.LegacyAdoption.HasCertificates = true, true
 		if len(a.Vals) > 1 {
 			c.LegacyAdoption.Phase = LegacyAdoptionPhase(a.Vals[0])
 			c.LegacyAdoption.PhaseFor, _ = time.ParseDuration(a.Vals[1])
 		}
 	case "unsecured":
-		c.LegacyAdoption.Secured = false
+		c.LegacyAdoption.HasCertificates = false
 	case "unstarted":
 		c.LegacyAdoption.Unstarted = true
 	case "conflict":
@@ -113,7 +113,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		c.PreviousObjects = a.Vals
 		c.HasPreviousPVC = strings.Contains(a.String(), "PersistentVolumeClaim")
 	case "left-behind":
-		c.LeftBehind = a.Vals
+		c.OwnerlessObjects = a.Vals
 	case "copies":
 		for _, v := range a.Vals {
 			kind, name, _ := strings.Cut(v, " ")
@@ -129,7 +129,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 		}
 	case "standby":
 		c.Restore.Wanted, c.Standby = true, standbyStates[a.Vals[0]]
-		c.Standby.Unstarted, c.Standby.Asked = c.Standby.Unstarted || c.Standby.Wanted, slices.Contains(a.Vals, "asked")
+		c.Standby.Unstarted, c.Standby.PromotionRequested = c.Standby.Unstarted || c.Standby.Wanted, slices.Contains(a.Vals, "asked")
 	case "restore":
 		c.Restore = Restore{Wanted: true}
 		if len(a.Vals) > 0 {
@@ -241,7 +241,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.History.Planned, _ = strconv.ParseInt(revision, 10, 64)
 		c.History.Since, _ = time.ParseDuration(since)
 	case "dropped":
-		c.History.Dropped = true
+		c.History.Compacted = true
 	case "volume-full":
 		c.Space.Volume = 2500 << 20
 	case "snapshot-running":

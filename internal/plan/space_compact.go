@@ -29,9 +29,9 @@ type History struct {
 	Revision int64 // the newest revision
 
 	// Planned is the revision up to which the operator compacts once Since has reached keptHistory; 0 if nothing is planned.
-	Planned int64
-	Dropped bool          // the operator has compacted up to Planned
-	Since   time.Duration // time since the compaction was planned or, once it is done, since it was done
+	Planned   int64
+	Compacted bool          // the operator has compacted up to Planned
+	Since     time.Duration // time since the compaction was planned or, once it is done, since it was done
 
 	// These concern compactions before the database is full: see space_compact_early.go.
 	UsedAtMark   int64 // bytes in use when the compaction was planned
@@ -45,7 +45,7 @@ type History struct {
 
 // isDue reports whether a compaction must be scheduled, or the free space recomputed.
 func (h History) isDue() bool {
-	return h.Planned == 0 || (h.Dropped && (h.Since >= recountInterval || h.Revision > h.Planned))
+	return h.Planned == 0 || (h.Compacted && (h.Since >= recountInterval || h.Revision > h.Planned))
 }
 
 // compactHistory compacts a full database, because deleted keys use space until then. etcd's own compaction is no help: it waits for hours,
@@ -61,7 +61,7 @@ func compactHistory(c Cluster) (Decision, bool) {
 	case h.isDue():
 		return takeStep(ScheduleCompaction{}, reasons.DroppingHistory,
 			fmt.Sprintf("the database is full; the operator compacts it in %s, which discards old revisions", keptHistory))
-	case h.Dropped:
+	case h.Compacted:
 		return countFreeSpace(c, full)
 	case h.Since < c.compactionDelay():
 		return noDecision()

@@ -97,7 +97,7 @@ func (c Cluster) willOutgrow(quota int64) bool {
 
 // hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or an
 // older CRD pruned the field.
-func (h History) hasMark() bool { return h.Planned > 0 && !h.Dropped && h.UsedAtMark > 0 }
+func (h History) hasMark() bool { return h.Planned > 0 && !h.Compacted && h.UsedAtMark > 0 }
 
 // NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,
 // compactHistory decides.
@@ -105,7 +105,7 @@ func NextMark(c Cluster) MarkChange {
 	h := c.History
 	u := c.databaseUse()
 	isYoung := h.Since < 2*progress.IdleDelay
-	lacksUse := h.Planned > 0 && !h.Dropped && h.UsedAtMark == 0
+	lacksUse := h.Planned > 0 && !h.Compacted && h.UsedAtMark == 0
 	switch {
 	case c.ObservedID == 0, len(c.Alarms) > 0:
 		return KeepMark

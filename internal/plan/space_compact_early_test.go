@@ -97,9 +97,9 @@ func (w workload) run() compactions {
 			if h.Planned <= firstOld {
 				got.useless++
 			}
-			m.CompactRevision, h.Dropped, h.Since = max(m.CompactRevision, h.Planned), true, 0
+			m.CompactRevision, h.Compacted, h.Since = max(m.CompactRevision, h.Planned), true, 0
 		} else if NextMark(c) == SetMark {
-			h.Planned, h.UsedAtMark, h.Dropped, h.Since = h.Revision, used, false, 0
+			h.Planned, h.UsedAtMark, h.Compacted, h.Since = h.Revision, used, false, 0
 		}
 	}
 	return got

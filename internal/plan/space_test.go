@@ -97,7 +97,7 @@ func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 	for version, begins := range map[string]bool{"3.5.11": true, "3.5.19": true, "3.5.20": false, "3.6.17": false} {
 		c := Cluster{Want: 3, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
-		c.History = History{Revision: 9, Planned: 9, Dropped: true, Since: countingTimeout}
+		c.History = History{Revision: 9, Planned: 9, Compacted: true, Since: countingTimeout}
 		for i := range c.Members {
 			words["well"](&c.Members[i])
 			words["database-full"](&c.Members[i])

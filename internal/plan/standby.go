@@ -12,11 +12,11 @@ import (
 
 // Standby is the state of a standby cluster. Its only member continuously restores an archive, and starts etcd only after the promotion.
 type Standby struct {
-	Wanted    bool // the cluster is a standby, and not promoted yet
-	Promoted  bool
-	Paused    bool // spec.replicas is 0, so it would stop right after its promotion
-	Asked     bool // a user has asked for the promotion
-	Unstarted bool // its member has never started etcd, so any setting can still change
+	Wanted             bool // the cluster is a standby, and not promoted yet
+	Promoted           bool
+	Paused             bool // spec.replicas is 0, so it would stop right after its promotion
+	PromotionRequested bool // a user has asked for the promotion
+	Unstarted          bool // its member has never started etcd, so any setting can still change
 
 	HasData      bool
 	Loading      bool // its Pod responds, and has no data yet
@@ -25,11 +25,11 @@ type Standby struct {
 	Lag          time.Duration
 	Problem      string
 
-	Lacks         string // pending changes of settings that can only be applied before the first start
-	SourceChanged bool   // Lacks includes spec.bootstrap, which says how to reach the archive
-	Unsecured     bool   // the certificates of spec.tls are not ready
-	OldPod        bool   // an older operator version created its Pod, which would overwrite the root password
-	Distrusts     bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
+	PendingSettings string // pending changes of settings that can only be applied before the first start
+	SourceChanged   bool   // Lacks includes spec.bootstrap, which says how to reach the archive
+	TLSPending      bool   // the certificates of spec.tls are not ready
+	OldPod          bool   // an older operator version created its Pod, which would overwrite the root password
+	Distrusts       bool   // its Pod holds the data in memory, and its CAs would reject the operator or new members
 
 	Compared bool   // its Pod has reported the primary's configuration for the PromotionCheck
 	Obstacle string // see PromotionCheck
@@ -49,12 +49,12 @@ func (s Standby) Unfit() string {
 	switch {
 	case !s.Wanted:
 		return ""
-	case s.Unsecured:
+	case s.TLSPending:
 		return "the certificates of spec.tls are not ready: see the TLSReady condition"
 	case s.Obstacle != "":
 		return s.Obstacle
-	case s.Lacks != "":
-		return "an in-memory standby must reload the archive to update its " + s.Lacks + ": restore access to the object store, " +
+	case s.PendingSettings != "":
+		return "an in-memory standby must reload the archive to update its " + s.PendingSettings + ": restore access to the object store, " +
 			"or revert the change"
 	case s.Distrusts && s.ReachesStore:
 		return "its Pod does not trust the certificates of the operator or new members: see the TLSReady condition"
@@ -76,7 +76,7 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 	switch s := c.Standby; {
 	case c.count(Member.DataLost) > 0:
 		return stall(reasons.RestoreFailed, "the standby has lost its data"+problems+"; delete this EtcdCluster, and create it again")
-	case s.Asked:
+	case s.PromotionRequested:
 		return promoteStandby(c)
 	case !s.HasData:
 		return waitFor(reasons.Restoring, "the standby has no data yet: "+s.Problem+problems, progress.RetryDelay)
@@ -105,10 +105,10 @@ func renewStandby(c Cluster) (Decision, bool) {
 	if m.CannotRestart {
 		return replaceStandbyInMemory(c, m)
 	}
-	if lacks := cmp.Or(m.NeedsRestart, s.Lacks); lacks != "" {
+	if lacks := cmp.Or(m.NeedsRestart, s.PendingSettings); lacks != "" {
 		return takeStep(RenewStandby{m.Name}, reasons.Standby, fmt.Sprintf("updating %s to match the spec: %s", m.Name, lacks))
 	}
-	if s.Asked && s.OldPod && !m.PodOutdated {
+	if s.PromotionRequested && s.OldPod && !m.PodOutdated {
 		return takeStep(RenewStandby{m.Name}, reasons.Standby, "recreating Pod "+m.Name+", so that the promotion keeps the primary's passwords")
 	}
 	return noDecision()
@@ -118,7 +118,7 @@ func renewStandby(c Cluster) (Decision, bool) {
 // the change itself concerns access to the archive.
 func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	s := c.Standby
-	lacks := cmp.Or(m.NeedsReplacement, s.Lacks)
+	lacks := cmp.Or(m.NeedsReplacement, s.PendingSettings)
 	mayReload := !s.HasData || s.ReachesStore || s.SourceChanged
 	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
@@ -126,7 +126,7 @@ func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 		return takeStep(next, reasons.Restoring, m.Name+" has lost its in-memory data: choosing the name of its replacement")
 	case lacks != "" && mayReload:
 		return takeStep(next, reasons.Restoring, fmt.Sprintf("replacing %s to update its %s", m.Name, lacks))
-	case s.Asked && s.OldPod && s.ReachesStore:
+	case s.PromotionRequested && s.OldPod && s.ReachesStore:
 		return takeStep(next, reasons.Restoring, "replacing "+m.Name+", so that the promotion keeps the primary's passwords")
 	}
 	return noDecision()
@@ -145,7 +145,7 @@ func dropReplacedStandby(c Cluster) (Decision, bool) {
 func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
-	case s.Unsecured, s.Lacks != "", s.Distrusts, locksOut:
+	case s.TLSPending, s.PendingSettings != "", s.Distrusts, locksOut:
 		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.Unfit(), progress.RetryDelay)
 	case s.Loading:
 		return waitFor(reasons.Restoring, "the promotion is waiting for the initial data: "+s.Problem, progress.RetryDelay)

@@ -24,7 +24,7 @@ type Site struct {
 // PromotionCheck compares a standby with its primary.
 type PromotionCheck struct {
 	Name    string
-	Own     Site
+	Standby Site
 	Primary *Site // nil if the archive has no spec
 
 	AuthOn       bool // authentication is enabled in the primary's data
@@ -36,7 +36,7 @@ type PromotionCheck struct {
 // Obstacle returns why a promotion would lock out the operator or the clients, and how to fix that. It is empty if it would not.
 func (t PromotionCheck) Obstacle() string {
 	const isOn = "the primary has authentication enabled: "
-	own := t.Own
+	own := t.Standby
 	replacesRoot := t.ReplacesRoot && own.EnablesAuth
 	switch {
 	case !t.AuthOn && own.EnablesAuth && !t.ReplacesAll:
@@ -58,19 +58,19 @@ func (t PromotionCheck) Obstacle() string {
 // OverwritingRootSuffices reports whether replacing the root password removes every obstacle. It needs only Standby and AuthOn.
 func (t PromotionCheck) OverwritingRootSuffices() bool {
 	t.ReplacesRoot = true
-	return t.AuthOn && t.Own.EnablesAuth && t.Obstacle() == ""
+	return t.AuthOn && t.Standby.EnablesAuth && t.Obstacle() == ""
 }
 
 // rootObstacle must keep "--overwrite root" at the end of its message: released plugins look for it.
 func (t PromotionCheck) rootObstacle() string {
 	alternative := ""
-	if t.Own.EnablesAuth {
+	if t.Standby.EnablesAuth {
 		alternative = ", or replace the password by promoting with --overwrite root"
 	}
-	switch secret := t.Own.RootSecret; {
+	switch secret := t.Standby.RootSecret; {
 	case secret != "" && !t.RootAccepted:
 		return "Secret " + secret + " does not contain the primary's root password: update the Secret" + alternative
-	case secret == "" && t.Own.EnablesAuth && t.Primary != nil && t.Primary.RootSecret != "":
+	case secret == "" && t.Standby.EnablesAuth && t.Primary != nil && t.Primary.RootSecret != "":
 		return "root has a password on the primary: set spec.auth.rootCredentialsSecretRef to a Secret that contains it" + alternative
 	}
 	return ""
@@ -81,7 +81,7 @@ func (t PromotionCheck) Differences() (all []string) {
 	if need := t.clientsNeed(); need != "" {
 		all = append(all, need)
 	}
-	own := t.Own
+	own := t.Standby
 	primary := t.Primary
 	if primary == nil {
 		return all
@@ -100,8 +100,8 @@ func (t PromotionCheck) Differences() (all []string) {
 
 // clientsNeed returns how the primary's clients must change their TLS configuration to connect after the promotion, or an empty string.
 func (t PromotionCheck) clientsNeed() string {
-	own := t.Own
-	primary := t.Own
+	own := t.Standby
+	primary := t.Standby
 	if t.Primary != nil {
 		primary = *t.Primary
 	}

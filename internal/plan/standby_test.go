@@ -11,11 +11,11 @@ var standbyStates = map[string]Standby{
 	"loading":    {Wanted: true, Loading: true, Problem: "downloading a snapshot"},
 	"following":  {Wanted: true, HasData: true, ReachesStore: true},
 	"too-new":    {Wanted: true, HasData: true, ReachesStore: true, Lag: time.Hour, Problem: "give it the version of its primary"},
-	"lacking":    {Wanted: true, HasData: true, Lacks: "auth"},
+	"lacking":    {Wanted: true, HasData: true, PendingSettings: "auth"},
 	"old-ca":     {Wanted: true, HasData: true, Distrusts: true},
 	"expired":    {Wanted: true, HasData: true, ReachesStore: true, Distrusts: true},
 	"paused":     {Wanted: true, HasData: true, Paused: true},
-	"unsecured":  {Wanted: true, HasData: true, Unsecured: true},
+	"unsecured":  {Wanted: true, HasData: true, TLSPending: true},
 	"unfit":      {Wanted: true, HasData: true, Compared: true, Obstacle: "set spec.tls.client"},
 	"open":       {Wanted: true, HasData: true, Compared: true, AuthOff: true, Obstacle: "set spec.auth.enabled to false"},
 	"compared":   {Wanted: true, HasData: true, Compared: true},
@@ -24,7 +24,7 @@ var standbyStates = map[string]Standby{
 	"restarting": {Wanted: true, HasData: true, Lag: 20 * time.Second, Problem: "its Pod does not answer"},
 	"behind":     {Wanted: true, HasData: true, Lag: time.Minute, Problem: "the store does not answer"},
 	"promoted":   {Promoted: true},
-	"refused":    {Unstarted: true, Lacks: "auth"},
+	"refused":    {Unstarted: true, PendingSettings: "auth"},
 }
 
 func TestAnOldStandbyIsNeitherAvailableNorDegraded(t *testing.T) {
@@ -43,15 +43,15 @@ func TestAPromotionCheckNamesTheEditThatItNeeds(t *testing.T) {
 		edit string
 	}{
 		"both open":            {PromotionCheck{}, ""},
-		"both secured":         {PromotionCheck{Own: secured, AuthOn: true, RootAccepted: true}, ""},
+		"both secured":         {PromotionCheck{Standby: secured, AuthOn: true, RootAccepted: true}, ""},
 		"without TLS":          {PromotionCheck{AuthOn: true, ReplacesRoot: true}, "set spec.tls.client and spec.auth"},
-		"without a login":      {PromotionCheck{Own: Site{TLS: true}, AuthOn: true}, "including rootCredentialsSecretRef"},
-		"with an old password": {PromotionCheck{Own: secured, AuthOn: true}, "Secret root does not contain"},
-		"root is replaced":     {PromotionCheck{Own: secured, AuthOn: true, ReplacesRoot: true}, ""},
-		"both by certificate":  {PromotionCheck{Own: certified, Primary: &certified, AuthOn: true}, ""},
-		"root got a password":  {PromotionCheck{Own: certified, Primary: &secured, AuthOn: true}, "to a Secret that contains it"},
-		"the primary is open":  {PromotionCheck{Own: secured}, "set spec.auth.enabled to false"},
-		"and that is known":    {PromotionCheck{Own: secured, ReplacesAll: true}, ""},
+		"without a login":      {PromotionCheck{Standby: Site{TLS: true}, AuthOn: true}, "including rootCredentialsSecretRef"},
+		"with an old password": {PromotionCheck{Standby: secured, AuthOn: true}, "Secret root does not contain"},
+		"root is replaced":     {PromotionCheck{Standby: secured, AuthOn: true, ReplacesRoot: true}, ""},
+		"both by certificate":  {PromotionCheck{Standby: certified, Primary: &certified, AuthOn: true}, ""},
+		"root got a password":  {PromotionCheck{Standby: certified, Primary: &secured, AuthOn: true}, "to a Secret that contains it"},
+		"the primary is open":  {PromotionCheck{Standby: secured}, "set spec.auth.enabled to false"},
+		"and that is known":    {PromotionCheck{Standby: secured, ReplacesAll: true}, ""},
 	} {
 		if got := c.Obstacle(); !strings.Contains(got, c.edit) || (got == "") != (c.edit == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.edit)
@@ -74,7 +74,7 @@ func TestAPromotionCheckSaysWhatClientsNeed(t *testing.T) {
 		{Site{Version: "3.6.16"}, Site{Version: "3.7.4"}, "the primary has etcd 3.7.4: set spec.version to 3.7.4"},
 		{Site{VolumeSize: 1 << 30}, Site{VolumeSize: 2 << 30}, "the primary has larger volumes: set spec.storage.size to 2048Mi"},
 	} {
-		if got := strings.Join(PromotionCheck{Name: "demo", Own: c.own, Primary: &c.primary}.Differences(), "; "); got != c.want {
+		if got := strings.Join(PromotionCheck{Name: "demo", Standby: c.own, Primary: &c.primary}.Differences(), "; "); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
@@ -87,10 +87,10 @@ func TestOverwritingRootSufficesIfTheObstacleAdvisesIt(t *testing.T) {
 		secret := map[bool]string{true: "root"}
 		own := Site{TLS: has(0), ClientCertificates: has(1), EnablesAuth: has(2), RootSecret: secret[has(3)]}
 		operator := PromotionCheck{
-			Own: own, AuthOn: has(4), RootAccepted: has(5), ReplacesRoot: has(6), Primary: &Site{RootSecret: secret[has(7)]},
+			Standby: own, AuthOn: has(4), RootAccepted: has(5), ReplacesRoot: has(6), Primary: &Site{RootSecret: secret[has(7)]},
 		}
 		obstacle := operator.Obstacle()
-		suffices := PromotionCheck{Own: own, AuthOn: operator.AuthOn}.OverwritingRootSuffices()
+		suffices := PromotionCheck{Standby: own, AuthOn: operator.AuthOn}.OverwritingRootSuffices()
 		if obstacle != "" && suffices != strings.HasSuffix(obstacle, "--overwrite root") {
 			t.Errorf("%+v: got %t for %q", operator, suffices, obstacle)
 		}

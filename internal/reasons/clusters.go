@@ -54,7 +54,7 @@ var clusters = []Reason{
 	{VolumesFromBackup, "Volumes of an earlier cluster with the same name were restored from a backup. No member starts on them, because " +
 		"their data may be old, and the new cluster does not start empty while they exist.",
 		"[Start with the data of one of them](../operations/velero.md#volumes-from-a-backup), or start empty with the command in the message."},
-	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. This Event can appear on any kind of object.",
+	{ObjectUnreadable, "The operator cannot decode a field of this object, and ignores the object. This can affect any resource.",
 		"Correct or remove the field that the message names."},
 	{ObjectRefused, "Kubernetes refuses an object that the cluster needs, for example because of a quota or a policy.",
 		"Correct the cause that the message quotes."},

@@ -24,7 +24,7 @@ func TestBootstrapCanBeChangedOnlyWhileTheClusterWaitsForADecision(t *testing.T)
 		setStatus(fmt.Sprintf(
 			`"conditions":[{"type":"Ready","status":"False","reason":%q,"message":"","lastTransitionTime":"2026-01-01T00:00:00Z"}]`, reason))
 		for _, to := range []string{"{restore: {snapshotRef: {name: t}}}", "null", "{restore: {snapshotRef: {name: u}}}"} {
-			if err := change(t, o, "bootstrap: "+to); (err == nil) != plan.AwaitsStartDecision(reason) {
+			if err := change(t, o, "bootstrap: "+to); (err == nil) != plan.AwaitsInitialDataChoice(reason) {
 				t.Errorf("%s: change to %s: %v", reason, to, err)
 			}
 		}

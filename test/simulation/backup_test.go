@@ -112,7 +112,7 @@ func TestReplacedMemberFromABackupIsDeleted(t *testing.T) {
 func (w *world) startEmpty() {
 	w.t.Helper()
 	c := w.cluster()
-	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), false))
+	metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), false))
 	w.must(w.store.Update(w.t.Context(), c))
 }
 

@@ -62,7 +62,7 @@ func (r *Reconciler) nameInitialMembers(ctx context.Context, s *observe.State, c
 		setToken(s, st)
 		st.FirstData = chosen
 		st.FirstDataChosen = chosen != nil ||
-			s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.StartDecision(string(s.Cluster.UID), true)
+			s.Cluster.Annotations[v1alpha2.AnnotationStartWith] == plan.InitialDataChoice(string(s.Cluster.UID), true)
 	})
 }
 

@@ -50,7 +50,7 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
 		seen := observed.Recovery
-		if planned, ok := observed.PlannedData(); ok && seen.Keeps(seen.Agreed, planned) {
+		if planned, ok := observed.PlannedData(); ok && seen.IsWithinPromise(seen.Agreed, planned) {
 			recovery.Data = observe.DescribeData(planned, seen.PromiseOf(planned).Complete)
 		}
 		limit := max(plan.StopTimeout, observed.ProgressDeadline)

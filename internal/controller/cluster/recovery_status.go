@@ -138,5 +138,5 @@ func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.Quor
 		}
 	}
 	loss.Others = append(loss.Others, s.Recovery().OtherSnapshots...)
-	return observed.Recovery.Keeps(shown, planned)
+	return observed.Recovery.IsWithinPromise(shown, planned)
 }

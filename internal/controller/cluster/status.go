@@ -62,7 +62,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	st.WantedVersion = s.Cluster.Spec.Version
 	st.Recovery = recoveryAfterStatusLoss(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
-	if observed.LegacyAdoption.Open && !observed.LegacyAdoption.Secured {
+	if observed.LegacyAdoption.Open && !observed.LegacyAdoption.HasCertificates {
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)

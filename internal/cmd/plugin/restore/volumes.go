@@ -185,7 +185,7 @@ func (r *restoreRequest) confirmVolumes(ctx context.Context, created *v1alpha2.E
 		return nil
 	}
 	decided := created.DeepCopy()
-	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(created.UID), true))
+	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(created.UID), true))
 	if err := r.kube.Patch(ctx, decided, client.MergeFrom(created), cli.FieldOwner); err != nil {
 		return fmt.Errorf("EtcdCluster %s is created, but may wait until you repeat this command: %w", created.Name, err)
 	}

@@ -37,7 +37,7 @@ func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 		return nil
 	}
 	ready := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionReady)
-	if ready == nil || !plan.AwaitsStartDecision(ready.Reason) {
+	if ready == nil || !plan.AwaitsInitialDataChoice(ready.Reason) {
 		return nil
 	}
 	return c
@@ -142,7 +142,7 @@ func (r *restoreRequest) setInitialDataInSpec(ctx context.Context, c *v1alpha2.E
 	decided := c.DeepCopy()
 	decided.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
 	decided.Spec.Version = cmp.Or(r.version, c.Spec.Version)
-	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.StartDecision(string(c.UID), true))
+	metav1.SetMetaDataAnnotation(&decided.ObjectMeta, v1alpha2.AnnotationStartWith, plan.InitialDataChoice(string(c.UID), true))
 	if err := kube.Patch(ctx, r.kube, c, decided, cli.FieldOwner); err != nil {
 		return err
 	}
