@@ -150,8 +150,8 @@ var quotaMetric = regexp.MustCompile(`(?m)^etcd_server_quota_backend_bytes (\S+)
 
 // quotaOf returns the quota of a member, or 0 if it is unknown. Before 3.6, etcd reports it only in the metrics on its client port.
 func (api apiClient) quotaOf(ctx context.Context, target etcd.Target, status etcd.Status) int64 {
-	adapter, isReal := api.dialer.(etcd.Adapter)
-	if status.DBSizeQuota != 0 || !isReal {
+	adapter, canReadMetrics := api.dialer.(etcd.Adapter)
+	if status.DBSizeQuota != 0 || !canReadMetrics {
 		return max(status.DBSizeQuota, 0)
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

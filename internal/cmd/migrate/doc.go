@@ -1,8 +1,11 @@
 // Package migrate is etcd-migrate. It has three ways to bring an existing etcd under this operator. Each has its own file prefix:
 //
-//   - takeover adopts the running Pods of the "earlier operator": etcd.aenix.io/v1alpha1 or operator.etcd.io/v1alpha1. No member restarts.
+//   - takeover moves the running Pods of another operator to this one. No member restarts.
 //   - join adds new members to any running etcd, and then removes the old ones. join.go lists its files.
 //   - from copies the data of any etcd into a new cluster, through a snapshot.
+//
+// The "source operator" is the one that a takeover replaces: etcd.aenix.io/v1alpha1 or operator.etcd.io/v1alpha1. Messages call it
+// "the earlier operator". A "plan" is the preview that a command prints before it changes anything.
 //
 // A takeover rewrites the objects so that they look as if version 0.5 of this operator had created them. The operator then adopts
 // them like any cluster of version 0.5: members keep their Pods, PVCs, names and IDs. The original objects are stored in a Secret

@@ -76,7 +76,7 @@ func (d *draft) addSecret(name string, data map[string][]byte) {
 	d.secrets[name] = &corev1.Secret{ObjectMeta: named(d.cluster.Namespace, name), Data: data}
 }
 
-// inheritOptions derives spec.options from an old member's flags. old is nil if these are unknown.
+// inheritOptions derives spec.options from an old member's flags. old is nil if the flags are unknown.
 func (d *draft) inheritOptions(old *settings) {
 	if old == nil {
 		d.note("the flags of the old etcd are unknown, including auto-compaction: set the options that you need in --file")

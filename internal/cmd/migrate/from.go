@@ -204,7 +204,7 @@ func (f *copier) restore(ctx context.Context, file upload.File) error {
 		return fmt.Errorf("connect to %s: %w", f.source.Endpoint, err)
 	}
 	defer func() { _ = original.Close() }()
-	want, err := digest(ctx, original, file.Revision) // now, because the old etcd may soon compact this revision
+	want, err := digest(ctx, original, file.Revision) // read first: the old etcd may soon compact this revision
 	if err != nil {
 		return fmt.Errorf("read the keys of the old etcd at revision %d: %w", file.Revision, err)
 	}

@@ -51,7 +51,7 @@ func (f *copier) readSourcePod(ctx context.Context) *settings {
 	if !isPod || f.api.Get(ctx, key, pod) != nil {
 		return nil
 	}
-	found, _ := f.api.readSettings(ctx, pod) // the plan says that they are unknown
+	found, _ := f.api.readSettings(ctx, pod) // on an error, inheritOptions notes that the flags are unknown
 	return found
 }
 

@@ -32,7 +32,7 @@ type joiner struct {
 	draft
 	record  joinRecord
 	old     oldEtcd  // once the join has begun, only its workload and settings are read
-	foreign []string // recorded Services that do not belong to the source
+	foreign []string // Services in the record that do not route to the source; they are left unchanged
 }
 
 type joinFlags struct {
@@ -52,7 +52,7 @@ const annotationJoin = "etcd-operator.cozystack.io/joining"
 // annotationJoined holds the joinRecord after the join, so that --finish can still repair the old Services.
 const annotationJoined = "etcd-operator.cozystack.io/joined"
 
-// joinRecord is what later runs have to know about the old etcd.
+// joinRecord is what the first run of the command stores about the old etcd, for later runs with --finish or --undo.
 type joinRecord struct {
 	Source   joinSource   `json:"source"`
 	Members  []oldMember  `json:"members"` // in the order in which they stop
@@ -199,7 +199,8 @@ func (j *joiner) noOpenJoin() error {
 	return fmt.Errorf("EtcdCluster %s exists, and this command has no unfinished join for it", j.to)
 }
 
-// isUnstarted reports whether the operator has never reconciled the new EtcdCluster. It records the cluster ID before it adds a member.
+// isUnstarted reports whether the operator has never reconciled the new EtcdCluster. An empty status.clusterID proves that no member was
+// added.
 func (j *joiner) isUnstarted() bool {
 	return isReconcileDisabled(j.cluster) && j.cluster.Status.ClusterID == ""
 }

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// After a join, the old StatefulSet or Helm release still exists, scaled to 0. This file builds the advice on how to remove it.
+// If etcd is a subchart of an application such as Milvus, the advice is a set of chart values that disable only that subchart.
+
 // removalAdvice says how to remove what is left of the old etcd.
 func (j *joiner) removalAdvice() string {
 	const volumes = "Delete the old volumes only after that: on empty volumes, the old members would form a second cluster."
@@ -37,7 +40,7 @@ func (j *joiner) removalAdvice() string {
 	return "Remove whatever started the old members. " + volumes
 }
 
-// releaseAdvice says how to remove the old etcd from its release. It never uninstalls an application.
+// releaseAdvice says how to remove the old etcd from its release. It suggests "helm uninstall" only if the release has nothing else.
 func (j *joiner) releaseAdvice() string {
 	release, key := j.old.release, j.record.Release
 	if !release.hasMoreThanEtcd(j.record.Source) {
@@ -178,7 +181,8 @@ func (j *joiner) addressValues() []chartValue {
 	return nil
 }
 
-// apisixValues knows only the usual case: no TLS, and a password that the application can read.
+// apisixValues returns the values for the APISIX chart. It returns nil if clients need TLS, or if APISIX cannot read the root
+// password from a Secret in its own namespace.
 func (j *joiner) apisixValues() []chartValue {
 	spec := &j.cluster.Spec
 	if spec.TLS != nil && spec.TLS.Client != nil && !spec.TLS.Client.AcceptPlaintext {

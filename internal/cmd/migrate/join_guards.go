@@ -132,8 +132,8 @@ func (j *joiner) checkRelease(ctx context.Context, set *appsv1.StatefulSet) erro
 	return nil
 }
 
-// checkLock adds a note about the effect of the Helm lock (see join_lock.go), or an obstacle if the release needs a lock and cannot get
-// one.
+// checkLock adds a note that Helm upgrades will fail during the join (see join_lock.go).
+// If the release cannot be locked, and an upgrade would remove the new members, it adds an obstacle instead.
 func (j *joiner) checkLock(release *helmRelease) {
 	name := j.record.Release.Name
 	if release.isPending() && !j.force {
@@ -175,7 +175,7 @@ func (j *joiner) checkStopHook() {
 	}
 }
 
-// checkOwnSource refuses an old EtcdCluster that the operator is busy with, or that another join is using.
+// checkOwnSource applies if the source is an EtcdCluster of this operator. That cluster must be ready, and in no other join.
 func (j *joiner) checkOwnSource(ctx context.Context) {
 	c := j.old.cluster
 	if c == nil {
@@ -187,8 +187,9 @@ func (j *joiner) checkOwnSource(ctx context.Context) {
 	}
 }
 
-// checkSameMembers fails if etcd has an old member that is not in the record, because the command would never stop it. That also catches
-// a changed peer URL: the recorded member would look removed, and be stopped before the operator allows it.
+// checkSameMembers fails if etcd has an old member that is not in the join record, because the command would never stop it.
+// This also catches a member whose peer URL has changed. Its old URL is no longer listed, so the command would consider the member
+// removed, and stop it before the operator allows that.
 func (j *joiner) checkSameMembers() error {
 	for _, status := range resource.ListedExternalMembers(j.cluster) {
 		if !slices.ContainsFunc(j.record.Members, func(m oldMember) bool { return m.is(status) }) {

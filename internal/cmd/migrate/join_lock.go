@@ -28,7 +28,7 @@ import (
 const (
 	annotationLockedFor     = "etcd-operator.cozystack.io/locked-for"     // the new cluster, as NAMESPACE/CLUSTER
 	annotationLockedRelease = "etcd-operator.cozystack.io/locked-release" // saves the removed annotation helmReleaseName
-	annotationLabelBefore   = "etcd-operator.cozystack.io/label-before"   // the label of an earlier join, whose cluster is now the source
+	annotationLabelBefore   = "etcd-operator.cozystack.io/label-before"   // saves LabelJoinedInto from a previous join
 )
 
 // checkUnlocked refuses a Service that another join has locked.

@@ -124,7 +124,7 @@ func (j *joiner) findOperator(ctx context.Context) *corev1.Pod {
 	differs := func(pod corev1.Pod) bool {
 		return pod.Namespace != own[0].Namespace || pod.GenerateName != own[0].GenerateName
 	}
-	if len(own) == 0 || slices.ContainsFunc(own, differs) { // any tenant can run such a Pod
+	if len(own) == 0 || slices.ContainsFunc(own, differs) { // ambiguous: a tenant's Pod may imitate the operator
 		return nil
 	}
 	return &own[0]
@@ -281,7 +281,8 @@ func (p *podGroup) hasPort(ports []networkingv1.NetworkPolicyPort, port int32) b
 	})
 }
 
-// clientsIn returns spec.networkPolicy.clients for a cluster that leaves this namespace, while its clients stay there.
+// clientsIn adapts spec.networkPolicy.clients for a cluster that moves out of namespace while its clients stay there.
+// Entries without a namespace mean the cluster's own, so they now have to name the old namespace explicitly.
 func clientsIn(namespace string, clients []v1alpha2.NetworkPeer) []v1alpha2.NetworkPeer {
 	if clients == nil {
 		return []v1alpha2.NetworkPeer{{Namespace: namespace}}

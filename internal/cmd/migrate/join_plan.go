@@ -112,7 +112,8 @@ func (j *joiner) readAccess(ctx context.Context) (err error) {
 	if *target, err = j.access.target(); err != nil {
 		return err
 	}
-	password, err := j.findPassword(ctx) // even with --user: reading adds the Secret to those that outlive the Helm release
+	// Read the password even with --user: reading records its Secret in OldSecrets, so that "helm uninstall" later keeps it.
+	password, err := j.findPassword(ctx)
 	if err != nil {
 		return fmt.Errorf("read the password of root: %w", err)
 	}

@@ -25,7 +25,7 @@ import (
 // The join record is an annotation that any user of the new cluster's namespace can edit, while the command usually runs with more RBAC
 // permissions. To avoid a confused deputy, this file validates the record against the arguments and the source's objects.
 
-// annotationJoinedBy on a source in another namespace confirms the record.
+// annotationJoinedBy is set on a source in another namespace. It proves that a user with write access there has begun this join.
 const annotationJoinedBy = "etcd-operator.cozystack.io/joined-by"
 
 // loadRecord reads the record and the workload of a join that has begun.
@@ -136,7 +136,7 @@ func (j *joiner) markSourceStep(description string, marked bool) []step {
 			objects = append(objects, &corev1.Service{ObjectMeta: named(j.record.Source.Namespace, s.Name)})
 		}
 		for _, o := range objects {
-			// A user who may only delete the Pods has to name the source again.
+			// Ignore Forbidden: a user who may not annotate the source can pass SOURCE to the later commands instead.
 			if err := patchObject(ctx, j.api, o, edit); client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
 				return err
 			}
@@ -156,7 +156,8 @@ func (j *joiner) services() iter.Seq2[int, oldService] {
 	}
 }
 
-// findForeignServices finds the recorded Services that route elsewhere. They are no obstacle, because their owner may have changed them.
+// findForeignServices fills j.foreign with the Services in the record that route to neither the old nor the new members.
+// They do not block the join, because their owner may have changed them on purpose.
 func (j *joiner) findForeignServices(ctx context.Context) error {
 	if j.isConcluded() {
 		return j.findReleasedServices(ctx)
@@ -218,7 +219,7 @@ func (j *joiner) routesToOld(service *corev1.Service) bool {
 	case w.cluster != nil:
 		template = resource.Labels(w.cluster.Name, w.cluster.UID, "member")
 	default:
-		template, _ = labels.ConvertSelectorToLabelsMap(j.record.Source.Name) // other selectors name no labels
+		template, _ = labels.ConvertSelectorToLabelsMap(j.record.Source.Name) // set-based selectors yield no labels
 	}
 	s := oldService{Selector: service.Spec.Selector}
 	return s.selects(template) || slices.ContainsFunc(j.old.pods, func(pod corev1.Pod) bool { return s.selects(pod.Labels) })

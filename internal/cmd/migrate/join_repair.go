@@ -194,7 +194,8 @@ func (j *joiner) reopen(ctx context.Context, args []string) error {
 	return fmt.Errorf(`run the command again when "kubectl etcd status %s -n %s" shows a quorum`, j.cluster.Name, j.cluster.Namespace)
 }
 
-// formerStage infers the stage after spec.join was removed. In doubt it avoids Own, in which the operator removes members that are down.
+// formerStage infers which stage the join had before spec.join was removed. In doubt it returns Vote instead of Own, because in the
+// stage Own the operator removes old members that are down.
 func (j *joiner) formerStage(ctx context.Context) (v1alpha2.JoinStage, error) {
 	isVoter := func(m v1alpha2.MemberSummary) bool { return m.Role == v1alpha2.MemberRoleVoter }
 	switch {

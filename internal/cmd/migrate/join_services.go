@@ -21,6 +21,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// Clients keep their addresses during a join, because the command redirects the old Services to the new members:
+//
+//   - A Service in the new cluster's namespace gets a new selector.
+//   - A Service in another namespace becomes an ExternalName, and a new Service takes over its cluster IP.
+//   - A headless Service gets an extra EndpointSlice, which resolves the DNS names of stopped Pods to the new client Service.
+
 // oldService is a Service of the old members, as it was before the join.
 type oldService struct {
 	Name       string               `json:"name"`
@@ -179,7 +185,7 @@ func (j *joiner) addressHolder(index int) *corev1.Service {
 	return o
 }
 
-// own lets Kubernetes delete an object together with the new EtcdCluster.
+// own adds an ownerReference to the new EtcdCluster, so that o is garbage-collected with it.
 func (j *joiner) own(o client.Object) {
 	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
 }
@@ -303,7 +309,7 @@ func (j *joiner) redirectPodDNS(ctx context.Context, stopped []oldMember) error 
 
 func (j *joiner) writePodDNSSlice(ctx context.Context, s oldService, endpoints []discoveryv1.Endpoint) error {
 	err := patchObject(ctx, j.api, j.podDNSSlice(s), func(o *discoveryv1.EndpointSlice) {
-		if len(endpoints) >= len(o.Endpoints) { // a repeated run begins with the first name again
+		if len(endpoints) >= len(o.Endpoints) { // never shrink the list: a rerun starts with the first member again
 			o.Endpoints = endpoints
 		}
 	})
@@ -344,7 +350,7 @@ func (j *joiner) detachServices(ctx context.Context) error {
 	if j.record.Release.Name != "" {
 		err := j.api.removeFromRelease(ctx, j.record.Release, func(d document) bool {
 			isOldSecret := d.Kind == "Secret" && slices.Contains(j.record.OldSecrets, d.Name) && j.inSourceNamespace(d)
-			return j.isOldService(d) || isOldSecret || d.Kind == "DataStore" // Kamaji's tenants depend on it
+			return j.isOldService(d) || isOldSecret || d.Kind == "DataStore" // Kamaji's tenants depend on its DataStore
 		})
 		if err != nil {
 			return err

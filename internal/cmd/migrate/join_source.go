@@ -35,7 +35,7 @@ var sourceKinds = map[string]string{
 	kindPods: kindPods, "pod": kindPods, kindCluster: kindCluster, "etcdclusters": kindCluster, "etcd": kindCluster,
 }
 
-// joinSource is what runs the old members.
+// joinSource is the parsed SOURCE argument: the workload or the machines that run the old members.
 type joinSource struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace,omitempty"`

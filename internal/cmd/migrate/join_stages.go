@@ -22,6 +22,12 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
+// The command drives a join by setting spec.join.stage, and waiting until the operator has reached that stage:
+//
+//   - Learn: one new member replicates the data as a learner. The first run of the command stops here.
+//   - Vote: all new members become voters. --finish then switches the Services to them.
+//   - Own: --finish stops the old members one at a time, and the operator removes them from etcd.
+
 // begin checks the old etcd and adds one learner. The EtcdCluster may exist from an interrupted run.
 func (j *joiner) begin(ctx context.Context) error {
 	existing := j.cluster
@@ -186,7 +192,7 @@ func (j *joiner) stopOldMembers(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
 		return err
 	}
-	var namesKnown time.Time // when all clients can reach the new members by one of the old names
+	var namesKnown time.Time // when the first redirected Pod DNS name has reached all clients
 	for i, m := range j.record.Members {
 		err := j.await(ctx, func() (bool, error) {
 			isEarly := i == len(j.record.Members)-1 && j.now().Before(namesKnown)
@@ -333,7 +339,8 @@ func (j *joiner) reachStage(ctx context.Context, stage v1alpha2.JoinStage) error
 // obstacleTimeout is how long the command tolerates an obstacle. Some are transient, such as a missing DNS record.
 const obstacleTimeout = time.Minute
 
-// manualReasons are not printed. Their messages tell a user to do what this command does, and following them would stop a second member.
+// manualReasons are the reasons of the condition Ready whose messages await does not print. They are instructions for a manual join.
+// A user who followed them while this command runs would stop a second member.
 var manualReasons = []string{
 	reasons.Learning, reasons.Voting, reasons.AwaitingStop, reasons.Joined, reasons.Left, reasons.ReconcilingDisabled,
 }

@@ -25,7 +25,7 @@ import (
 )
 
 // Old and new members have to accept each other's certificates, and clients must not need new ones. So the new cluster gets the old CA with
-// its key, and the operator issues from it as from a CA of its own.
+// its key, and the operator issues the new certificates from that CA.
 
 // oldPlane has the old members' certificates for one plane: client traffic or peer traffic.
 type oldPlane struct {
@@ -34,7 +34,7 @@ type oldPlane struct {
 	roots   pki.Bundle            // CAs of the members' own certificates
 	ca      *pki.CA               // one of roots; nil if no key was found
 	keyFrom string                // where its key was found
-	renewed bool                  // cert-manager writes that Secret
+	renewed bool                  // cert-manager renews the Secret with the key
 }
 
 func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
@@ -95,7 +95,7 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 	chain, chainErr := s.readFile(ctx, file)
 	beside, besideErr := s.readFile(ctx, path.Join(path.Dir(file), pki.BundleEntry))
 	trusted, trustedErr := s.readFile(ctx, s.flags[prefix+"trusted-ca-file"])
-	// Each file may be missing. The checks then ask for the flag that replaces it.
+	// Each file may be missing. The checks then ask for a flag such as --cacert.
 	issuers, _ := pki.ParseBundle(beside)
 	accepted, _ := pki.ParseBundle(trusted)
 	p.trusted = p.trusted.With(accepted)
@@ -307,7 +307,7 @@ func (j *joiner) addCASecrets() (err error) {
 	for _, plane := range autoPlanes(j.cluster) {
 		p := j.old.planes[plane]
 		if p.ca == nil {
-			continue // the old members use no TLS there
+			continue // the old members use no TLS for this traffic
 		}
 		secret := resource.CertificateSecret(j.cluster, resource.CASecretName(j.cluster.Name, plane), "")
 		if secret.Data, err = p.ca.Data(pki.NewBundle(p.ca.Certificate())); err != nil {

@@ -40,8 +40,8 @@ func (j *joiner) keepSignedTokens(spec *v1alpha2.EtcdClusterSpec) {
 	}
 }
 
-// noteReauthentication warns that clients with a password must re-authenticate. If root uses only a certificate, all clients are assumed
-// to.
+// noteReauthentication warns that clients with a password must re-authenticate. There is no warning if root has no password:
+// all clients are then assumed to use certificates.
 func (j *joiner) noteReauthentication() {
 	const whichClients = "etcd's Go client and etcdctl do so automatically. Others, such as APISIX, get \"invalid auth token\" until they do"
 	switch auth := j.cluster.Spec.Auth; {

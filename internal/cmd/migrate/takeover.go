@@ -73,7 +73,7 @@ func (c *command) run(ctx context.Context, args []string) error {
 	return nil
 }
 
-// find returns the clusters named in args. Without args, it returns all clusters of the earlier operators and those whose migration is
+// find returns the clusters named in args. Without args, it returns all clusters of the source operators and those whose migration is
 // unfinished; with --undo, only those whose migration has begun or is complete.
 func (c *command) find(ctx context.Context, args []string) (keys []types.NamespacedName, err error) {
 	for _, arg := range args {
@@ -98,7 +98,7 @@ func (c *command) find(ctx context.Context, args []string) (keys []types.Namespa
 	return c.findBegun(ctx, keys)
 }
 
-// findEarlier returns the clusters of the earlier operators.
+// findEarlier returns the clusters of the source operators.
 func (c *command) findEarlier(ctx context.Context) (keys []types.NamespacedName, err error) {
 	for _, from := range origins {
 		var clusters unstructured.UnstructuredList
@@ -186,7 +186,7 @@ func (c *command) planUndo(ctx context.Context, m *migration) (*migration, error
 	return m, nil
 }
 
-// explainMissing returns the reason to print if the earlier operator's EtcdCluster, or an object that belongs to it, was not found.
+// explainMissing returns the reason to print if the source operator's EtcdCluster, or an object that belongs to it, was not found.
 func (c *command) explainMissing(ctx context.Context, key types.NamespacedName, missing error) string {
 	if err := c.api.Get(ctx, key, &v1alpha2.EtcdCluster{}); err == nil {
 		return "the cluster already belongs to the new operator, so there is nothing to migrate"

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// listBackups reads the cluster's EtcdBackups or EtcdBackupSchedules, which are kinds of the earlier operator.
+// listBackups reads the cluster's EtcdBackups or EtcdBackupSchedules, which are kinds of the source operator.
 // A missing CRD is no error, because only some versions of etcd.aenix.io have these kinds.
 func (api apiClient) listBackups(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
@@ -82,7 +82,7 @@ func (t *Target) translateBackups(s *Source) {
 	}
 }
 
-// earlierMount is where the Jobs of the earlier operator mounted the backup volume.
+// earlierMount is where the Jobs of the source operator mounted the backup volume.
 const earlierMount = "file:///backup/data/"
 
 var errIncomplete = errors.New("the backup is not complete")
@@ -155,7 +155,7 @@ func (m *migration) createSnapshots(ctx context.Context) error {
 	return nil
 }
 
-// replaceSchedules creates the EtcdSnapshotSchedules, and deletes the earlier schedules together with their CronJobs.
+// replaceSchedules creates the EtcdSnapshotSchedules, and deletes the source schedules together with their CronJobs.
 func (m *migration) replaceSchedules(ctx context.Context) error {
 	for _, schedule := range m.target.Schedules {
 		if err := m.Create(ctx, schedule.DeepCopy()); err != nil && !apierrors.IsAlreadyExists(err) {

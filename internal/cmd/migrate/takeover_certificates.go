@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
-// checkTrustedCAs finds trusted CAs that are missing from ca.crt in the Secret of the members' certificate. The earlier operator has
+// checkTrustedCAs finds trusted CAs that are missing from ca.crt in the Secret of the members' certificate. The source operator has
 // separate Secrets for CAs, but this operator reads that ca.crt.
 func (api apiClient) checkTrustedCAs(ctx context.Context, s *Source) error {
 	const clientCAField = "clientTrustedCASecret"

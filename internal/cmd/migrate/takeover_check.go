@@ -22,7 +22,7 @@ var (
 	etcdVersion = regexp.MustCompile(`^3\.[5-9]\.[0-9]+$`)
 )
 
-// check returns the reasons not to migrate a cluster, each with advice for the user. answers has the status of each Pod's etcd.
+// check returns the reasons not to migrate a cluster, each with advice for the user. statuses has the status of each Pod's etcd.
 // The check runs only before the migration changes anything.
 func check(s *Source, statuses map[string]probeResult, force bool) (reasons []string) {
 	refuse := func(format string, args ...any) {
@@ -58,7 +58,7 @@ func check(s *Source, statuses map[string]probeResult, force bool) (reasons []st
 	return reasons
 }
 
-// runningVersion returns the version of etcd in the first Pod. It falls back to the tag of the image, because earlier
+// runningVersion returns the version of etcd in the first Pod. It falls back to the tag of the image, because older
 // versions of this program did not store s.Running in the Secret of a migration. They accepted only images whose tag is the version.
 func (s *Source) runningVersion() string {
 	if len(s.Pods) == 0 {

@@ -60,7 +60,7 @@ func (c *command) checkEarlierStopped(ctx context.Context) error {
 	return nil
 }
 
-// leaseDuration is how long after its last renewal the earlier operator's Lease counts as expired.
+// leaseDuration is how long after its last renewal the source operator's Lease counts as expired.
 const leaseDuration = 30 * time.Second
 
 var errLeaseHeld = errors.New("still holds its Lease")

@@ -20,7 +20,7 @@ import (
 // rootSecret returns the name of the Secret with the password of root.
 func (s *Source) rootSecret() string { return cmp.Or(s.RootSecret, s.name()+"-root-credentials") }
 
-// setRootPassword gives etcd's user root a password, because the operator authenticates with one. The earlier operator
+// setRootPassword gives etcd's user root a password, because the operator authenticates with one. The source operator
 // created root without a password, and etcd lets no such user get one later. So root is created again, and
 // authentication is off for a moment. Clients still need their certificates during that time.
 func (m *migration) setRootPassword(ctx context.Context) error {

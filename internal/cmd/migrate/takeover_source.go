@@ -25,7 +25,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/etcd"
 )
 
-// Source has the objects of a cluster of the earlier operator, as they were before the first change. The migration
+// Source has the objects of a cluster of the source operator, as they were before the first change. The migration
 // stores it in a Secret as JSON, to continue after an interruption and for --undo.
 type Source struct {
 	Cluster     *unstructured.Unstructured     `json:"cluster"`
@@ -108,7 +108,7 @@ func (api apiClient) loadStored(ctx context.Context, stored *corev1.Secret) (*So
 	return s, api.listBackups(ctx, s, "EtcdBackup", &s.Backups)
 }
 
-// findCluster reads the EtcdCluster, with its managed fields, from the API group of each earlier operator until it finds one.
+// findCluster reads the EtcdCluster, with its managed fields, from the API group of each source operator until it finds one.
 func (api apiClient) findCluster(ctx context.Context, key types.NamespacedName, into *unstructured.Unstructured) (missing error) {
 	for _, from := range origins {
 		into.SetGroupVersionKind(from.kind)
@@ -299,7 +299,7 @@ func (s *Source) clientService() string {
 	return s.name()
 }
 
-// secretName returns the name of the Secret in a field of spec.security.tls of the earlier EtcdCluster, or an empty string.
+// secretName returns the name of the Secret in a field of spec.security.tls of the source EtcdCluster, or an empty string.
 func (s *Source) secretName(field string) string {
 	name, _, _ := unstructured.NestedString(s.Cluster.Object, "spec", "security", "tls", field)
 	return name

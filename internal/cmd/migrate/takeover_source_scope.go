@@ -49,7 +49,7 @@ func (s *Source) hasAllMembers() bool {
 	return len(s.Pods) > 0 && len(s.PVCs) == len(s.Pods)
 }
 
-// objects returns what a migration changes besides the earlier EtcdCluster.
+// objects returns what a migration changes besides the source EtcdCluster.
 func (s *Source) objects() []client.Object {
 	all := slices.Concat(objectsOf(s.Services), objectsOf(s.Pods), objectsOf(s.PVCs), objectsOf(s.Schedules))
 	all = append(all, &s.StatefulSet)

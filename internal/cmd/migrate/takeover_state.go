@@ -23,7 +23,7 @@ const (
 	annotationState = "etcd-operator.cozystack.io/migration-state"
 	stateBegun      = "Begun"
 	stateComplete   = "Complete"
-	stateReturning  = "Returning" // --undo gives the cluster back to the earlier operator
+	stateReturning  = "Returning" // --undo gives the cluster back to the source operator
 )
 
 // state returns Begun, Complete or Returning, or an empty string if the migration has not begun.
@@ -45,11 +45,11 @@ func (m *migration) annotate(ctx context.Context, annotation, value string) erro
 	return patchObject(ctx, m, secret, func(o *corev1.Secret) { metav1.SetMetaDataAnnotation(&o.ObjectMeta, annotation, value) })
 }
 
-// Annotations of the Secret that record what was done. Secrets of earlier versions lack them.
+// Annotations of the Secret that record what was done. Secrets written by older versions of etcd-migrate lack them.
 const (
 	annotationRootDone = "etcd-operator.cozystack.io/migration-root-done" // root has its password
 	annotationReleased = "etcd-operator.cozystack.io/migration-released"  // this operator may take the cluster over
-	annotationReturned = "etcd-operator.cozystack.io/migration-returned"  // the earlier operator has its cluster back
+	annotationReturned = "etcd-operator.cozystack.io/migration-returned"  // the source operator has its cluster back
 )
 
 func (m *migration) record(ctx context.Context, done string) error {
@@ -65,7 +65,7 @@ func (m *migration) isRecorded(ctx context.Context, done string) (bool, error) {
 	return secret.Annotations[done] != "", nil
 }
 
-// checkRecreated returns a reason not to go on if the earlier operator's EtcdCluster was replaced: it has the same name as
+// checkRecreated returns a reason not to go on if the source operator's EtcdCluster was replaced: it has the same name as
 // the one in the Secret, but another UID. While --undo runs, that is expected, because --undo creates the EtcdCluster again.
 func (m *migration) checkRecreated(ctx context.Context, state string) (reason string, err error) {
 	if state == "" || state == stateReturning {
@@ -86,7 +86,7 @@ func (m *migration) checkRecreated(ctx context.Context, state string) (reason st
 }
 
 // checkDeleted returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with
-// its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the earlier one.
+// its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the source one.
 func (m *migration) checkDeleted(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
 	if state == stateComplete {
 		return "", nil // nothing is left to do

@@ -18,13 +18,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// migration replaces the earlier operator's objects for one cluster (source) with those of this operator (target).
+// migration replaces the source operator's objects for one cluster (source) with those of this operator (target).
 type migration struct {
 	client.Client
 	source *Source
 	target *Target
 	out    io.Writer
-	// checkEarlierStopped returns an error if the earlier operator runs, because that operator would undo every step.
+	// checkEarlierStopped returns an error if the source operator runs, because that operator would undo every step.
 	checkEarlierStopped func(context.Context) error
 	api                 apiClient
 	isNew               bool // the source was read from the cluster, and not from the Secret
@@ -34,8 +34,8 @@ type migration struct {
 
 // steps are in this order for a reason:
 //
-//   - The earlier objects are stored in a Secret before any of them is changed or deleted.
-//   - The new objects exist before the earlier ones lose their owners, so the new objects are ready to become the owners.
+//   - The source objects are stored in a Secret before any of them is changed or deleted.
+//   - The new objects exist before the source ones lose their owners, so the new objects are ready to become the owners.
 //   - The StatefulSet is deleted before its Pods get another owner. Otherwise it would take them back.
 //   - The operator ignores the cluster until the last step. Otherwise it would create Pods beside those that it does not recognize yet.
 //
@@ -109,7 +109,7 @@ func (m *migration) checkComplete(ctx context.Context) error {
 	return nil
 }
 
-// runSteps runs the steps in order. Before each one, it checks that the earlier operator is still stopped.
+// runSteps runs the steps in order. Before each one, it checks that the source operator is still stopped.
 func (m *migration) runSteps(ctx context.Context, steps []step) error {
 	for _, s := range steps {
 		if err := m.checkEarlierStopped(ctx); err != nil {
@@ -123,7 +123,7 @@ func (m *migration) runSteps(ctx context.Context, steps []step) error {
 	return nil
 }
 
-// tryObjects creates the new objects as a dry run, and checks that the earlier EtcdCluster can be deleted. A refusal
+// tryObjects creates the new objects as a dry run, and checks that the source EtcdCluster can be deleted. A refusal
 // after the first real change would leave the cluster half migrated.
 func (m *migration) tryObjects(ctx context.Context) error {
 	if err := m.target.tryCreation(ctx, m); err != nil {
@@ -183,7 +183,7 @@ func (m *migration) store(ctx context.Context) error {
 	return err
 }
 
-// forbidNewCluster sets ETCD_INITIAL_CLUSTER_STATE to "existing". The earlier operator leaves it at "new", so a member
+// forbidNewCluster sets ETCD_INITIAL_CLUSTER_STATE to "existing". The source operator leaves it at "new", so a member
 // with an empty volume would form a cluster of its own. Members read the variable when their containers restart.
 func (m *migration) forbidNewCluster(ctx context.Context) error {
 	if m.source.ConfigMap == nil {
@@ -286,7 +286,7 @@ func (m *migration) deleteEarlier(ctx context.Context) error {
 	return nil
 }
 
-// movePods makes the EtcdMembers the owners of the Pods. The PVCs get labels and no owner, because the earlier operator kept them when a
+// movePods makes the EtcdMembers the owners of the Pods. The PVCs get labels and no owner, because the source operator kept them when a
 // cluster was deleted. The Pods become the owners of the ConfigMap that they read, so it is deleted with the last of them.
 func (m *migration) movePods(ctx context.Context) error {
 	c := &v1alpha2.EtcdCluster{}

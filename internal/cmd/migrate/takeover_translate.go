@@ -22,7 +22,7 @@ const (
 	annotationServiceName   = "etcd-operator.cozystack.io/headless-service-name"
 )
 
-// Target has the objects that replace those of the earlier operator.
+// Target has the objects that replace those of the source operator.
 type Target struct {
 	Cluster *v1alpha2.EtcdCluster
 	Members []*v1alpha2.EtcdMember
@@ -32,7 +32,7 @@ type Target struct {
 	Notes     []string // differences that the user should know
 }
 
-// translate derives the new objects from the Pods, because they show the settings that are really in use. The earlier
+// translate derives the new objects from the Pods, because they show the settings that are really in use. The source
 // EtcdCluster lacks some of them.
 func translate(s *Source) *Target {
 	pod, template := &s.Pods[0], &s.StatefulSet.Spec.Template // the template lacks the settings that Kubernetes adds to Pods
@@ -85,8 +85,8 @@ func translate(s *Source) *Target {
 	return t
 }
 
-// extraArgsAdvice names the flags that spec.extraArgs accepts. The migration does not set it: without the administrator's permission,
-// the cluster would not become ready.
+// extraArgsAdvice names the flags that spec.extraArgs accepts. The migration does not set that field itself: unless the operator's
+// chart has allowCustomization, a cluster with extraArgs does not become ready.
 func extraArgsAdvice(flags []string) string {
 	accepted := map[string]string{}
 	for _, flag := range flags {
@@ -169,7 +169,7 @@ func affinity(pod *corev1.PodSpec) *corev1.Affinity {
 }
 
 // memberLabels returns the labels of a member's objects, as version 0.5 of this operator set them. The operator can
-// take over clusters that look like that.
+// adopt clusters with these labels.
 func memberLabels(cluster, member string) map[string]string {
 	return map[string]string{
 		"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": cluster, "app.kubernetes.io/managed-by": "etcd-operator",
@@ -185,7 +185,7 @@ func initialCluster(s *Source) string {
 	return resource.InitialCluster(peers...)
 }
 
-// storage returns the size and class of the first volume. The earlier operator kept volumes when a cluster was deleted,
+// storage returns the size and class of the first volume. The source operator kept volumes when a cluster was deleted,
 // so the new EtcdCluster retains them too.
 func storage(s *Source) v1alpha2.StorageSpec {
 	pvc := s.PVCs[0]
@@ -197,7 +197,7 @@ func storage(s *Source) v1alpha2.StorageSpec {
 	}
 }
 
-// translateTLS returns spec.tls, which names the same Secrets as the earlier EtcdCluster. It returns nil if there are none.
+// translateTLS returns spec.tls, which names the same Secrets as the source EtcdCluster. It returns nil if there are none.
 func translateTLS(s *Source) *v1alpha2.EtcdClusterTLS {
 	secret := func(field string) *corev1.LocalObjectReference {
 		if name := s.secretName(field); name != "" {

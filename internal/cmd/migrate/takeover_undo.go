@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// undoSteps returns the steps of --undo, which gives a cluster back to the earlier operator. The StatefulSet adopts
+// undoSteps returns the steps of --undo, which gives a cluster back to the source operator. The StatefulSet adopts
 // its Pods without a restart, because its template is the same. If isReturned, an earlier run has reached the last step, and
 // repeating the other steps would reverse what users have changed since.
 func (m *migration) undoSteps(isReturned bool) []step {
@@ -36,7 +36,7 @@ func (m *migration) undoSteps(isReturned bool) []step {
 	return steps
 }
 
-// undo restores the objects of the earlier operator.
+// undo restores the objects of the source operator.
 func (m *migration) undo(ctx context.Context) error {
 	if isReturned, err := m.isRecorded(ctx, annotationReturned); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (m *migration) undo(ctx context.Context) error {
 	return m.runSteps(ctx, m.undoSteps(false))
 }
 
-// cannotUndoAdvice is the advice for a cluster that cannot go back to the earlier operator.
+// cannotUndoAdvice is the advice for a cluster that cannot go back to the source operator.
 const cannotUndoAdvice = "keep the cluster with the new operator, or move the data with a snapshot"
 
 // checkUndo returns an error if the StatefulSet cannot continue with the members of the cluster.
@@ -284,7 +284,7 @@ func (m *migration) restoreStatefulSet(ctx context.Context) error {
 	if err := m.recreate(ctx, set); err != nil {
 		return err
 	}
-	// If the migration stopped before it deleted the StatefulSet, the StatefulSet has lost its owner when the earlier EtcdCluster was deleted.
+	// If the migration stopped before it deleted the StatefulSet, the StatefulSet has lost its owner when the source EtcdCluster was deleted.
 	return patchObject(ctx, m, set, func(o *appsv1.StatefulSet) { o.OwnerReferences = owners })
 }
 
@@ -315,7 +315,7 @@ func (m *migration) deleteCluster(ctx context.Context) error {
 	return m.awaitGone(ctx, c, uid)
 }
 
-// finishUndo is the last step of --undo: it resumes the webhooks of the earlier operator, and deletes the Secret of the migration.
+// finishUndo is the last step of --undo: it resumes the webhooks of the source operator, and deletes the Secret of the migration.
 func (m *migration) finishUndo(ctx context.Context) error {
 	if err := client.IgnoreNotFound(m.record(ctx, annotationReturned)); err != nil {
 		return err

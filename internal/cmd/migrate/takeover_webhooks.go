@@ -19,7 +19,7 @@ import (
 // separated by spaces.
 const annotationWebhooks = "etcd-operator.cozystack.io/webhooks-required"
 
-// suspendWebhooks sets the failure policy of the earlier operator's webhooks to Ignore. That operator is stopped, so
+// suspendWebhooks sets the failure policy of the source operator's webhooks to Ignore. That operator is stopped, so
 // its webhooks do not respond, and would block the deletion of its EtcdClusters.
 func (m *migration) suspendWebhooks(ctx context.Context) error {
 	_, err := m.setFailurePolicy(ctx, admissionv1.Ignore)
@@ -39,8 +39,8 @@ func (m *migration) dryRun() *migration {
 	return &dry
 }
 
-// tryDeletion finds out whether the earlier EtcdCluster can be deleted. Deleting it with the policy Orphan also updates it, so
-// tryDeletion tries an empty update as a dry run. It skips that if the earlier operator's webhooks still have the failure policy Fail:
+// tryDeletion finds out whether the source EtcdCluster can be deleted. Deleting it with the policy Orphan also updates it, so
+// tryDeletion tries an empty update as a dry run. It skips that if the source operator's webhooks still have the failure policy Fail:
 // they would refuse the update now, but the migration suspends them before the real deletion.
 func (m *migration) tryDeletion(ctx context.Context) error {
 	dry := m.dryRun()
@@ -54,7 +54,7 @@ func (m *migration) tryDeletion(ctx context.Context) error {
 	return nil
 }
 
-// setFailurePolicy sets the failure policy of the earlier operator's webhooks, and reports whether it has changed one.
+// setFailurePolicy sets the failure policy of the source operator's webhooks, and reports whether it has changed one.
 func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.FailurePolicyType) (changed bool, err error) {
 	var validating admissionv1.ValidatingWebhookConfigurationList
 	var mutating admissionv1.MutatingWebhookConfigurationList
@@ -80,7 +80,7 @@ func (m *migration) setFailurePolicy(ctx context.Context, to admissionv1.Failure
 	return changed, nil
 }
 
-// changePolicies changes the earlier operator's webhooks in one configuration, and reports whether it has changed one.
+// changePolicies changes the source operator's webhooks in one configuration, and reports whether it has changed one.
 // Only the webhooks in annotationWebhooks go back to Fail.
 func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicyType) (changed bool) {
 	suspended := sets.New(strings.Fields(o.GetAnnotations()[annotationWebhooks])...)
@@ -102,7 +102,7 @@ func (m *migration) changePolicies(o client.Object, to admissionv1.FailurePolicy
 	return true
 }
 
-// failurePolicies returns pointers to the failure policies of the webhooks in o that cover the earlier operator's API group.
+// failurePolicies returns pointers to the failure policies of the webhooks in o that cover the source operator's API group.
 // The keys are the names of the webhooks.
 func (m *migration) failurePolicies(o client.Object) map[string]*admissionv1.FailurePolicyType {
 	policies := map[string]*admissionv1.FailurePolicyType{}

@@ -23,8 +23,11 @@ func SizeCluster(spec *v1alpha2.EtcdClusterSpec, databaseBytes int64) {
 // oldestRestored is the etcd minor version used to restore snapshots of versions that are no longer supported.
 var oldestRestored = etcdversion.Version{Major: 3, Minor: 6}
 
-// VersionFor returns the version of etcd for a new cluster that gets the data of clusterVersion, such as 3.5. If the operator supports that
-// minor version, it returns its newest patch. Older data gets the newest patch of oldestRestored, and any other the newest known version.
+// VersionFor returns the etcd version for a new cluster that restores data of clusterVersion, such as 3.5:
+//
+//   - For a supported minor version, its newest patch.
+//   - For an older one, the newest patch of oldestRestored.
+//   - Otherwise, the newest known version.
 func VersionFor(clusterVersion string) string {
 	taken, _ := etcdversion.Parse(clusterVersion)
 	isTooOld := taken.LessMinor(etcdversion.Minors[0].Of)

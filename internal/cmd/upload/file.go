@@ -27,7 +27,7 @@ type File struct {
 	AuthEnabled    bool  // false also if the snapshot is compressed
 }
 
-// Describe reads the whole snapshot once, checks it, and returns its facts. A compressed snapshot is only decompressed
+// Describe reads the whole snapshot once, checks it, and returns its metadata. A compressed snapshot is only decompressed
 // to get its size; the member that receives it checks its content.
 func Describe(path string) (File, error) {
 	file, err := os.Open(path)
@@ -56,7 +56,7 @@ func Describe(path string) (File, error) {
 	return f, nil
 }
 
-// unpackedSize reads packed to its end.
+// unpackedSize returns the size of the decompressed snapshot. It reads packed to EOF, because the caller hashes all that is read.
 func unpackedSize(packed io.Reader) (size int64, err error) {
 	err = unpack.Snapshot(packed, unpack.MaxBytes, func(snapshot io.Reader) (err error) {
 		size, err = io.Copy(io.Discard, snapshot)
@@ -68,7 +68,7 @@ func unpackedSize(packed io.Reader) (size int64, err error) {
 	return size, err
 }
 
-// inspect reads the facts of a snapshot without compression, and compares its data with the checksum at its end.
+// inspect reads the metadata of an uncompressed snapshot, and compares its data with the checksum at its end.
 func (f *File) inspect(content io.Reader) error {
 	if f.SizeBytes <= checksum.Size {
 		return fmt.Errorf("the file has only %d bytes, so it is not a snapshot of etcd", f.SizeBytes)

@@ -78,7 +78,7 @@ The command is idempotent: it reuses the existing Secret. The output contains no
 	return cmd
 }
 
-// certificateRequest is a call of the command "certificate".
+// certificateRequest holds the flags and clients of "certificate".
 type certificateRequest struct {
 	*cli.Session
 	kube    client.Client

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// search is a call of "archive --changes".
+// search holds the flags and results of "archive --changes".
 type search struct {
 	*source
 	keys                 selection
@@ -98,7 +98,8 @@ func (q *search) isTooNew(at time.Time) bool {
 // segmentsOf returns the segments of the searched period, and notes the gaps in it.
 func (q *search) segmentsOf(ctx context.Context, a archive.Archive, timeline string) (segments []archive.Segment, err error) {
 	all, err := a.Segments(ctx, timeline, q.found.Since)
-	isPast := map[string]bool{} // by archiver; its first segment after the period may still overlap the period
+	// By archiver: whether a segment that ends after --until was included. The first such segment may still overlap the period.
+	isPast := map[string]bool{}
 	for _, s := range all {
 		if !isPast[s.Writer] {
 			segments = append(segments, s)
@@ -136,7 +137,7 @@ func (q *search) read(ctx context.Context, a archive.Archive, segments []archive
 func (q *search) add(timeline string, c archive.Change) {
 	found := change{Point: archive.Point{Timeline: timeline, Revision: c.Revision, Time: c.Time}, Late: c.Late}
 	for _, row := range c.Rows {
-		kv, _ := row.Decode() // the reader of the segment has checked it
+		kv, _ := row.Decode() // cannot fail: the row was validated when the segment was read
 		switch {
 		case !q.keys.has(kv.Key):
 		case row.Deleted:

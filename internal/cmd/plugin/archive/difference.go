@@ -18,10 +18,10 @@ const (
 	overwritten
 	deleted
 	// The remaining values are reasons to skip the key.
-	notMissing
-	leaseGone
-	changedSince
-	tooLarge
+	notMissing   // the key exists, and --only-missing is set
+	leaseGone    // the key's lease has expired or was revoked
+	changedSince // a client has written the key after the preview
+	tooLarge     // the key exceeds etcd's request size limit
 	numOutcomes
 )
 
@@ -32,7 +32,7 @@ type groups [numOutcomes][]etcd.Edit
 type rules struct {
 	keys                     selection
 	onlyMissing, renewLeases bool
-	plannedAt                int64
+	plannedAt                int64 // the revision of the preview that the user has reviewed, or 0
 }
 
 // difference is the diff between the current keys and their archived state.
@@ -40,7 +40,7 @@ type difference struct {
 	revision   int64          // at which the current keys were read
 	liveLeases map[int64]bool // the IDs of the leases that still exist
 	groups     groups
-	equal      int
+	equal      int // the number of keys that need no edit
 	leased     int // keys to overwrite or delete that have a lease now
 }
 
@@ -96,7 +96,7 @@ func (r rules) outcomeOf(e etcd.Edit, liveLeases map[int64]bool) outcome {
 	switch {
 	case e.Lease != 0 && !liveLeases[e.Lease] && !r.renewLeases:
 		return leaseGone
-	case e.ModRevision == 0:
+	case e.ModRevision == 0: // the key does not exist now
 		return created
 	case r.onlyMissing:
 		return notMissing

@@ -20,7 +20,7 @@ const (
 type keyWriter struct {
 	editor     etcd.KeyEditor
 	liveLeases map[int64]bool
-	ttls       map[int64]int64
+	ttls       map[int64]int64 // in seconds, by lease ID
 	onProgress func(done int)
 
 	written int

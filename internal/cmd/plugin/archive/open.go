@@ -35,7 +35,7 @@ var ErrNoAccess = errors.New("this machine cannot read the archive")
 // anyone who can edit a schedule controls the endpoint that receives them.
 const localCredentialsEnv = "KUBECTL_ETCD_LOCAL_CREDENTIALS" //nolint:gosec // the name of a variable
 
-// googleKeyFile is the variable with the path of a key, as Google's tools know it.
+// googleKeyFile is Google's standard environment variable for the path of a service account key.
 const googleKeyFile = "GOOGLE_APPLICATION_CREDENTIALS"
 
 // probeTimeout limits the wait for a store behind a firewall.

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// keyRestore is a call of "restore-keys".
+// keyRestore holds the flags and state of "restore-keys".
 type keyRestore struct {
 	*source
 	rules
@@ -39,7 +39,7 @@ type archivedState struct {
 	archive.Plan
 	keys        []archive.KeyValue // sorted
 	ttls        map[int64]int64    // by lease
-	plainNotice string
+	plainNotice string             // a warning about unencrypted objects, or ""
 }
 
 func (r *keyRestore) run(ctx context.Context, name string) (err error) {

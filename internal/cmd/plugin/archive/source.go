@@ -172,7 +172,8 @@ func shellBytes(key string) string {
 	return printable.ShellBytes(key)
 }
 
-// placeholderCredentials satisfies the stores that require a Secret or a workload identity. This Secret is never read.
+// placeholderCredentials returns a location with empty Secret references, for use with the user's own credentials. Parse rejects
+// Azure and Google locations that have neither a Secret nor a workload identity. The placeholder Secret is never read.
 func placeholderCredentials() *v1alpha2.SnapshotLocation {
 	unused := &corev1.LocalObjectReference{}
 	return &v1alpha2.SnapshotLocation{

@@ -23,7 +23,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// createRequest is a call of the command "snapshot create".
+// createRequest holds the flags and clients of "snapshot create".
 type createRequest struct {
 	*cli.Session
 	LocationFlags

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// deleteRequest is a call of the command "snapshot delete".
+// deleteRequest holds the flags and clients of "snapshot delete".
 type deleteRequest struct {
 	*cli.Session
 	kube     client.Client

@@ -59,7 +59,7 @@ func (p *LocationFlags) CheckUnused() error {
 // RequiresEncryption reports whether --require-encryption is set.
 func (p *LocationFlags) RequiresEncryption() bool { return p.requireEncryption }
 
-// CheckNoStore is like CheckUnused, for callers that apply --require-encryption to a location from elsewhere.
+// CheckNoStore is like CheckUnused, for callers that apply --require-encryption to the destination of a schedule.
 func (p *LocationFlags) CheckNoStore() error {
 	if p.encryption != "" {
 		return errors.New("--encryption needs a location: use it with one such as s3://bucket/key or pvc://claim/directory")

@@ -37,7 +37,7 @@ func scheduleCommand(s *cli.Session) *cobra.Command {
 // ScheduleHint is the command that the plugin suggests for a cluster without snapshots. %[1]s is the name of the cluster.
 const ScheduleHint = "kubectl etcd schedule set %[1]s --every 30m --keep 3"
 
-// scheduleRequest is a call of the command "schedule set".
+// scheduleRequest holds the flags of "schedule set".
 type scheduleRequest struct {
 	*cli.Session
 	LocationFlags
@@ -121,7 +121,7 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 }
 
 // checkManifest warns if a GitOps tool manages the schedule. It refuses to change the store type, such as s3 to pvc:
-// the next sync would merge both into an invalid destination.
+// the next sync would merge the old and the new store into an invalid destination.
 func (r *scheduleRequest) checkManifest(before, after *v1alpha2.EtcdSnapshotSchedule) error {
 	warning := cli.GitOpsWarning(before)
 	switch {

@@ -62,7 +62,7 @@ func IsInGit(o metav1.Object, field string) bool {
 	var applied struct {
 		Spec map[string]json.RawMessage `json:"spec"`
 	}
-	_ = json.Unmarshal([]byte(o.GetAnnotations()[corev1.LastAppliedConfigAnnotation]), &applied) // server-side apply leaves none
+	_ = json.Unmarshal([]byte(o.GetAnnotations()[corev1.LastAppliedConfigAnnotation]), &applied) // server-side apply sets no annotation
 	isApplied := GitOpsTool(o) != "" && applied.Spec[field] != nil
 	return isApplied || slices.ContainsFunc(FieldManagers(o, field), func(manager string) bool { return toolOf(manager) != "" })
 }

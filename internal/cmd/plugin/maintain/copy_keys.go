@@ -15,7 +15,7 @@ import (
 // keysPerUpdate is how often the progress is shown.
 const keysPerUpdate = 100
 
-// keyCopy is a call of the command "copy-keys".
+// keyCopy holds the flags and counters of "copy-keys".
 type keyCopy struct {
 	*cli.Target
 	prefix    string

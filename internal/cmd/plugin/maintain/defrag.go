@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// defragRequest is a call of the command "defrag".
+// defragRequest holds the flags of "defrag".
 type defragRequest struct {
 	cli.Target
 	yes bool

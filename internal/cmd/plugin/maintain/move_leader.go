@@ -121,8 +121,8 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	return ""
 }
 
-// transferToNextLeader transfers leadership to the voter that the operator would choose, and returns its name. If there is none, it returns
-// "".
+// transferToNextLeader transfers leadership to the voter that the operator would choose.
+// It returns that voter's name, or "" if there is none.
 func transferToNextLeader(ctx context.Context, o *remote.Observation, from *observe.Member) (next string, err error) {
 	to, ok := nextLeader(o, from)
 	if !ok {

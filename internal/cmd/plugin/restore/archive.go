@@ -71,7 +71,7 @@ func (r *restoreRequest) usesArchive() bool {
 	return isPrefix || r.point != pointFlags{}
 }
 
-// archiveSource returns the point to restore. If the bucket can be read from here, it also sets r.archived.
+// archiveSource returns the point to restore. If the bucket can be read from this machine, it also sets r.archived.
 func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	target, err := r.point.target(r.Clock.Now())
 	if err != nil {
@@ -96,7 +96,8 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 		return nil, err
 	default:
 		r.notePoint(target)
-		if !r.point.standby || len(r.archived.PassedOver) > 0 { // a standby's manifest must survive a timeline change
+		// Pin the timeline. For a standby, do so only if there are other candidates: its manifest must survive a timeline change.
+		if !r.point.standby || len(r.archived.PassedOver) > 0 {
 			until.Timeline = r.archived.Timeline
 		}
 		if target.Time.Nanosecond() != 0 { // the API has whole seconds
@@ -119,7 +120,7 @@ func (r *restoreRequest) requireEncryption(at *v1alpha2.SnapshotLocation) error 
 // archivedPoint is a restore point that the plugin has resolved in the archive.
 type archivedPoint struct {
 	archive.Plan
-	origin client.ObjectKey // the EtcdCluster of its timeline
+	origin client.ObjectKey // the EtcdCluster that the timeline was archived from
 }
 
 func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocation, target archive.Target) error {
@@ -164,7 +165,7 @@ func (r *restoreRequest) namedCluster() client.ObjectKey {
 	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
 }
 
-// missingKey returns the name of an encryption key that the plan needs and keys lacks, or "".
+// missingKey returns the name of an encryption key that is needed to restore p but is not in keys, or "".
 func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 	needed := []encryption.KeyName{encryption.KeyName(p.Record.Artifact.EncryptedFor)}
 	for _, s := range p.Segments {
@@ -214,7 +215,8 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 	return known[0], r.CheckNoStore()
 }
 
-// listedLocation returns the location of an archive in status.quorumLoss. If the schedule was deleted, it uses the base snapshots.
+// listedLocation returns the location of an archive in status.quorumLoss. If the schedule was deleted, the location comes from the
+// EtcdSnapshots that are the archive's base snapshots.
 func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
 		return known[i], nil
@@ -235,7 +237,7 @@ func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.Sn
 
 func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	switch named := withURI(known, strings.TrimSuffix(r.from, "/")+"/"); {
-	case r.CheckNoStore() != nil:
+	case r.CheckNoStore() != nil: // store flags such as --endpoint are set, so the schedules are ignored
 	case len(named) == 1:
 		return named[0], nil
 	case len(named) > 1:
@@ -277,7 +279,7 @@ func archivesOf(ctx context.Context, kube client.Reader, cluster client.ObjectKe
 	return all, nil
 }
 
-// useArchive makes a point of an archive the source of the plan.
+// useArchive makes a point of an archive the source of the recovery.
 func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) error {
 	from, err := r.archiveSource(ctx)
 	if err != nil {

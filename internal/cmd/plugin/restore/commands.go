@@ -1,4 +1,5 @@
-// Package restore has the commands "restore", "recover" and "promote". They show a plan, request it from the operator, and follow it.
+// Package restore has the commands "restore", "recover" and "promote". Each shows a preview, submits a request to the operator,
+// and reports the progress. Help texts call the preview "the plan"; it is unrelated to package plan.
 package restore
 
 import (

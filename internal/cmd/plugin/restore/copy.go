@@ -18,7 +18,8 @@ func (r *restoreRequest) separateFrom(original string) {
 	case r.point.standby: // a standby keeps hosts and annotations for a failover
 		service.NodePort = 0
 	case len(service.Hosts)+len(service.Annotations) > 0:
-		// Annotations may claim a DNS name or an address. Without them, a private load balancer could become public.
+		// Drop the annotations, which may reserve the original's DNS name or IP address. Drop the Service type too: without its
+		// annotations, a private load balancer could become public.
 		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: service.Port, TrafficDistribution: service.TrafficDistribution}
 		r.note("clientService keeps only its port, because its hosts and addresses belong to %s: add them to replace that cluster", original)
 	default:

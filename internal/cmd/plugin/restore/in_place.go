@@ -73,7 +73,7 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	if err := recovery.show(plan); err != nil || !r.apply {
 		return err
 	}
-	if replaces { // before the snapshot, during which the earlier restore could pass its point of no return
+	if replaces { // cancel first: during the safety snapshot, the older restore could pass its point of no return
 		if c, err = recovery.cancelReplaced(ctx, c); err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
 	switch active := resource.ActiveRecovery(c); {
 	case current == nil:
 		return false, nil
-	case resource.IsRebootstrapping(c), observe.AwaitsOtherData(c): // another restore is the way out if no new member starts
+	case resource.IsRebootstrapping(c), observe.AwaitsOtherData(c): // only other data helps if no new member starts
 		plan.notes = append(plan.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
 		return false, nil
 	case active != nil && !observe.CanCancel(active):
@@ -155,7 +155,7 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	case backup.IsLocation(r.from):
 		from = backup.FlagsFor(*plan.request.Source)
 		plan.notes = append(plan.notes, "this location was not read yet. The operator reads it before any member stops")
-	case r.from == previousData: // each restore changes what that word means
+	case r.from == previousData: // pin the volume, because each restore changes what "previous" refers to
 		from += " --expect " + plan.request.Volumes[0]
 	}
 	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
@@ -163,7 +163,7 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	return plan, nil
 }
 
-// useSnapshot makes the snapshot in --from the source of the plan. If it is unusable, plan.data.Problem says why.
+// useSnapshot makes the snapshot in --from the source of the recovery. If it is unusable, preview.data.Problem says why.
 func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
 	if isFile(r.from) {
 		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
@@ -197,10 +197,10 @@ func snapshotCopy(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	return data
 }
 
-// offeredSnapshots is how many usable snapshots a plan lists, and how many unusable ones.
+// offeredSnapshots is how many usable snapshots a preview lists, and how many unusable ones.
 const offeredSnapshots = 3
 
-// offerSnapshots adds the newest other snapshots of the cluster to the plan.
+// offerSnapshots adds the newest other snapshots of the cluster to the preview, as alternative sources.
 func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan) {
 	c := plan.cluster
 	var list v1alpha2.EtcdSnapshotList
@@ -229,7 +229,7 @@ func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan)
 	}
 }
 
-// usePreviousData makes the data that the last recovery has replaced the source of the plan.
+// usePreviousData makes the data that the last recovery has replaced the source of this one.
 func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan) error {
 	c := plan.cluster
 	var pvcs corev1.PersistentVolumeClaimList
@@ -251,7 +251,7 @@ func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan
 	return nil
 }
 
-// usePresentData makes the volumes of the current voters the source of the plan.
+// usePresentData makes the volumes of the current voters the source of the recovery.
 func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan) error {
 	c := plan.cluster
 	if isInMemory(c) {
@@ -296,7 +296,7 @@ func (r *restoreRequest) planSafetySnapshot(ctx context.Context, plan *recoveryP
 		return nil
 	}
 	spec, err := backup.DefaultSpec(ctx, r.kube, client.ObjectKeyFromObject(c))
-	if err != nil { // the error may advise flags of that command, which "restore" does not have
+	if err != nil { // the error may suggest flags of "snapshot create", which "restore" does not have
 		plan.safetySnapshotNote = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
 		return nil
 	}

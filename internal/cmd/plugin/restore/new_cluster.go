@@ -30,7 +30,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// restoreRequest is a call of the command "restore".
+// restoreRequest holds the flags and state of one invocation of "restore".
 type restoreRequest struct {
 	*cli.Session
 	backup.LocationFlags
@@ -40,7 +40,7 @@ type restoreRequest struct {
 	apply, inPlace    bool
 	yes               bool
 	output            string
-	confirmation      confirmationFlags
+	confirmation      confirmationFlags // only for --in-place
 	point             pointFlags
 
 	snapshot *v1alpha2.EtcdSnapshot         // nil if --from is a location or a file
@@ -53,7 +53,7 @@ type restoreRequest struct {
 
 	archived       *archivedPoint   // nil unless an archive was read
 	passwords      []*corev1.Secret // to create with the cluster
-	mayHaveCreated bool             // true unless the creation has certainly failed
+	mayHaveCreated bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
 	isSpecRecorded bool             // the spec comes from the archive, so it is untrusted
 
 	isListed func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
@@ -171,7 +171,7 @@ func (r *restoreRequest) finish(ctx context.Context) error {
 }
 
 // restoreSource returns the snapshot to start from. An EtcdCluster cannot refer to an EtcdSnapshot in another
-// namespace, so for that it returns the location of the data.
+// namespace, so in that case it returns the bucket and key of the snapshot.
 func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	if r.usesArchive() {
 		return r.archiveSource(ctx)

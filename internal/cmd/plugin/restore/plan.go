@@ -13,20 +13,21 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// recoveryPlan is what a call of "recover" or "restore --in-place" does. The preview and the real call print the same plan.
+// recoveryPlan describes what "recover" or "restore --in-place" is about to do: the request, its data source and the possible
+// data loss. The commands print it both with and without --yes or --apply.
 type recoveryPlan struct {
 	cluster            *v1alpha2.EtcdCluster
 	request            v1alpha2.RecoverySpec
 	data               *v1alpha2.RecoveryData  // the source; nil if there is none
-	copies             []v1alpha2.RecoveryData // all known copies, possibly with the source
-	loss               string                  // set if the possible loss does not follow from data
+	copies             []v1alpha2.RecoveryData // all known copies of the data (volumes, snapshots, archives); may include the source
+	loss               string                  // if set, replaces the text that lossText derives from the source
 	safetySnapshotNote string                  // a sentence on whether the plugin takes a safety snapshot
 	attaches           bool                    // the request already exists, and this command waits for it
 	notes              []string
-	next               string // the command that carries out the plan
+	next               string // the command that submits the request
 }
 
-// newPlan returns the default plan, with the data source that status.quorumLoss proposes.
+// newPlan returns the default preview, with the data source that status.quorumLoss proposes.
 func newPlan(c *v1alpha2.EtcdCluster, request v1alpha2.RecoverySpec) *recoveryPlan {
 	plan := &recoveryPlan{cluster: c, request: request}
 	if loss := c.Status.QuorumLoss; loss != nil {
@@ -79,14 +80,14 @@ func (plan *recoveryPlan) newerDataWarning() string {
 		return fmt.Sprintf("%s may have newer data than the archive %s", strings.Join(survivors, " and "), data.Name)
 	}
 	ofMember := slices.ContainsFunc(survivors, func(name string) bool { return strings.HasSuffix(data.Name, name) })
-	looksLikeSnapshot := data.Kind == "" && !ofMember && len(plan.request.Volumes) == 0 // earlier operators set no kind
+	looksLikeSnapshot := data.Kind == "" && !ofMember && len(plan.request.Volumes) == 0 // older operator versions set no kind
 	if data.Kind == v1alpha2.DataInSnapshot || looksLikeSnapshot {
 		return fmt.Sprintf("%s may have newer data than the snapshot %s", strings.Join(survivors, " and "), data.Name)
 	}
 	return ""
 }
 
-// isNewerThan reports whether the data of each of these members is known, and older than the source.
+// isNewerThan reports whether the source is known to be newer than the data of each of these members.
 func (plan *recoveryPlan) isNewerThan(members []string) bool {
 	for _, member := range members {
 		isOlderCopy := func(d v1alpha2.RecoveryData) bool {
@@ -231,7 +232,7 @@ func (plan *recoveryPlan) nextText(p ui.Page) string {
 	return p.Field("Next", advice, ui.Bold) + p.CommandField("", command, ui.Bold)
 }
 
-// needsForce reports whether the plan abandons a quorum that could come back, without --force to confirm that.
+// needsForce reports whether the request abandons a quorum that could come back, without --force to confirm that.
 func (plan *recoveryPlan) needsForce() bool {
 	loss := plan.cluster.Status.QuorumLoss
 	return loss != nil && !loss.Permanent && !plan.request.Force && !isRestore(plan.request.Token)

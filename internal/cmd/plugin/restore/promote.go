@@ -24,7 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// promoteRequest is a call of the command "promote".
+// promoteRequest holds the flags and clients of one invocation of "promote".
 type promoteRequest struct {
 	*cli.Session
 	kube      client.Client

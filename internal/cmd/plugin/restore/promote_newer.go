@@ -13,8 +13,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// findNewer adds newer timelines from the standby's own backups, which the standby Pod cannot see. They exist if this cluster was
-// promoted earlier, and then recreated from its old manifest.
+// findNewer searches the backups of the standby's own site for timelines that are newer than its data, and adds them to p.
+// Example: the standby was promoted, accepted writes, and was then recreated from its old manifest. Promoting it again would
+// discard those writes. The standby Pod cannot detect this, because it reads only the primary's archive.
 func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
 	own := archive.TimelineSummary{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
 	if since := p.Comparison.Since; since != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// recoverRequest is a call of the command "recover", or of "restore --in-place".
+// recoverRequest holds the flags and clients of one invocation of "recover" or "restore --in-place".
 type recoverRequest struct {
 	*cli.Session
 	confirmationFlags
@@ -59,7 +59,8 @@ func (r *recoverRequest) run(ctx context.Context) error {
 	return r.execute(ctx, plan)
 }
 
-// getSettled returns the cluster. With --yes, it first waits for a just-cancelled request to finish, so as not to attach to it.
+// getSettled returns the cluster. With --yes, it first waits until the operator has finished a request that was just canceled.
+// Otherwise the command would follow that request instead of submitting a new one.
 func (r *recoverRequest) getSettled(ctx context.Context) (*v1alpha2.EtcdCluster, error) {
 	if c, err := r.get(ctx); err != nil || !r.yes || !isRequestEnding(c) {
 		return c, err
@@ -74,7 +75,7 @@ func isRequestEnding(c *v1alpha2.EtcdCluster) bool {
 	return isBeingCancelled(c) || tokenUsed
 }
 
-// plan returns the plan of the active request, or else that of a new one.
+// plan returns the preview of the pending or running request, or else of a new request.
 func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
 	if current := activeRequest(c); current != nil {
 		plan, err = r.planOfActive(c, current)
@@ -94,7 +95,7 @@ func (r *recoverRequest) plan(ctx context.Context, c *v1alpha2.EtcdCluster) (pla
 	return plan, nil
 }
 
-// planOfActive returns the plan of an active request. --node-off and --force can still be added to it.
+// planOfActive returns the preview of a pending or running request. --node-off and --force can still be added to it.
 func (r *recoverRequest) planOfActive(c *v1alpha2.EtcdCluster, current *v1alpha2.RecoverySpec) (*recoveryPlan, error) {
 	plan := newPlan(c, r.addTo(*current))
 	plan.attaches = true
@@ -114,7 +115,7 @@ func (r *recoverRequest) planOfActive(c *v1alpha2.EtcdCluster, current *v1alpha2
 	return plan, nil
 }
 
-// chooseSource makes the data in --from the source of the plan.
+// chooseSource makes the data in --from the source of the recovery.
 func (r *recoverRequest) chooseSource(ctx context.Context, plan *recoveryPlan) error {
 	switch listed := cmp.Or(plan.findCopy(r.from), &v1alpha2.RecoveryData{}); {
 	case r.from == "":
@@ -149,22 +150,22 @@ func (plan *recoveryPlan) listedArchive(name string) (uri string, isAt func(v1al
 	}
 }
 
-// show prints the plan, and in a preview also the next step. It returns an error if the plan must not be carried out.
+// show prints the preview, and without --yes also the next step. It returns an error if the request must not be submitted.
 func (r *recoverRequest) show(plan *recoveryPlan) error {
 	refusal := plan.check(r.expect)
 	showsRefusal := refusal != nil && r.output == "text"
 	if r.yes || showsRefusal {
 		return cmp.Or(r.Print(cli.Result{Text: func(p ui.Page) string { return plan.text(p) + "\n" }}, "text"), refusal)
 	}
-	preview := cli.Result{Object: plan.cluster.Status.Recovery, Text: func(p ui.Page) string {
+	result := cli.Result{Object: plan.cluster.Status.Recovery, Text: func(p ui.Page) string {
 		return plan.text(p) + plan.nextText(p) + "\nThis is a preview: nothing was changed.\n"
 	}}
 	if loss := plan.cluster.Status.QuorumLoss.DeepCopy(); loss != nil {
 		loss.Data = plan.data
 		loss.Others = plan.others()
-		preview.Object = loss
+		result.Object = loss
 	}
-	return cmp.Or(r.Print(preview, r.output), refusal)
+	return cmp.Or(r.Print(result, r.output), refusal)
 }
 
 func (r *recoverRequest) execute(ctx context.Context, plan *recoveryPlan) error {

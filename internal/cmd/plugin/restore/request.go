@@ -22,17 +22,22 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// This file submits, follows and cancels a recovery request. The plugin writes the request to spec.recovery, and the operator
-// records it in status.recovery. A token identifies the request in both.
+// This file submits, follows and cancels a recovery request. A token identifies the request, which is in one of these states:
+//
+//   - Pending: the plugin has written it to spec.recovery, and the operator has not accepted it yet.
+//   - Running: the operator has copied it to status.recovery. It can be canceled until its point of no return.
+//   - Finished: the cluster serves again, or the phase is Failed. A canceled recovery also ends as Failed.
+//
+// A pending and a running request can exist together, when a new request is about to replace an older one.
 
 const (
-	// refusalGracePeriod is how long a refusal by the operator has to last until follow treats it as final.
+	// refusalGracePeriod is how long the operator has to keep refusing a request before the command gives up.
 	refusalGracePeriod = 10 * time.Second
 	// acknowledgeTimeout is the longest wait for the operator to acknowledge a cancellation.
 	acknowledgeTimeout = 2 * time.Minute
 )
 
-// recorded returns status.recovery if it has this token, or nil.
+// recorded returns status.recovery if it belongs to the request with this token, or nil.
 func recorded(c *v1alpha2.EtcdCluster, token string) *v1alpha2.RecoveryStatus {
 	if r := c.Status.Recovery; r != nil && r.Request.Token == token {
 		return r
@@ -44,7 +49,7 @@ func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
 	return c.Spec.Recovery != nil && c.Spec.Recovery.Token == token
 }
 
-// activeRequest returns a copy of the newest pending or running request, or nil.
+// activeRequest returns a copy of the pending request, or else of the running one, or nil.
 func activeRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	switch active := resource.ActiveRecovery(c); {
 	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
@@ -55,7 +60,7 @@ func activeRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	return nil
 }
 
-// isBeingCancelled reports whether the active request was cancelled, and the operator has not acknowledged that yet.
+// isBeingCancelled reports whether the running request was cancelled, and the operator has not acknowledged that yet.
 func isBeingCancelled(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
 	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
@@ -86,7 +91,8 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 	})
 }
 
-// submit sets spec.recovery. It fails if another request has started or finished since seen, the cluster that the plan is based on.
+// submit writes request to spec.recovery. previewed is the cluster as it was when the user was shown the preview.
+// submit fails if another request has started or finished since then, because the preview is then out of date.
 func (r *recoverRequest) submit(ctx context.Context, seen *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) error {
 	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
 		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, request.Token) == nil
@@ -105,8 +111,8 @@ func (r *recoverRequest) submit(ctx context.Context, seen *v1alpha2.EtcdCluster,
 	return nil
 }
 
-// checkRequestInGit refuses to replace a request that is in Git. The next sync would merge both, and if the API refuses the result,
-// a forced sync deletes the cluster.
+// checkRequestInGit refuses to replace a spec.recovery that a GitOps tool applies. The next sync would merge the old and the new
+// request. If the API server rejects the merged spec, a forced sync deletes and recreates the EtcdCluster.
 func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
 	if c.Spec.Recovery == nil || !cli.IsInGit(c, "recovery") {
 		return nil
@@ -115,7 +121,8 @@ func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
 		cli.GitOpsTool(c))
 }
 
-// removeRequest removes spec.recovery if it has this token. Otherwise fields such as force would stay, and apply to the next manifest too.
+// removeRequest removes spec.recovery if it has this token. Otherwise "kubectl apply" would merge leftover fields, such as force,
+// into the next request.
 func (r *recoverRequest) removeRequest(ctx context.Context, token string) error {
 	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
 		if isInSpec(c, token) {
@@ -129,8 +136,8 @@ func (r *recoverRequest) removeRequest(ctx context.Context, token string) error 
 	return nil
 }
 
-// follow prints what the operator does until the cluster serves again. If the operator refuses a request that this command has made,
-// follow removes it: otherwise it could take effect later, when nobody expects it.
+// follow prints the operator's progress until the cluster serves again. submittedHere is true if this command made the request.
+// If the operator refuses such a request, follow removes it: otherwise it could take effect later, when nobody expects it.
 func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, isOwn bool) error {
 	began := r.Clock.Now()
 	c, refusal, err := r.awaitOutcome(ctx, c, token)
@@ -153,7 +160,8 @@ func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, to
 func (r *recoverRequest) awaitOutcome(
 	ctx context.Context, c *v1alpha2.EtcdCluster, token string,
 ) (last *v1alpha2.EtcdCluster, refusal string, err error) {
-	line, text, notRefusedAt := ui.NewProgress(r.ErrOut), "waiting for the operator", r.Clock.Now()
+	line, text := ui.NewProgress(r.ErrOut), "waiting for the operator"
+	notRefusedAt := r.Clock.Now() // reset by each poll that finds no refusal
 	line.Keep = true
 	timeout := r.timeout.of(c)
 	err = r.Await(ctx, timeout, func() (bool, error) {
@@ -231,7 +239,7 @@ func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
 	return r.PrintDryRun("cancel the request of %s", c.Name)
 }
 
-// cancelAll cancels the active request of c, and the one that it was about to replace. It returns the updated cluster.
+// cancelAll cancels the pending and the running request of c, whichever exist. It returns the updated cluster.
 func (r *recoverRequest) cancelAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
 	current, earlier := activeRequest(c), resource.ActiveRecovery(c)
 	c, err := r.cancelOne(ctx, current)
@@ -257,7 +265,9 @@ func (r *recoverRequest) cancelOne(ctx context.Context, request *v1alpha2.Recove
 		return nil, fmt.Errorf("%w\nThe cancellation stays in spec.recovery, and it is unknown whether it was in time. Check again with: %s",
 			err, cancelCommand(r.key.Name, token))
 	}
-	if recovery := recorded(c, token); recovery != nil && recovery.Phase != v1alpha2.RecoveryFailed {
+	recovery := recorded(c, token)
+	wasTooLate := recovery != nil && recovery.Phase != v1alpha2.RecoveryFailed // a canceled recovery ends as Failed
+	if wasTooLate {
 		return nil, errors.Join(tooLate(c), r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
 			if isInSpec(c, token) {
 				c.Spec.Recovery.Cancel = false // the recovery may still need force and nodesOff
@@ -305,7 +315,8 @@ func (r *recoverRequest) awaitOperator(ctx context.Context, isDone func(*v1alpha
 // undoCommand returns the command that undoes a restore, or "" if none is known to work.
 func (r *recoverRequest) undoCommand(ctx context.Context, c *v1alpha2.EtcdCluster) string {
 	if !isInMemory(c) {
-		if c.Status.Recovery.LostSince != nil || retentionSeconds(c) == 0 {
+		followedQuorumLoss := c.Status.Recovery.LostSince != nil
+		if followedQuorumLoss || retentionSeconds(c) == 0 {
 			return ""
 		}
 		return restoreCommandLine(c.Name, previousData)

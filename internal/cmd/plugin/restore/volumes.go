@@ -79,7 +79,8 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
 }
 
-// checkVolumeUsers refuses volumes whose members the operator would not stop.
+// checkVolumeUsers refuses volumes that a member may still write to. The operator stops only orphaned members that have the
+// new cluster's name in spec.clusterName.
 func (r *restoreRequest) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
 	for i := range members {
 		m := &members[i]

@@ -19,7 +19,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// dispatch chooses the kind of restore. A cluster that waits for its initial data has none to replace, so --in-place is irrelevant.
+// A new EtcdCluster does not bootstrap if there are signs of earlier data, such as retained PVCs. It waits until a user chooses
+// its initial data. For such a cluster, "restore" records that choice instead of creating a cluster.
+
+// dispatch chooses the kind of restore. A cluster that waits for its initial data has no data to replace, so --in-place is ignored.
 func (r *restoreRequest) dispatch(ctx context.Context) error {
 	if waiting := r.waitingCluster(ctx); waiting != nil && !r.confirmation.cancel && !r.point.standby {
 		return r.startWaiting(ctx, waiting)
@@ -105,7 +108,7 @@ func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 		if c.UID != seen.UID || resource.HasBootstrapStarted(c) {
 			return errors.New("it has started or was replaced meanwhile")
 		}
-		trial := c.DeepCopy() // the API server does not validate annotations
+		trial := c.DeepCopy() // validate the source with a dry run of the spec, because annotations are not validated
 		trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: from}
 		trial.Spec.Version = cmp.Or(r.version, c.Spec.Version)
 		if err := kube.Patch(ctx, r.kube, c, trial, client.DryRunAll); err != nil {
@@ -123,8 +126,8 @@ func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 	})
 }
 
-// hasOlderCRD reports whether the operator is too old to read a data source from the annotation. Its CRD also prunes restore.volumes,
-// which a dry run detects without permission to read CRDs.
+// hasOlderCRD reports whether the operator is too old to read a data source from the annotation. The CRD of such a version
+// prunes restore.volumes, and then rejects the empty restore. A dry run detects this without permission to read CRDs.
 func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
 	trial := c.DeepCopy()
 	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
@@ -132,8 +135,8 @@ func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluste
 	return err != nil && strings.Contains(err.Error(), "restore needs exactly one of")
 }
 
-// setInitialDataInSpec writes the data source to spec.bootstrap, for older operators. It refuses under GitOps, where a forced sync of the
-// earlier manifest would delete the cluster.
+// setInitialDataInSpec writes the data source to spec.bootstrap, for older operator versions. It refuses under GitOps, where a forced sync
+// of the earlier manifest would delete the cluster.
 func (r *restoreRequest) setInitialDataInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	if tool := cli.GitOpsTool(c); tool != "" {
 		return fmt.Errorf("this operator reads the source only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+

@@ -56,7 +56,9 @@ func failingState(p plan.Member, quorumServes bool) string {
 	case p.Responded() && !quorumServes:
 		return "no quorum"
 	case p.Stopping():
-	case p.Responded() && hasHadClients, p.Starting && p.WasReady(), p.Access == plan.AuthTimedOut && quorumServes && hasHadClients:
+	case p.Responded() && hasHadClients,
+		p.Starting && p.WasReady(),
+		p.Access == plan.AuthTimedOut && quorumServes && hasHadClients:
 		return notServing
 	}
 	return ""

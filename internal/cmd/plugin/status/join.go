@@ -26,7 +26,11 @@ func (s *Cluster) setJoin(c *v1alpha2.EtcdCluster) {
 		return
 	}
 	stage := c.Spec.Join.Stage
-	s.Join = &Join{Stage: string(stage), Reached: c.Status.Join != nil && c.Status.Join.Reached == stage, External: resource.ListedExternalMembers(c)}
+	s.Join = &Join{
+		Stage:    string(stage),
+		Reached:  c.Status.Join != nil && c.Status.Join.Reached == stage,
+		External: resource.ListedExternalMembers(c),
+	}
 	voters, healthy := s.Quorum.Voters, s.Quorum.Healthy
 	for _, m := range s.Join.External {
 		if m.Role != v1alpha2.MemberRoleVoter {

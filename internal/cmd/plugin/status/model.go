@@ -19,7 +19,7 @@ const (
 	Degraded    Health = "Degraded"    // it serves, but a member has failed or is slow, or an alarm is raised
 	Stalled     Health = "Stalled"     // it serves, but the spec cannot be met without manual action
 	Joining     Health = "Joining"     // it is joining an external etcd, and all voters respond
-	Forming     Health = "Forming"     // it has not formed yet
+	Forming     Health = "Forming"     // it is bootstrapping
 	Starting    Health = "Starting"    // its members are starting
 	Unavailable Health = "Unavailable" // it does not serve linearizable reads and writes
 	Unknown     Health = "Unknown"     // too few members are reachable, or the operator has not seen it yet
@@ -54,7 +54,7 @@ type Cluster struct {
 	Version string `json:"version"`
 	// StorageVersion is the version of the data. etcd 3.5 does not report it.
 	StorageVersion string `json:"storageVersion,omitempty"`
-	// ClusterID is etcd's cluster ID in hexadecimal. It is empty until the cluster has formed.
+	// ClusterID is etcd's cluster ID in hexadecimal. It is empty until the cluster has bootstrapped.
 	ClusterID string `json:"clusterID,omitempty"`
 	// Endpoint is the URL for clients in the Kubernetes cluster.
 	Endpoint string `json:"endpoint"`

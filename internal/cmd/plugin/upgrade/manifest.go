@@ -30,7 +30,7 @@ func (p *Proposal) checkManifest(c *v1alpha2.EtcdCluster) {
 	isFromGit := cli.GitOpsTool(c) != ""
 	switch applied := appliedVersion(c); {
 	case isFromGit && len(managers) > 0 && !canRevert(c, p.ToVersion, p.FromVersion),
-		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // we own the field, so the version in Git is unknown
+		isFromGit && slices.Contains(cli.FieldManagers(c, "version"), "kubectl-etcd"): // the plugin set it, so the version in Git is unknown
 		p.Refused = danger + ": change the version in Git, or set spec.deletionProtection first"
 		p.First = nil
 	case !canRevert(c, p.ToVersion, applied), len(managers) > 0 && !canRevert(c, p.ToVersion, p.FromVersion):

@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// rolloutRequest is a call of the command "upgrade" or "restart".
+// rolloutRequest holds the flags and clients of "upgrade" or "restart".
 type rolloutRequest struct {
 	*cli.Session
 	kube    client.Client
