@@ -34,7 +34,7 @@ type command struct {
 	flags *genericclioptions.ConfigFlags
 
 	apply, yes, undo, force, skipCheck bool
-	earlierOperator, operator          string // Deployments, as NAMESPACE/NAME
+	sourceDeployment, operator         string // Deployments, as NAMESPACE/NAME
 	version, rootSecret                string
 	backup                             backupFlags
 

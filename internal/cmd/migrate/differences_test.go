@@ -77,11 +77,11 @@ func TestUndoDeletesNoFileOfABackup(t *testing.T) {
 func TestCommandWaitsOnlyForTheLeaseOfAStoppedOperator(t *testing.T) {
 	for name, renewedFor := range map[string]time.Duration{"stopped": 0, "running": time.Hour} {
 		inBubble(t, name, func(t *testing.T) {
-			lease := &coordinationv1.Lease{ObjectMeta: named("old", origins[0].lease)}
+			lease := &coordinationv1.Lease{ObjectMeta: named("old", sourceOperators[0].lease)}
 			lease.Spec.RenewTime = &metav1.MicroTime{Time: time.Now().Add(renewedFor)}
 			api := kubetest.NewClientBuilder().WithObjects(lease).
 				WithIndex(lease, "metadata.name", func(o client.Object) []string { return []string{o.GetName()} }).Build()
-			c := &command{api: apiClient{Client: api}, now: time.Now, earlierOperator: "old/operator"}
+			c := &command{api: apiClient{Client: api}, now: time.Now, sourceDeployment: "old/operator"}
 			c.Out, c.ErrOut = io.Discard, io.Discard
 			expectEqual(t, "refused", c.applyPlans(t.Context(), []*migration{{}}) != nil, renewedFor > 0)
 		})

@@ -33,11 +33,11 @@ const fileUsage = "Manifest with an EtcdCluster whose fields override the plan, 
 
 // draft is the EtcdCluster that "join" or "from" is going to create, with the notes and obstacles that the plan prints.
 type draft struct {
-	cluster   *v1alpha2.EtcdCluster
-	given     v1alpha2.EtcdClusterSpec  // the fields in --file
-	secrets   map[string]*corev1.Secret // to be created with the cluster, by name
-	notes     []string                  // differences from the old etcd
-	obstacles []string                  // why the command must not begin, each with its remediation
+	cluster      *v1alpha2.EtcdCluster
+	specFromFile v1alpha2.EtcdClusterSpec  // the fields in --file
+	secrets      map[string]*corev1.Secret // to be created with the cluster, by name
+	notes        []string                  // differences from the old etcd
+	obstacles    []string                  // why the command must not begin, each with its remediation
 }
 
 func parseTarget(to string) (types.NamespacedName, error) {
@@ -84,10 +84,10 @@ func (d *draft) inheritOptions(old *settings) {
 	}
 	var lost []string
 	d.cluster.Spec.Options, lost = old.options()
-	d.noteLost(lost)
+	d.noteDroppedFlags(lost)
 }
 
-func (d *draft) noteLost(lost []string) {
+func (d *draft) noteDroppedFlags(lost []string) {
 	if len(lost) > 0 {
 		d.note("these flags are not carried over to the new members: %s", strings.Join(lost, ", "))
 	}
@@ -141,7 +141,7 @@ func (d *draft) readFile(file string) error {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
 	spec := &d.cluster.Spec
-	d.given = given.Spec
+	d.specFromFile = given.Spec
 	d.cluster.Labels = given.Labels
 	d.cluster.Annotations = given.Annotations
 	if given.Spec.TLS != nil { // replace, because certificate sources are mutually exclusive

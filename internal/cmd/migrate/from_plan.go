@@ -32,7 +32,7 @@ func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) err
 		return err
 	}
 	spec.Version = cmp.Or(f.version, spec.Version)
-	if f.given.Options == nil || f.given.Options.QuotaBackendBytes == nil { // --file may have smaller volumes
+	if f.specFromFile.Options == nil || f.specFromFile.Options.QuotaBackendBytes == nil { // --file may have smaller volumes
 		spec.Options.QuotaBackendBytes = new(min(f.quota(), spec.Storage.Size.Value()/2))
 	}
 	f.compareSettings(oldQuota)

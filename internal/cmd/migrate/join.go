@@ -174,7 +174,7 @@ func (j *joiner) resume(ctx context.Context, args []string) error {
 	if err := j.dropForeignRelease(ctx); err != nil {
 		return err
 	}
-	return j.runSteps(ctx, append(j.lockStep(), j.learnStep()), j.afterLearning())
+	return j.runSteps(ctx, append(j.lockStep(), j.learnStep()), j.learnerReadyMessage())
 }
 
 func (j *joiner) resumeAfterJoin(ctx context.Context, args []string) error {

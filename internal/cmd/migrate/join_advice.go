@@ -55,13 +55,13 @@ func (j *joiner) releaseAdvice() string {
 	keep := "The Helm release " + printable.Line(key.Name) + " contains more than etcd, so keep it. "
 	off := release.disableValue(j.record.Source)
 	if off == "" {
-		return keep + "Remove etcd from its chart, and point the application to " + j.keptAddress() + "." + when
+		return keep + "Remove etcd from its chart, and point the application to " + j.addressAfterJoin() + "." + when
 	}
 	address := j.addressValues()
 	values := append([]chartValue{{off, false}}, address...)
 	text := keep + "These values disable its etcd:\n\n" + asYAML(values) + "\n"
 	if len(address) == 0 {
-		text += "Also add values that point the application to " + j.keptAddress() + ", or it loses its etcd. "
+		text += "Also add values that point the application to " + j.addressAfterJoin() + ", or it loses its etcd. "
 	}
 	text += "Put them into your values file or Git after --finish, and before Flux or Argo CD resumes." + when
 	if len(address) > 0 && !release.isStoredElsewhere() {
@@ -146,8 +146,8 @@ func (h *helmRelease) disableValue(source joinSource) string {
 	return ""
 }
 
-// keptAddress returns the host and port at which the application reaches etcd after the migration.
-func (j *joiner) keptAddress() string {
+// addressAfterJoin returns the host and port at which the application reaches etcd after the migration.
+func (j *joiner) addressAfterJoin() string {
 	for _, s := range j.services() {
 		if i := slices.IndexFunc(s.NewPorts, targetsClientPort); i >= 0 && !s.isHeadless() {
 			return printable.Line(fmt.Sprintf("%s.%s.svc.%s:%d", s.Name, j.record.Source.Namespace, j.record.Domain, s.NewPorts[i].Port))
@@ -174,7 +174,7 @@ func (j *joiner) addressValues() []chartValue {
 	}
 	switch {
 	case external.Enabled != nil && external.Endpoints != nil:
-		return []chartValue{{"externalEtcd.enabled", true}, {"externalEtcd.endpoints", []string{j.keptAddress()}}}
+		return []chartValue{{"externalEtcd.enabled", true}, {"externalEtcd.endpoints", []string{j.addressAfterJoin()}}}
 	case external.Host != nil:
 		return j.apisixValues()
 	}
@@ -188,7 +188,7 @@ func (j *joiner) apisixValues() []chartValue {
 	if spec.TLS != nil && spec.TLS.Client != nil && !spec.TLS.Client.AcceptPlaintext {
 		return nil
 	}
-	host := chartValue{"externalEtcd.host", []string{"http://" + j.keptAddress()}}
+	host := chartValue{"externalEtcd.host", []string{"http://" + j.addressAfterJoin()}}
 	if spec.Auth == nil || !spec.Auth.Enabled {
 		return []chartValue{host, {"externalEtcd.user", ""}} // its default is root
 	}

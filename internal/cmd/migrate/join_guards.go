@@ -175,8 +175,8 @@ func (j *joiner) checkStopHook() {
 	}
 }
 
-// checkOwnSource applies if the source is an EtcdCluster of this operator. That cluster must be ready, and in no other join.
-func (j *joiner) checkOwnSource(ctx context.Context) {
+// checkSourceCluster applies if the source is an EtcdCluster of this operator. That cluster must be ready, and in no other join.
+func (j *joiner) checkSourceCluster(ctx context.Context) {
 	c := j.old.cluster
 	if c == nil {
 		return

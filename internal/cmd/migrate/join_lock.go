@@ -161,7 +161,7 @@ func (j *joiner) unlabelStatefulSets(ctx context.Context, namespace, uid string)
 func (j *joiner) unlockService(ctx context.Context, service *corev1.Service) error {
 	release := service.Annotations[annotationLockedRelease]
 	if release != "" {
-		if err := j.putBack(ctx, release, service); err != nil {
+		if err := j.restoreServiceToRelease(ctx, release, service); err != nil {
 			return err
 		}
 	}
@@ -177,7 +177,7 @@ func (j *joiner) unlockService(ctx context.Context, service *corev1.Service) err
 	}))
 }
 
-func (j *joiner) putBack(ctx context.Context, name string, service *corev1.Service) error {
+func (j *joiner) restoreServiceToRelease(ctx context.Context, name string, service *corev1.Service) error {
 	release, err := j.api.locateRelease(ctx, service, name)
 	if err != nil {
 		return err

@@ -50,21 +50,21 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 	old := &podGroup{
 		name: "old", namespace: s.pod.Namespace, labels: s.pod.Labels, selector: commonLabels(j.old.pods), ports: s.container.Ports,
 	}
-	fresh := &podGroup{
+	joining := &podGroup{
 		name: "new", namespace: j.cluster.Namespace, labels: j.newLabels(), selector: map[string]string{v1alpha2.LabelCluster: j.cluster.Name},
 		ports: []corev1.ContainerPort{{Name: "peer", ContainerPort: resource.PeerPort}, {Name: "client", ContainerPort: resource.ClientPort}},
 	}
-	if err := errors.Join(old.read(ctx, j.api), fresh.read(ctx, j.api)); err != nil {
+	if err := errors.Join(old.read(ctx, j.api), joining.read(ctx, j.api)); err != nil {
 		return err
 	}
 	if j.cluster.Spec.NetworkPolicy != nil {
-		fresh.policies = nil // the operator's own NetworkPolicy admits the old members
+		joining.policies = nil // the operator's own NetworkPolicy admits the old members
 	}
 	oldPort := s.port("listen-peer-urls", resource.PeerPort)
-	missing := old.missingPolicy(networkingv1.PolicyTypeIngress, fresh, oldPort)
-	missing += fresh.missingPolicy(networkingv1.PolicyTypeEgress, old, oldPort)
-	missing += fresh.missingPolicy(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
-	missing += old.missingPolicy(networkingv1.PolicyTypeEgress, fresh, resource.PeerPort)
+	missing := old.missingPolicy(networkingv1.PolicyTypeIngress, joining, oldPort)
+	missing += joining.missingPolicy(networkingv1.PolicyTypeEgress, old, oldPort)
+	missing += joining.missingPolicy(networkingv1.PolicyTypeIngress, old, resource.PeerPort)
+	missing += old.missingPolicy(networkingv1.PolicyTypeEgress, joining, resource.PeerPort)
 	if operator != nil {
 		from := &podGroup{name: "operator", namespace: operator.Namespace, labels: operator.Labels, selector: operatorLabels}
 		from.readNamespace(ctx, j.api)
@@ -74,16 +74,16 @@ func (j *joiner) checkNetwork(ctx context.Context) error {
 		const advice = "NetworkPolicies block the join: apply these policies with kubectl, and delete them after the migration\n"
 		j.obstacles = append(j.obstacles, advice+missing) // refuse would put the manifests on one line
 	}
-	if len(old.policies)+len(fresh.policies) > 0 {
+	if len(old.policies)+len(joining.policies) > 0 {
 		j.note("NetworkPolicies for the old Pods do not cover the new ones: before --finish, check who can reach Pods with the label %s",
-			labels.Set(fresh.selector))
+			labels.Set(joining.selector))
 	}
-	return j.checkClients(ctx, old, fresh)
+	return j.checkClients(ctx, old, joining)
 }
 
 // checkClients refuses NetworkPolicies that let a Pod in the source namespace reach the old members, but not the new ones. The Pod's
 // open connections would hide the problem until the last old member stops.
-func (j *joiner) checkClients(ctx context.Context, old, fresh *podGroup) error {
+func (j *joiner) checkClients(ctx context.Context, old, joining *podGroup) error {
 	var pods corev1.PodList
 	if err := j.api.List(ctx, &pods, client.InNamespace(old.namespace)); err != nil {
 		return fmt.Errorf("list Pods: %w", err)
@@ -96,13 +96,13 @@ func (j *joiner) checkClients(ctx context.Context, old, fresh *podGroup) error {
 		}
 		from := *old // same namespace and policies
 		from.labels = pod.Labels
-		if from.reaches(old, oldPort) && !from.reaches(fresh, resource.ClientPort) {
+		if from.reaches(old, oldPort) && !from.reaches(joining, resource.ClientPort) {
 			blocked = append(blocked, pod.Name)
 		}
 	}
 	if len(blocked) > 0 {
 		j.refuse("NetworkPolicies let these Pods reach only the old members: %s; also allow port %d of Pods with the label %s in namespace %s",
-			strings.Join(blocked, ", "), resource.ClientPort, labels.Set(fresh.selector), fresh.namespace)
+			strings.Join(blocked, ", "), resource.ClientPort, labels.Set(joining.selector), joining.namespace)
 	}
 	return nil
 }

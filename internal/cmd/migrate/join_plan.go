@@ -276,7 +276,7 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 	}
 	j.keepSignedTokens(spec)
 	err := j.readFile(j.manifest)
-	if !oldSize.IsZero() && spec.Storage.Size.Cmp(oldSize) > 0 && j.given.Storage.Size.IsZero() {
+	if !oldSize.IsZero() && spec.Storage.Size.Cmp(oldSize) > 0 && j.specFromFile.Storage.Size.IsZero() {
 		j.note("the volumes grow from %s to %s, because a full database has to fit twice", &oldSize, &spec.Storage.Size)
 	}
 	spec.Join = &v1alpha2.JoinSpec{
@@ -293,13 +293,13 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 		j.inheritOptions(nil)
 		return nil
 	case kindCluster:
-		return j.inheritOwnSpec(ctx)
+		return j.inheritClusterSpec(ctx)
 	}
 	s, spec := j.old.first(), &j.cluster.Spec
 	pod := s.pod.Spec.DeepCopy()
 	var lost []string
 	spec.Options, lost = s.options()
-	j.noteLost(withoutTokenFlag(lost))
+	j.noteDroppedFlags(withoutTokenFlag(lost))
 	spec.Resources = s.container.Resources
 	spec.NodeSelector = pod.NodeSelector
 	spec.PriorityClassName = pod.PriorityClassName
@@ -324,7 +324,7 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 	return err
 }
 
-func (j *joiner) inheritOwnSpec(ctx context.Context) error {
+func (j *joiner) inheritClusterSpec(ctx context.Context) error {
 	old, spec := j.old.cluster, &j.cluster.Spec
 	old.Spec.DeepCopyInto(spec)
 	spec.Bootstrap = nil

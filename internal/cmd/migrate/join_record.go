@@ -80,7 +80,7 @@ func (j *joiner) needsNamedSource() bool {
 	if j.record.Source.Kind == kindMachines {
 		return j.isUnstarted() && j.mode() == "" // only the first run connects to the endpoints, with the user's credentials
 	}
-	if j.isConcluded() {
+	if j.isJoinComplete() {
 		return false // only Services with the label of the cluster are changed
 	}
 	return j.changesNamespace() && !slices.ContainsFunc(j.old.objects(), j.isMarked)
@@ -110,11 +110,11 @@ func (w workload) objects() (all []client.Object) {
 	return all
 }
 
-// mark is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated Pods.
-func (j *joiner) mark() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
+// joinedByValue is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated Pods.
+func (j *joiner) joinedByValue() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
 
 func (j *joiner) isMarked(o client.Object) bool {
-	return o.GetAnnotations()[annotationJoinedBy] == j.mark()
+	return o.GetAnnotations()[annotationJoinedBy] == j.joinedByValue()
 }
 
 // markSourceStep returns the step that adds or removes annotationJoinedBy. There is no step for a source in the cluster's own namespace.
@@ -125,7 +125,7 @@ func (j *joiner) markSourceStep(description string, marked bool) []step {
 	edit := func(o client.Object) {
 		switch {
 		case marked:
-			o.SetAnnotations(merged(o.GetAnnotations(), map[string]string{annotationJoinedBy: j.mark()}))
+			o.SetAnnotations(merged(o.GetAnnotations(), map[string]string{annotationJoinedBy: j.joinedByValue()}))
 		case j.isMarked(o):
 			delete(o.GetAnnotations(), annotationJoinedBy)
 		}
@@ -159,8 +159,8 @@ func (j *joiner) services() iter.Seq2[int, oldService] {
 // findForeignServices fills j.foreign with the Services in the record that route to neither the old nor the new members.
 // They do not block the join, because their owner may have changed them on purpose.
 func (j *joiner) findForeignServices(ctx context.Context) error {
-	if j.isConcluded() {
-		return j.findReleasedServices(ctx)
+	if j.isJoinComplete() {
+		return j.findUnlabeledServices(ctx)
 	}
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
@@ -206,7 +206,7 @@ func (j *joiner) checkForeignServices() {
 		j.refuse(`%s has no Pods, so it is unknown whether Service %s routes to it. `+
 			`If it does, run "kubectl annotate service %s -n %s %s". Otherwise add --force`,
 			j.record.Source, name, printable.ShellWord(name), printable.ShellWord(j.record.Source.Namespace),
-			printable.ShellWord(annotationJoinedBy+"="+j.mark()))
+			printable.ShellWord(annotationJoinedBy+"="+j.joinedByValue()))
 	}
 }
 

@@ -86,14 +86,14 @@ func (j *joiner) hasNewEndpoints(ctx context.Context, service client.ObjectKey) 
 	return isServed, err
 }
 
-// isConcluded reports whether --finish has completed. The annotations alone prove nothing: users can edit them.
-func (j *joiner) isConcluded() bool {
+// isJoinComplete reports whether --finish has completed. The annotations alone prove nothing: users can edit them.
+func (j *joiner) isJoinComplete() bool {
 	isOver := j.cluster.Spec.Join == nil && resource.HasJoined(j.cluster)
 	return isOver && j.cluster.Annotations[annotationJoin] == ""
 }
 
-// findReleasedServices finds the recorded Services whose label a user has removed, to use them for something else.
-func (j *joiner) findReleasedServices(ctx context.Context) error {
+// findUnlabeledServices finds the recorded Services whose label a user has removed, to use them for something else.
+func (j *joiner) findUnlabeledServices(ctx context.Context) error {
 	for _, s := range j.record.Services {
 		service := &corev1.Service{}
 		if err := j.api.get(ctx, j.record.Source.Namespace, s.Name, service); client.IgnoreNotFound(err) != nil {
@@ -117,7 +117,7 @@ func (j *joiner) repair(ctx context.Context) error {
 	if err := j.dropForeignRelease(ctx); err != nil {
 		return err
 	}
-	if j.changesNamespace() && j.isConcluded() && !j.isLabelled(j.old.set) { // only the untrusted record names the source
+	if j.changesNamespace() && j.isJoinComplete() && !j.isLabelled(j.old.set) { // only the untrusted record names the source
 		j.record.Release = client.ObjectKey{}
 		j.old = oldEtcd{}
 	}
@@ -129,9 +129,9 @@ func (j *joiner) repair(ctx context.Context) error {
 			{"detach the old Services from their Helm release and their owners", j.detachServices},
 		}
 	}
-	if !j.isConcluded() {
+	if !j.isJoinComplete() {
 		steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
-		steps = append(steps, step{"mark the join as complete", j.conclude})
+		steps = append(steps, step{"mark the join as complete", j.completeJoin})
 	}
 	closing := "The old Services with the cluster's label route to its members."
 	if j.old.set != nil {

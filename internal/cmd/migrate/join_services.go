@@ -181,12 +181,12 @@ func (j *joiner) addressHolder(index int) *corev1.Service {
 		ObjectMeta: named(j.cluster.Namespace, fmt.Sprintf("%s-old-%d", j.cluster.Name, index)),
 		Spec:       corev1.ServiceSpec{Selector: resource.ClientService(j.cluster).Spec.Selector, Ports: s.NewPorts},
 	}
-	j.own(o)
+	j.addOwnerReference(o)
 	return o
 }
 
-// own adds an ownerReference to the new EtcdCluster, so that o is garbage-collected with it.
-func (j *joiner) own(o client.Object) {
+// addOwnerReference adds an ownerReference to the new EtcdCluster, so that o is garbage-collected with it.
+func (j *joiner) addOwnerReference(o client.Object) {
 	resource.AddOwner(o, v1alpha2.GroupVersion.WithKind("EtcdCluster"), j.cluster)
 }
 

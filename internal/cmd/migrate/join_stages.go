@@ -38,7 +38,7 @@ func (j *joiner) begin(ctx context.Context) error {
 	}
 	var steps []step
 	if existing.Spec.Join == nil {
-		j.checkOwnSource(ctx)
+		j.checkSourceCluster(ctx)
 		j.checkCreation(ctx, j.api)
 		if !j.backup.skip {
 			steps = append(steps, step{"save a snapshot", j.saveSnapshot})
@@ -55,7 +55,7 @@ func (j *joiner) begin(ctx context.Context) error {
 	steps = append(steps, j.lockStep()...)
 	steps = append(steps, j.sourceReconcileStep("disable reconciliation of the old EtcdCluster", true)...)
 	steps = append(steps, step{"create the Secrets, and enable reconciliation of the new EtcdCluster", j.enableReconcile}, j.learnStep())
-	return j.runSteps(ctx, steps, j.afterLearning())
+	return j.runSteps(ctx, steps, j.learnerReadyMessage())
 }
 
 // printPlan prints the obstacles last, so that users see the whole plan before they start fixing obstacles.
@@ -95,7 +95,7 @@ func (j *joiner) createCluster(ctx context.Context) error {
 
 func (j *joiner) enableReconcile(ctx context.Context) error {
 	for _, secret := range j.secrets {
-		j.own(secret) // until the end of the migration, so that --undo leaves none behind
+		j.addOwnerReference(secret) // until the end of the migration, so that --undo leaves none behind
 	}
 	if err := j.addCASecrets(); err != nil {
 		return err
@@ -110,7 +110,7 @@ func (j *joiner) learnStep() step {
 	return step{"wait until one learner has all data", func(ctx context.Context) error { return j.reachStage(ctx, v1alpha2.JoinLearn) }}
 }
 
-func (j *joiner) afterLearning() string {
+func (j *joiner) learnerReadyMessage() string {
 	return fmt.Sprintf("Clients and the quorum are unchanged.\nContinue with %s, or roll back with --undo.", j.commandWith("--finish"))
 }
 
@@ -123,7 +123,7 @@ func (j *joiner) runFinish(ctx context.Context) error {
 		return err
 	}
 	printNotes(j.Out, j.notes...)
-	steps := append(j.lockStep(), step{"make all new members voters, and compare old and new data if the database is small", j.vote})
+	steps := append(j.lockStep(), step{"make all new members voters, and compare old and new data if the database is small", j.promoteNewMembers})
 	if j.record.Source.Kind == kindMachines {
 		steps = append(steps, step{"wait while you move the clients, and stop the old members one at a time", j.awaitMachines})
 	} else {
@@ -134,7 +134,7 @@ func (j *joiner) runFinish(ctx context.Context) error {
 			step{"check that the old Services and DNS names route to ready members", j.ensureRouting})
 	}
 	steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
-	return j.runSteps(ctx, append(steps, step{"remove spec.join", j.conclude}), "The operator now manages the cluster.\n"+j.removalAdvice())
+	return j.runSteps(ctx, append(steps, step{"remove spec.join", j.completeJoin}), "The operator now manages the cluster.\n"+j.removalAdvice())
 }
 
 func (j *joiner) detachStep() step {
@@ -144,7 +144,7 @@ func (j *joiner) detachStep() step {
 	return step{"detach the old Services from their Helm release and their owners", j.detachServices}
 }
 
-func (j *joiner) vote(ctx context.Context) error {
+func (j *joiner) promoteNewMembers(ctx context.Context) error {
 	if j.cluster.Spec.Join.Stage == v1alpha2.JoinOwn {
 		return nil
 	}
@@ -192,11 +192,11 @@ func (j *joiner) stopOldMembers(ctx context.Context) error {
 	if err := j.setStage(ctx, v1alpha2.JoinOwn); err != nil {
 		return err
 	}
-	var namesKnown time.Time // when the first redirected Pod DNS name has reached all clients
+	var dnsPropagatedAt time.Time // when the first redirected Pod DNS name has reached all clients
 	for i, m := range j.record.Members {
 		err := j.await(ctx, func() (bool, error) {
-			isEarly := i == len(j.record.Members)-1 && j.now().Before(namesKnown)
-			return j.stopWhenAllowed(ctx, i, isEarly)
+			awaitsDNS := i == len(j.record.Members)-1 && j.now().Before(dnsPropagatedAt)
+			return j.stopWhenAllowed(ctx, i, awaitsDNS)
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
@@ -205,7 +205,7 @@ func (j *joiner) stopOldMembers(ctx context.Context) error {
 			return err
 		}
 		if i == 0 && j.waitsForDNS() {
-			namesKnown = j.now().Add(j.dnsWait)
+			dnsPropagatedAt = j.now().Add(j.dnsWait)
 			fmt.Fprintf(j.Out, "     the last old member runs for at least %s more, until DNS has the new address of %s\n", j.dnsWait, m.Name)
 		}
 		if err := j.await(ctx, func() (bool, error) { return j.isRemoved(m), nil }); err != nil {
@@ -226,14 +226,14 @@ func (j *joiner) isRemoved(m oldMember) bool {
 }
 
 // stopWhenAllowed stops an old member once the operator allows it, and reports whether it is stopping or gone.
-func (j *joiner) stopWhenAllowed(ctx context.Context, index int, isEarly bool) (bool, error) {
+func (j *joiner) stopWhenAllowed(ctx context.Context, index int, awaitsDNS bool) (bool, error) {
 	m := j.record.Members[index]
 	switch stopped, err := j.isStopped(ctx, index); {
 	case err != nil || stopped:
 		return stopped, err
 	case j.isRemoved(m):
 		return false, j.stop(ctx, index)
-	case isEarly || !j.statusOf(m).MayStop:
+	case awaitsDNS || !j.statusOf(m).MayStop:
 		return false, nil
 	}
 	if err := j.ensureServices(ctx); err != nil {
@@ -271,7 +271,7 @@ func (j *joiner) awaitMachines(ctx context.Context) error {
 	})
 }
 
-func (j *joiner) conclude(ctx context.Context) error {
+func (j *joiner) completeJoin(ctx context.Context) error {
 	for _, name := range j.record.NewSecrets { // a restore needs the passwords even after the cluster was deleted
 		err := patchObject(ctx, j.api, &corev1.Secret{ObjectMeta: named(j.cluster.Namespace, name)}, func(o *corev1.Secret) {
 			o.OwnerReferences = slices.DeleteFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == j.cluster.UID })

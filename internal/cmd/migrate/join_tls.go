@@ -280,12 +280,12 @@ func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *
 	case !p.trustsCA(), flags[string(plane)+"-cert-allowed-cn"]+flags[string(plane)+"-cert-allowed-hostname"] != "":
 		j.refuse("the old members require another CA, or a specific CN or hostname, in %s certificates: %s", plane, otherIssuer)
 	default:
-		j.checkCopy(plane)
+		j.checkCACopy(plane)
 	}
 }
 
-// checkCopy checks that the operator can safely issue certificates from a copy of the old CA.
-func (j *joiner) checkCopy(plane resource.Plane) {
+// checkCACopy checks that the operator can safely issue certificates from a copy of the old CA.
+func (j *joiner) checkCACopy(plane resource.Plane) {
 	p := j.old.planes[plane]
 	ca := p.ca.Certificate()
 	j.note("Secret %s gets a copy of the old CA, with the key from %s", resource.CASecretName(j.cluster.Name, plane), p.keyFrom)

@@ -40,15 +40,15 @@ func (j *joiner) runUndo(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	closing, err := j.afterUndo(ctx)
+	closing, err := j.undoneMessage(ctx)
 	if err != nil {
 		return err
 	}
 	return j.runSteps(ctx, slices.Concat(steps, j.unlockStep(locked), []step{{"delete the new EtcdCluster", j.deleteCluster}}), closing)
 }
 
-// afterUndo returns the closing message. It distinguishes removed members from members that are only down, and still need their data.
-func (j *joiner) afterUndo(ctx context.Context) (string, error) {
+// undoneMessage returns the closing message. It distinguishes removed members from members that are only down, and still need their data.
+func (j *joiner) undoneMessage(ctx context.Context) (string, error) {
 	var removed, down []string
 	for i, m := range j.record.Members {
 		stopped, err := j.isStopped(ctx, i)

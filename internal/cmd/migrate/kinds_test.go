@@ -149,7 +149,7 @@ func newBackupWorld(t *testing.T) *world {
 		} {
 			content["clusterRef"], content["destination"] = map[string]any{"name": "etcd"}, store
 			o := &unstructured.Unstructured{Object: map[string]any{"spec": content}}
-			o.SetGroupVersionKind(origins[0].kind.GroupVersion().WithKind(kind))
+			o.SetGroupVersionKind(sourceOperators[0].kind.GroupVersion().WithKind(kind))
 			o.SetNamespace("shop")
 			o.SetName("nightly")
 			o.SetUID(types.UID(kind))
@@ -199,7 +199,7 @@ func newOfficialWorld(t *testing.T) *world {
 	w := newWorld(t, func(all map[string]client.Object) {
 		delete(all, "clients")
 		delete(all, "budget")
-		all["etcd"].(*unstructured.Unstructured).SetGroupVersionKind(origins[1].kind)
+		all["etcd"].(*unstructured.Unstructured).SetGroupVersionKind(sourceOperators[1].kind)
 		all["set"].(*appsv1.StatefulSet).Spec.ServiceName = "etcd"
 		all["headless"].SetName("etcd")
 		state, _ := all["state"].(*corev1.ConfigMap)

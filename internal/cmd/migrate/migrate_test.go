@@ -177,10 +177,10 @@ func earlierObjects() map[string]client.Object {
 		"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "etcd", "app.kubernetes.io/managed-by": "etcd-operator",
 	}
 	cluster := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"replicas": int64(3)}}}
-	cluster.SetGroupVersionKind(origins[0].kind)
+	cluster.SetGroupVersionKind(sourceOperators[0].kind)
 	cluster.SetUID("old cluster")
 	cluster.SetName("etcd")
-	owner := []metav1.OwnerReference{*metav1.NewControllerRef(cluster, origins[0].kind)}
+	owner := []metav1.OwnerReference{*metav1.NewControllerRef(cluster, sourceOperators[0].kind)}
 	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: own}}
 	set := &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{
 		ServiceName: "etcd-headless", Template: template, Selector: &metav1.LabelSelector{MatchLabels: own},
@@ -254,7 +254,7 @@ func (w *world) plan() *migration {
 		}
 	}
 	return &migration{
-		Client: w.Client, source: s, target: translate(s), out: io.Discard, checkEarlierStopped: func(context.Context) error { return nil },
+		Client: w.Client, source: s, target: translate(s), out: io.Discard, checkSourceOperatorStopped: func(context.Context) error { return nil },
 		isOperatorStopped: func(context.Context) bool { return false }, api: apiClient{w.Client, w.etcd},
 	}
 }
@@ -264,10 +264,10 @@ func (w *world) state() map[string]string {
 	w.t.Helper()
 	all := map[string]string{}
 	earlier := &unstructured.UnstructuredList{}
-	earlier.SetGroupVersionKind(origins[0].kind)
+	earlier.SetGroupVersionKind(sourceOperators[0].kind)
 	official, schedules := &unstructured.UnstructuredList{}, &unstructured.UnstructuredList{}
-	official.SetGroupVersionKind(origins[1].kind)
-	schedules.SetGroupVersionKind(origins[0].kind.GroupVersion().WithKind("EtcdBackupSchedule"))
+	official.SetGroupVersionKind(sourceOperators[1].kind)
+	schedules.SetGroupVersionKind(sourceOperators[0].kind.GroupVersion().WithKind("EtcdBackupSchedule"))
 	for _, list := range []client.ObjectList{
 		official, schedules, &v1alpha2.EtcdSnapshotList{}, &v1alpha2.EtcdSnapshotScheduleList{},
 		&admissionv1.ValidatingWebhookConfigurationList{},

@@ -53,7 +53,7 @@ func TestServerCertificateWithoutItsCAIsRefused(t *testing.T) {
 func TestMistypedNameIsReportedAsNotFound(t *testing.T) {
 	w := newWorld(t, nil)
 	kube := kubetest.RefuseIf(w.Client, func(r kubetest.Request) error {
-		if kind := r.Object.GetObjectKind().GroupVersionKind(); kind == origins[1].kind {
+		if kind := r.Object.GetObjectKind().GroupVersionKind(); kind == sourceOperators[1].kind {
 			return &meta.NoKindMatchError{GroupKind: kind.GroupKind(), SearchedVersions: []string{kind.Version}}
 		}
 		return nil
@@ -108,7 +108,7 @@ func TestOldBackupThatTheAPIRefusesDoesNotPreventTheMigration(t *testing.T) {
 func TestClusterWithManyBackupsIsMigrated(t *testing.T) {
 	w := newBackupWorld(t)
 	one := &unstructured.Unstructured{}
-	one.SetGroupVersionKind(origins[0].kind.GroupVersion().WithKind("EtcdBackup"))
+	one.SetGroupVersionKind(sourceOperators[0].kind.GroupVersion().WithKind("EtcdBackup"))
 	kubetest.Must(t, w.Get(t.Context(), types.NamespacedName{Namespace: "shop", Name: "nightly"}, one))
 	for i := range 24 * 100 {
 		o := one.DeepCopy()

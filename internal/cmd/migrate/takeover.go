@@ -30,7 +30,7 @@ func (c *command) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.rootSecret, "auth-secret", "",
 		"Secret with the new password for etcd's root user, in the namespace of each cluster (default: a new one, CLUSTER-root-credentials)")
 	f.BoolVar(&c.skipCheck, "skip-controller-check", false, "Do not check whether the earlier operator is stopped")
-	f.StringVar(&c.earlierOperator, "legacy-controller", "etcd-operator-system/etcd-operator-controller-manager",
+	f.StringVar(&c.sourceDeployment, "legacy-controller", "etcd-operator-system/etcd-operator-controller-manager",
 		"Deployment of the earlier operator, as NAMESPACE/NAME")
 	f.StringVar(&c.operator, "new-controller", "etcd-operator-system/etcd-operator", "Deployment of this operator, as NAMESPACE/NAME")
 	c.backup.add(f)
@@ -91,16 +91,16 @@ func (c *command) find(ctx context.Context, args []string) (keys []types.Namespa
 		return keys, nil
 	}
 	if !c.undo {
-		if keys, err = c.findEarlier(ctx); err != nil {
+		if keys, err = c.findSourceClusters(ctx); err != nil {
 			return nil, err
 		}
 	}
 	return c.findBegun(ctx, keys)
 }
 
-// findEarlier returns the clusters of the source operators.
-func (c *command) findEarlier(ctx context.Context) (keys []types.NamespacedName, err error) {
-	for _, from := range origins {
+// findSourceClusters returns the clusters of the source operators.
+func (c *command) findSourceClusters(ctx context.Context) (keys []types.NamespacedName, err error) {
+	for _, from := range sourceOperators {
 		var clusters unstructured.UnstructuredList
 		clusters.SetGroupVersionKind(from.kind)
 		err := c.api.List(ctx, &clusters, client.InNamespace(*c.flags.Namespace))
@@ -140,7 +140,7 @@ func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migratio
 		return nil, printReasons(c.Out, key, reasons)
 	}
 	m := &migration{
-		Client: c.api.Client, source: s, target: translate(s), out: c.Out, checkEarlierStopped: c.checkEarlierStopped,
+		Client: c.api.Client, source: s, target: translate(s), out: c.Out, checkSourceOperatorStopped: c.checkSourceOperatorStopped,
 		isOperatorStopped: c.isOperatorStopped, api: c.api,
 	}
 	if c.undo {
@@ -246,7 +246,7 @@ func (c *command) applyPlans(ctx context.Context, planned []*migration) error {
 	if len(planned) == 0 {
 		return nil
 	}
-	if err := c.awaitEarlierStopped(ctx); err != nil {
+	if err := c.awaitSourceOperatorStopped(ctx); err != nil {
 		return err
 	}
 	if !c.apply {

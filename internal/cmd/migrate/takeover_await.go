@@ -35,8 +35,8 @@ func (m *migration) awaitGone(ctx context.Context, o client.Object, uid types.UI
 	return nil
 }
 
-// awaitTakeOver waits until the operator reports that it has adopted the cluster (status.takeOver).
-func (m *migration) awaitTakeOver(ctx context.Context) error {
+// awaitAdoption waits until the operator reports that it has adopted the cluster (status.takeOver).
+func (m *migration) awaitAdoption(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	c := m.target.Cluster.DeepCopy()

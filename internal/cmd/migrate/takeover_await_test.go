@@ -41,7 +41,7 @@ func TestWaitsContinueAfterAnOutageOfTheAPIServer(t *testing.T) {
 			m := w.plan()
 			kubetest.Must(t, m.run(t.Context()))
 			m.Client = restarting(m.Client)
-			return m.awaitTakeOver(t.Context())
+			return m.awaitAdoption(t.Context())
 		},
 		"for the Job that saves a snapshot": func(t *testing.T) error {
 			job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "save"}, Status: batchv1.JobStatus{Succeeded: 1}}
@@ -69,7 +69,7 @@ func TestTimeoutOfAWaitIncludesTheLastErrorOfTheAPIServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newWorld(t, nil).plan()
 		m.Client = kubetest.Refuse[any](m.Client, kubetest.Get, apierrors.NewServiceUnavailable("starting"))
-		if err := m.awaitTakeOver(t.Context()); !apierrors.IsServiceUnavailable(err) {
+		if err := m.awaitAdoption(t.Context()); !apierrors.IsServiceUnavailable(err) {
 			t.Errorf("got %v", err)
 		}
 	})

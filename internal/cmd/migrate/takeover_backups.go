@@ -24,7 +24,7 @@ import (
 // A missing CRD is no error, because only some versions of etcd.aenix.io have these kinds.
 func (api apiClient) listBackups(ctx context.Context, s *Source, kind string, into *[]unstructured.Unstructured) error {
 	var list unstructured.UnstructuredList
-	list.SetGroupVersionKind(s.origin().kind.GroupVersion().WithKind(kind))
+	list.SetGroupVersionKind(s.operator().kind.GroupVersion().WithKind(kind))
 	err := api.List(ctx, &list, client.InNamespace(s.namespace()))
 	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
 		return nil
@@ -41,8 +41,8 @@ func (api apiClient) listBackups(ctx context.Context, s *Source, kind string, in
 	return nil
 }
 
-// earlierBackup has the fields of an EtcdBackup or an EtcdBackupSchedule.
-type earlierBackup struct {
+// sourceBackup has the fields of an EtcdBackup or an EtcdBackupSchedule.
+type sourceBackup struct {
 	Spec struct {
 		Schedule    string                    `json:"schedule"`
 		Destination v1alpha2.SnapshotLocation `json:"destination"` // both operators describe it in the same way
@@ -69,7 +69,7 @@ func (t *Target) translateBackups(s *Source) {
 		t.Snapshots = append(t.Snapshots, snapshot)
 	}
 	for _, o := range s.Schedules {
-		var before earlierBackup
+		var before sourceBackup
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &before); err != nil {
 			t.Notes = append(t.Notes, fmt.Sprintf("EtcdBackupSchedule %s is not converted to an EtcdSnapshotSchedule: %v", o.GetName(), err))
 			continue
@@ -82,15 +82,15 @@ func (t *Target) translateBackups(s *Source) {
 	}
 }
 
-// earlierMount is where the Jobs of the source operator mounted the backup volume.
-const earlierMount = "file:///backup/data/"
+// sourceBackupMount is where the Jobs of the source operator mounted the backup volume.
+const sourceBackupMount = "file:///backup/data/"
 
 var errIncomplete = errors.New("the backup is not complete")
 
 // translateBackup returns an EtcdSnapshot for the file that an EtcdBackup has stored. An EtcdSnapshot keeps its data in
 // NAME.db, so it is named after the file: s3://backup/prod/nightly-7.db becomes nightly-7.
 func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSnapshot, error) {
-	var before earlierBackup
+	var before sourceBackup
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &before); err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func translateBackup(s *Source, o *unstructured.Unstructured) (*v1alpha2.EtcdSna
 	if file.URI == "" {
 		return nil, fmt.Errorf("the earlier operator did not record its file; to restore the backup, look for the file in %s", task.URI(at))
 	}
-	if onVolume, found := strings.CutPrefix(file.URI, earlierMount); found && at.PVC != nil {
+	if onVolume, found := strings.CutPrefix(file.URI, sourceBackupMount); found && at.PVC != nil {
 		file.URI = task.URI(v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: at.PVC.ClaimName, SubPath: onVolume}})
 	}
 	_, location, _ := strings.Cut(file.URI, "://")
@@ -181,22 +181,22 @@ func (m *migration) restoreSchedules(ctx context.Context) error {
 	}
 	for _, schedule := range m.target.Schedules {
 		current := schedule.DeepCopy()
-		if err := m.deleteOwn(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
+		if err := m.deleteKeepingFiles(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshotSchedule %s: %w", schedule.Name, err)
 		}
 	}
 	for _, snapshot := range m.target.Snapshots {
 		current := snapshot.DeepCopy()
-		if err := m.deleteOwn(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
+		if err := m.deleteKeepingFiles(ctx, current, &current.Spec.ClusterRef, &current.Spec.DeletionPolicy); err != nil {
 			return fmt.Errorf("delete EtcdSnapshot %s: %w", snapshot.Name, err)
 		}
 	}
 	return nil
 }
 
-// deleteOwn deletes o, but none of its stored files. It leaves an object that refers to another cluster, which may use the name by now.
+// deleteKeepingFiles deletes o, but none of its stored files. It leaves an object that refers to another cluster, which may use the name by now.
 // clusterRef and policy must point into o.
-func (m *migration) deleteOwn(
+func (m *migration) deleteKeepingFiles(
 	ctx context.Context, o client.Object, clusterRef *corev1.LocalObjectReference, policy *v1alpha2.SnapshotDeletionPolicy,
 ) error {
 	if err := m.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil || clusterRef.Name != m.source.name() {

@@ -30,12 +30,12 @@ func (c *command) deployment(ctx context.Context, flag, value string) (*appsv1.D
 	return deployment, nil
 }
 
-// checkEarlierStopped returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
-func (c *command) checkEarlierStopped(ctx context.Context) error {
+// checkSourceOperatorStopped returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
+func (c *command) checkSourceOperatorStopped(ctx context.Context) error {
 	if c.skipCheck {
 		return nil
 	}
-	earlier, err := c.deployment(ctx, "legacy-controller", c.earlierOperator)
+	earlier, err := c.deployment(ctx, "legacy-controller", c.sourceDeployment)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (c *command) checkEarlierStopped(ctx context.Context) error {
 		return fmt.Errorf("the earlier operator is running, and would undo every change: stop it with "+
 			"\"kubectl scale deployment %s -n %s --replicas=0\"", earlier.Name, earlier.Namespace)
 	}
-	for _, from := range origins { // its Deployment may have another name
+	for _, from := range sourceOperators { // its Deployment may have another name
 		var leases coordinationv1.LeaseList
 		if err := c.api.List(ctx, &leases, client.MatchingFields{"metadata.name": from.lease}); err != nil {
 			return fmt.Errorf("list the Leases of the earlier operator: %w", err)
@@ -65,11 +65,11 @@ const leaseDuration = 30 * time.Second
 
 var errLeaseHeld = errors.New("still holds its Lease")
 
-// awaitEarlierStopped is like checkEarlierStopped, but gives an operator that was just stopped the time to lose its Lease.
-func (c *command) awaitEarlierStopped(ctx context.Context) error {
+// awaitSourceOperatorStopped is like checkSourceOperatorStopped, but gives an operator that was just stopped the time to lose its Lease.
+func (c *command) awaitSourceOperatorStopped(ctx context.Context) error {
 	deadline := c.now().Add(2 * leaseDuration)
 	return everySecond.Await(ctx, func() (bool, error) {
-		err := c.checkEarlierStopped(ctx)
+		err := c.checkSourceOperatorStopped(ctx)
 		if errors.Is(err, errLeaseHeld) && c.now().Before(deadline) {
 			c.report("waiting until the Lease of the earlier operator expires")
 			return false, nil

@@ -13,15 +13,15 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// origin describes one of the two operators that clusters can be migrated from. Both run their clusters as StatefulSets.
-type origin struct {
+// sourceOperator describes one of the two operators that clusters can be migrated from. Both run their clusters as StatefulSets.
+type sourceOperator struct {
 	kind             schema.GroupVersionKind
 	lease            string // name of the Lease that the operator's leader holds
 	configMapSuffix  string // suffix of the name of the ConfigMap with etcd's environment variables
 	hasClientService bool
 }
 
-var origins = []origin{
+var sourceOperators = []sourceOperator{
 	{
 		kind:  schema.GroupVersionKind{Group: "etcd.aenix.io", Version: "v1alpha1", Kind: "EtcdCluster"},
 		lease: "1b04a718.etcd.aenix.io", configMapSuffix: "-cluster-state", hasClientService: true,
@@ -32,10 +32,10 @@ var origins = []origin{
 	},
 }
 
-// origin returns the description of the operator that created the cluster.
-func (s *Source) origin() origin {
-	i := slices.IndexFunc(origins, func(o origin) bool { return o.kind.Group == s.Cluster.GroupVersionKind().Group })
-	return origins[max(i, 0)]
+// operator returns the description of the operator that created the cluster.
+func (s *Source) operator() sourceOperator {
+	i := slices.IndexFunc(sourceOperators, func(o sourceOperator) bool { return o.kind.Group == s.Cluster.GroupVersionKind().Group })
+	return sourceOperators[max(i, 0)]
 }
 
 // variable returns an environment variable of etcd from the cluster's ConfigMap, or an empty string.

@@ -110,7 +110,7 @@ func (api apiClient) loadStored(ctx context.Context, stored *corev1.Secret) (*So
 
 // findCluster reads the EtcdCluster, with its managed fields, from the API group of each source operator until it finds one.
 func (api apiClient) findCluster(ctx context.Context, key types.NamespacedName, into *unstructured.Unstructured) (missing error) {
-	for _, from := range origins {
+	for _, from := range sourceOperators {
 		into.SetGroupVersionKind(from.kind)
 		err := api.Get(ctx, key, into)
 		isMissing := apierrors.IsNotFound(err) || meta.IsNoMatchError(err)
@@ -138,7 +138,7 @@ func (api apiClient) readOthers(ctx context.Context, s *Source) error {
 	}
 	s.ConfigMap = &corev1.ConfigMap{}
 	s.PDB = &policyv1.PodDisruptionBudget{}
-	if err := api.get(ctx, s.namespace(), s.name()+s.origin().configMapSuffix, s.ConfigMap); client.IgnoreNotFound(err) != nil {
+	if err := api.get(ctx, s.namespace(), s.name()+s.operator().configMapSuffix, s.ConfigMap); client.IgnoreNotFound(err) != nil {
 		return err
 	} else if err != nil {
 		s.ConfigMap = nil
@@ -290,7 +290,7 @@ func (s *Source) endpoint(pod string, secure bool) string {
 
 // clientService returns the name of the Service for clients, or an empty string if there is none.
 func (s *Source) clientService() string {
-	if !s.origin().hasClientService {
+	if !s.operator().hasClientService {
 		return ""
 	}
 	if name, _, _ := unstructured.NestedString(s.Cluster.Object, "spec", "serviceTemplate", "metadata", "name"); name != "" {

@@ -17,13 +17,13 @@ var errOutOfScope = errors.New("the command would touch objects outside this clu
 // and the command creates and changes its objects with more RBAC permissions than they have.
 func (s *Source) checkStored(key types.NamespacedName) error {
 	switch {
-	case s.Cluster == nil || client.ObjectKeyFromObject(s.Cluster) != key || s.Cluster.GroupVersionKind() != s.origin().kind:
+	case s.Cluster == nil || client.ObjectKeyFromObject(s.Cluster) != key || s.Cluster.GroupVersionKind() != s.operator().kind:
 		return fmt.Errorf("%w: the Secret has no earlier EtcdCluster %s", errOutOfScope, key)
 	case !s.hasAllMembers():
 		return fmt.Errorf("%w: the stored Pods, PVCs and members do not match", errOutOfScope)
 	}
 	for _, o := range s.Schedules {
-		if o.GroupVersionKind() != s.origin().kind.GroupVersion().WithKind("EtcdBackupSchedule") {
+		if o.GroupVersionKind() != s.operator().kind.GroupVersion().WithKind("EtcdBackupSchedule") {
 			return fmt.Errorf("%w: the Secret lists the %s %s", errOutOfScope, o.GetKind(), o.GetName())
 		}
 	}

@@ -87,14 +87,14 @@ func (m *migration) checkRecreated(ctx context.Context, state string) (reason st
 
 // checkDeleted returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with
 // its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the source one.
-func (m *migration) checkDeleted(ctx context.Context, state string, isEarlierGone bool) (reason string, err error) {
+func (m *migration) checkDeleted(ctx context.Context, state string, isSourceGone bool) (reason string, err error) {
 	if state == stateComplete {
 		return "", nil // nothing is left to do
 	}
 	c, secret := &v1alpha2.EtcdCluster{}, secretName(m.source.name())
 	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
 	switch {
-	case apierrors.IsNotFound(err) && isEarlierGone:
+	case apierrors.IsNotFound(err) && isSourceGone:
 		return fmt.Sprintf("the cluster was deleted after its migration had begun: delete Secret %s to abandon the migration, "+
 			"or try to bring the cluster back with --undo", secret), nil
 	case err != nil:

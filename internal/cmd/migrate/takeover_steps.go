@@ -24,10 +24,10 @@ type migration struct {
 	source *Source
 	target *Target
 	out    io.Writer
-	// checkEarlierStopped returns an error if the source operator runs, because that operator would undo every step.
-	checkEarlierStopped func(context.Context) error
-	api                 apiClient
-	isNew               bool // the source was read from the cluster, and not from the Secret
+	// checkSourceOperatorStopped returns an error if the source operator runs, because that operator would undo every step.
+	checkSourceOperatorStopped func(context.Context) error
+	api                        apiClient
+	isNew                      bool // the source was read from the cluster, and not from the Secret
 	// isOperatorStopped reports whether this operator is installed, but stopped. Then it takes the cluster over when it starts.
 	isOperatorStopped func(context.Context) bool
 }
@@ -56,7 +56,7 @@ func (m *migration) steps() []step {
 		step{"create the EtcdCluster, with reconciliation disabled", m.createCluster},
 		step{"create an EtcdMember for each Pod", m.createMembers},
 		step{"make the new EtcdCluster the owner of the Services", m.moveServices},
-		step{"delete the earlier EtcdCluster and the StatefulSet, but not their Pods", m.deleteEarlier},
+		step{"delete the earlier EtcdCluster and the StatefulSet, but not their Pods", m.deleteSourceObjects},
 		step{"make the EtcdMembers the owners of the Pods, and label the PVCs", m.movePods},
 	)
 	if len(m.target.Schedules) > 0 {
@@ -91,7 +91,7 @@ func (m *migration) run(ctx context.Context) error {
 	}
 	if m.isOperatorStopped(ctx) {
 		fmt.Fprintln(m.out, "  the operator is stopped: it takes the cluster over when you start it")
-	} else if err := m.awaitTakeOver(ctx); err != nil {
+	} else if err := m.awaitAdoption(ctx); err != nil {
 		return err
 	}
 	return m.setState(ctx, stateComplete)
@@ -112,7 +112,7 @@ func (m *migration) checkComplete(ctx context.Context) error {
 // runSteps runs the steps in order. Before each one, it checks that the source operator is still stopped.
 func (m *migration) runSteps(ctx context.Context, steps []step) error {
 	for _, s := range steps {
-		if err := m.checkEarlierStopped(ctx); err != nil {
+		if err := m.checkSourceOperatorStopped(ctx); err != nil {
 			return err
 		}
 		fmt.Fprintf(m.out, "  %s\n", s.description)
@@ -269,7 +269,7 @@ func (m *migration) moveServices(ctx context.Context) error {
 	return patchOrRecreate(ctx, m, m.source.PDB, func(o *policyv1.PodDisruptionBudget) { give(o) })
 }
 
-func (m *migration) deleteEarlier(ctx context.Context) error {
+func (m *migration) deleteSourceObjects(ctx context.Context) error {
 	if err := m.suspendWebhooks(ctx); err != nil {
 		return err
 	}

@@ -82,9 +82,9 @@ func (m *migration) checkUndo(ctx context.Context) error {
 	if err := m.checkSamePods(ctx); err != nil {
 		return err
 	}
-	earlier := m.source.Cluster.DeepCopy()
-	clearServerFields(earlier)
-	if err := m.Create(ctx, earlier, client.DryRunAll); err != nil && !apierrors.IsAlreadyExists(err) {
+	original := m.source.Cluster.DeepCopy()
+	clearServerFields(original)
+	if err := m.Create(ctx, original, client.DryRunAll); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("the API server would refuse to create the earlier EtcdCluster again, so nothing was changed: %w", err)
 	}
 	return nil
@@ -196,16 +196,16 @@ func (m *migration) restorePods(ctx context.Context) error {
 }
 
 func (m *migration) restoreCluster(ctx context.Context) error {
-	earlier := m.source.Cluster.DeepCopy()
-	status, hasStatus := earlier.Object["status"]
-	clearServerFields(earlier)
-	if err := m.recreate(ctx, earlier); err != nil {
+	original := m.source.Cluster.DeepCopy()
+	status, hasStatus := original.Object["status"]
+	clearServerFields(original)
+	if err := m.recreate(ctx, original); err != nil {
 		return fmt.Errorf("create the earlier EtcdCluster: %w", err)
 	}
 	if hasStatus {
-		before := earlier.DeepCopy()
-		earlier.Object["status"] = status
-		if err := m.Status().Patch(ctx, earlier, client.MergeFrom(before)); err != nil {
+		before := original.DeepCopy()
+		original.Object["status"] = status
+		if err := m.Status().Patch(ctx, original, client.MergeFrom(before)); err != nil {
 			return fmt.Errorf("write the status of the earlier EtcdCluster: %w", err)
 		}
 	}
@@ -216,21 +216,21 @@ func (m *migration) restoreCluster(ctx context.Context) error {
 			o.Spec.Selector = before.Spec.Selector
 			o.Spec.Ports = before.Spec.Ports
 			o.Spec.PublishNotReadyAddresses = before.Spec.PublishNotReadyAddresses
-			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
+			o.OwnerReferences = ownedBy(before, m.source.Cluster, original)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return m.restorePDBAndConfigMap(ctx, earlier)
+	return m.restorePDBAndConfigMap(ctx, original)
 }
 
-func (m *migration) restorePDBAndConfigMap(ctx context.Context, earlier *unstructured.Unstructured) error {
+func (m *migration) restorePDBAndConfigMap(ctx context.Context, original *unstructured.Unstructured) error {
 	if before := m.source.PDB; before != nil {
 		err := patchOrRecreate(ctx, m, before, func(o *policyv1.PodDisruptionBudget) {
 			restoreMetadata(o, before)
 			o.Spec = before.Spec
-			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
+			o.OwnerReferences = ownedBy(before, m.source.Cluster, original)
 		})
 		if err != nil {
 			return err
@@ -239,7 +239,7 @@ func (m *migration) restorePDBAndConfigMap(ctx context.Context, earlier *unstruc
 	if before := m.source.ConfigMap; before != nil {
 		return patchOrRecreate(ctx, m, before, func(o *corev1.ConfigMap) {
 			restoreMetadata(o, before)
-			o.OwnerReferences = ownedBy(before, m.source.Cluster, earlier)
+			o.OwnerReferences = ownedBy(before, m.source.Cluster, original)
 		})
 	}
 	return nil
@@ -271,13 +271,13 @@ func ownedBy(before client.Object, was, is *unstructured.Unstructured) []metav1.
 }
 
 func (m *migration) restoreStatefulSet(ctx context.Context) error {
-	earlier := &unstructured.Unstructured{}
-	earlier.SetGroupVersionKind(m.source.origin().kind)
-	if err := m.Get(ctx, client.ObjectKeyFromObject(m.source.Cluster), earlier); err != nil {
+	original := &unstructured.Unstructured{}
+	original.SetGroupVersionKind(m.source.operator().kind)
+	if err := m.Get(ctx, client.ObjectKeyFromObject(m.source.Cluster), original); err != nil {
 		return fmt.Errorf("get the earlier EtcdCluster: %w", err)
 	}
 	set := m.source.StatefulSet.DeepCopy()
-	set.OwnerReferences = ownedBy(&m.source.StatefulSet, m.source.Cluster, earlier)
+	set.OwnerReferences = ownedBy(&m.source.StatefulSet, m.source.Cluster, original)
 	clearServerFields(set)
 	set.Status = appsv1.StatefulSetStatus{}
 	owners := set.OwnerReferences

@@ -108,7 +108,7 @@ func (m *migration) failurePolicies(o client.Object) map[string]*admissionv1.Fai
 	policies := map[string]*admissionv1.FailurePolicyType{}
 	add := func(name string, policy *admissionv1.FailurePolicyType, rules []admissionv1.RuleWithOperations) {
 		isTheirs := slices.ContainsFunc(rules, func(r admissionv1.RuleWithOperations) bool {
-			return slices.Contains(r.APIGroups, m.source.origin().kind.Group)
+			return slices.Contains(r.APIGroups, m.source.operator().kind.Group)
 		})
 		if isTheirs && policy != nil {
 			policies[name] = policy

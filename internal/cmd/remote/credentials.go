@@ -49,13 +49,13 @@ func declaredUser(auth *v1alpha2.AuthSpec, secret, username string) (name, key s
 	if auth == nil {
 		return username, ""
 	}
-	fits := func(user string) bool { return username == "" || username == user }
+	matchesUsername := func(user string) bool { return username == "" || username == user }
 	for _, user := range auth.Users {
-		if user.PasswordSecretRef.Name == secret && fits(user.Name) {
+		if user.PasswordSecretRef.Name == secret && matchesUsername(user.Name) {
 			return user.Name, user.PasswordKey
 		}
 	}
-	if ref := auth.RootCredentialsSecretRef; ref != nil && ref.Name == secret && fits(etcd.Root) {
+	if ref := auth.RootCredentialsSecretRef; ref != nil && ref.Name == secret && matchesUsername(etcd.Root) {
 		return etcd.Root, auth.RootPasswordKey
 	}
 	return username, ""

@@ -72,12 +72,12 @@ func (r *lenientReader) noteUnreadable(kind string) {
 }
 
 // AssumeCorrect marks the objects that could not be read as existing and correct.
-func (o *Observation) AssumeCorrect(seen *plan.Cluster) {
+func (o *Observation) AssumeCorrect(observed *plan.Cluster) {
 	if slices.Contains(o.Unreadable, "PersistentVolumeClaim") {
-		seen.WrongOwners = nil
+		observed.WrongOwners = nil
 	}
-	for i := range seen.Objects {
-		object := &seen.Objects[i]
+	for i := range observed.Objects {
+		object := &observed.Objects[i]
 		kind := "Service"
 		if object.Kind == plan.DisruptionBudget {
 			kind = "PodDisruptionBudget"

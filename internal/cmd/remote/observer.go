@@ -57,7 +57,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 		Cached: lenient, APIReader: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
 		AllowCustomization: allowsCustomization(c),
 	}
-	state, seen, err := observer.Observe(ctx, key)
+	state, observed, err := observer.Observe(ctx, key)
 	switch {
 	case apierrors.IsForbidden(err):
 		o.Unreachable = err
@@ -72,16 +72,16 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	}
 	obs.last = state
 	o.Unreadable = lenient.unreadable
-	o.AssumeCorrect(&seen)
-	assumeStillStuck(seen.Members)
-	seen.NoSlot = queuedSlots(c)
+	o.AssumeCorrect(&observed)
+	assumeStillStuck(observed.Members)
+	observed.NoSlot = queuedSlots(c)
 	o.State = state
 	if err := obs.checkUser(o); err != nil {
 		return nil, err
 	}
 	o.Cluster = state.Cluster
-	o.Planned = seen
-	o.Decision = plan.Next(seen)
+	o.Planned = observed
+	o.Decision = plan.Next(observed)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
 }

@@ -52,7 +52,7 @@ func (s Sender) Send(ctx context.Context, cluster types.NamespacedName, f File) 
 			return false, s.reportOutage(fmt.Errorf("get EtcdCluster %s: %w", cluster.Name, err))
 		}
 		if c.Status.ClusterID != "" {
-			return true, checkOrigin(c, f)
+			return true, checkRestoredFrom(c, f)
 		}
 		pod, container, err := s.receiver(ctx, c)
 		if err != nil {
@@ -83,8 +83,8 @@ func (s Sender) reportOutage(err error) error {
 	return nil
 }
 
-// checkOrigin returns an error if the cluster did not start from the snapshot.
-func checkOrigin(c *v1alpha2.EtcdCluster, f File) error {
+// checkRestoredFrom returns an error if the cluster did not start from the snapshot.
+func checkRestoredFrom(c *v1alpha2.EtcdCluster, f File) error {
 	if from := resource.RestoreOf(c); from == nil || from.Upload == nil || from.Upload.Checksum != f.Checksum {
 		return fmt.Errorf("EtcdCluster %s did not start from %s: another cluster has taken its name meanwhile", c.Name, f.Path)
 	}

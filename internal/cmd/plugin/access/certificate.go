@@ -60,7 +60,7 @@ The command is idempotent: it reuses the existing Secret. The output contains no
 			if err != nil {
 				return err
 			}
-			a := &certificateRequest{Session: s, kube: kube, name: args[1], timeout: timeout}
+			a := &certificateOptions{Session: s, kube: kube, name: args[1], timeout: timeout}
 			a.key = types.NamespacedName{Namespace: key.Namespace, Name: secret}
 			if secret == "" {
 				a.key.Name = key.Name + "-client-" + args[1]
@@ -78,8 +78,8 @@ The command is idempotent: it reuses the existing Secret. The output contains no
 	return cmd
 }
 
-// certificateRequest holds the flags and clients of "certificate".
-type certificateRequest struct {
+// certificateOptions holds the flags and clients of "certificate".
+type certificateOptions struct {
 	*cli.Session
 	kube    client.Client
 	cluster *v1alpha2.EtcdCluster
@@ -88,7 +88,7 @@ type certificateRequest struct {
 	timeout time.Duration
 }
 
-func (a *certificateRequest) run(ctx context.Context, cluster types.NamespacedName) (err error) {
+func (a *certificateOptions) run(ctx context.Context, cluster types.NamespacedName) (err error) {
 	if a.cluster, err = remote.GetCluster(ctx, a.kube, cluster); err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ var secretName = regexp.MustCompile(`^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
 
 // createSecret creates the Secret that requests the certificate. An existing Secret with the same request is used as it
 // is.
-func (a *certificateRequest) createSecret(ctx context.Context) error {
+func (a *certificateOptions) createSecret(ctx context.Context) error {
 	if !secretName.MatchString(a.key.Name) {
 		return fmt.Errorf("%q is not a valid name for a Secret: set another one with --secret", a.key.Name)
 	}
@@ -169,7 +169,7 @@ func (a *certificateRequest) createSecret(ctx context.Context) error {
 	return nil
 }
 
-func (a *certificateRequest) getSecret(ctx context.Context) (*corev1.Secret, error) {
+func (a *certificateOptions) getSecret(ctx context.Context) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
 	if err := a.kube.Get(ctx, a.key, secret); err != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", a.key.Name, err)
@@ -178,7 +178,7 @@ func (a *certificateRequest) getSecret(ctx context.Context) (*corev1.Secret, err
 }
 
 // awaitCertificate waits until the Secret has the certificate.
-func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *corev1.Secret, err error) {
+func (a *certificateOptions) awaitCertificate(ctx context.Context) (secret *corev1.Secret, err error) {
 	err = a.Await(ctx, a.timeout, func() (bool, error) {
 		if secret, err = a.getSecret(ctx); err != nil {
 			return false, err
@@ -195,7 +195,7 @@ func (a *certificateRequest) awaitCertificate(ctx context.Context) (secret *core
 }
 
 // timeoutError returns the error for a certificate that did not arrive in time. It adds the condition TLSReady, which may have the cause.
-func (a *certificateRequest) timeoutError(ctx context.Context) error {
+func (a *certificateOptions) timeoutError(ctx context.Context) error {
 	late := fmt.Errorf("the Secret %s got no certificate within %s, and the request is still pending", a.key.Name, a.timeout)
 	if err := a.kube.Get(ctx, client.ObjectKeyFromObject(a.cluster), a.cluster); err != nil {
 		return errors.Join(late, fmt.Errorf("get EtcdCluster: %w", err))

@@ -30,7 +30,7 @@ func execCommand(s *cli.Session) *cobra.Command {
 		Short: "Run etcdctl in a healthy member, for example to read keys",
 		Long: `Run etcdctl in a healthy member, with its endpoint and certificates.
 
-Members started by an earlier operator provide neither endpoint nor certificates to etcdctl until their next restart.
+Members started by operator 0.5 or another operator provide neither endpoint nor certificates to etcdctl until their next restart.
 
 With authentication enabled, etcdctl authenticates as root, or as the user in --credentials-secret or in etcdctl's --user.
 The password is passed on stdin, and never appears on a command line.

@@ -65,10 +65,10 @@ func (r *keyRestore) run(ctx context.Context, name string) (err error) {
 	if r.archived, err = r.readArchived(ctx, a, target); err != nil {
 		return err
 	}
-	return r.planAndWrite(ctx, a, members)
+	return r.previewAndWrite(ctx, a, members)
 }
 
-func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, members *cli.Target) error {
+func (r *keyRestore) previewAndWrite(ctx context.Context, a archive.Archive, members *cli.Target) error {
 	editor, cluster, err := connect(ctx, members, r.name)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (r *keyRestore) planAndWrite(ctx context.Context, a archive.Archive, member
 	if r.apply && r.quotaProblem != "" {
 		return errors.New("nothing was changed: " + r.quotaProblem)
 	}
-	if _, err := fmt.Fprint(r.Out, r.planText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
+	if _, err := fmt.Fprint(r.Out, r.previewText(r.Page(false), d, r.canUndo(ctx, a, d))); err != nil || !r.apply {
 		return err
 	}
 	return r.write(ctx, editor, d)

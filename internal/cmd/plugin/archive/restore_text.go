@@ -25,7 +25,7 @@ var outcomeTexts = [numOutcomes]struct {
 	tooLarge:     {"Skip", "!", "too large for a request: raise spec.options.maxRequestBytes", ui.Red},
 }
 
-func (r *keyRestore) planText(p ui.Page, d *difference, canUndo bool) string {
+func (r *keyRestore) previewText(p ui.Page, d *difference, canUndo bool) string {
 	asOf := fmt.Sprintf("%s, revision %d of timeline %s", ui.Time(r.archived.Time), r.archived.Revision, r.archived.Timeline)
 	text := p.CommandField("Restore", fmt.Sprintf("%s in %s", r.keys, r.name), ui.Plain) +
 		p.Field("As of", asOf, ui.Plain) +

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// createRequest holds the flags and clients of "snapshot create".
-type createRequest struct {
+// createOptions holds the flags and clients of "snapshot create".
+type createOptions struct {
 	*cli.Session
 	LocationFlags
 	kube     client.Client
@@ -38,7 +38,7 @@ type createRequest struct {
 }
 
 func createCommand(s *cli.Session) *cobra.Command {
-	c := &createRequest{Session: s}
+	c := &createOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:     "create CLUSTER",
 		Aliases: []string{"take"},
@@ -80,7 +80,7 @@ code is 1.`,
 	return cmd
 }
 
-func (c *createRequest) run(ctx context.Context) error {
+func (c *createOptions) run(ctx context.Context) error {
 	cluster, err := remote.GetCluster(ctx, c.kube, c.cluster)
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (c *createRequest) run(ctx context.Context) error {
 }
 
 // preview prints the result of a dry run, including anything that would block the snapshot.
-func (c *createRequest) preview(ctx context.Context, cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) error {
+func (c *createOptions) preview(ctx context.Context, cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) error {
 	if err := warnOfMissingSecrets(ctx, c.Session, c.kube, o.Namespace, o.Spec.Destination); err != nil {
 		return err
 	}
@@ -141,12 +141,12 @@ func createdText(s Snapshot) string {
 
 // DefaultSpec returns the spec of the EtcdSnapshot that "snapshot create" makes without flags.
 func DefaultSpec(ctx context.Context, kube client.Client, cluster types.NamespacedName) (v1alpha2.EtcdSnapshotSpec, error) {
-	return (&createRequest{kube: kube, cluster: cluster}).spec(ctx)
+	return (&createOptions{kube: kube, cluster: cluster}).spec(ctx)
 }
 
 // spec returns the spec of the new EtcdSnapshot. Its location comes from --to, or else from the schedule in --like, the cluster's only
 // schedule, or the cluster's last complete snapshot, in this order.
-func (c *createRequest) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpec, err error) {
+func (c *createOptions) spec(ctx context.Context) (spec v1alpha2.EtcdSnapshotSpec, err error) {
 	spec.ClusterRef.Name = c.cluster.Name
 	if c.to != "" {
 		spec.Destination, err = c.Parse(c.to, nil)
@@ -193,7 +193,7 @@ func namesOf(schedules []v1alpha2.EtcdSnapshotSchedule, between string) string {
 	return strings.Join(all, between)
 }
 
-func (c *createRequest) copyLastLocation(ctx context.Context, spec *v1alpha2.EtcdSnapshotSpec) error {
+func (c *createOptions) copyLastLocation(ctx context.Context, spec *v1alpha2.EtcdSnapshotSpec) error {
 	var all v1alpha2.EtcdSnapshotList
 	if err := c.kube.List(ctx, &all, client.InNamespace(c.cluster.Namespace)); err != nil {
 		return fmt.Errorf("list EtcdSnapshots: %w", err)

@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
-// deleteRequest holds the flags and clients of "snapshot delete".
-type deleteRequest struct {
+// deleteOptions holds the flags and clients of "snapshot delete".
+type deleteOptions struct {
 	*cli.Session
 	kube     client.Client
 	withData bool
@@ -29,7 +29,7 @@ type deleteRequest struct {
 }
 
 func deleteCommand(s *cli.Session) *cobra.Command {
-	d := &deleteRequest{Session: s}
+	d := &deleteOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:   "delete NAME",
 		Short: "Delete a snapshot, and with --with-data also the stored data",
@@ -57,7 +57,7 @@ Without --yes, the command says what it would delete, and fails.`,
 	return cmd
 }
 
-func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+func (d *deleteOptions) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	s := SnapshotOf(o)
 	if !d.withData && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete {
 		return fmt.Errorf("the deletionPolicy of %s is Delete, so %s would be deleted too: add --with-data, or set the policy to Retain first",
@@ -99,7 +99,7 @@ func (d *deleteRequest) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 
 // deleteSnapshot deletes the EtcdSnapshot. If the deletion protection policy denies that, it sets the allow-deletion annotation and
 // retries. The policy guards against bulk deletions, and the user has confirmed this one snapshot.
-func (d *deleteRequest) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+func (d *deleteOptions) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	err := d.kube.Delete(ctx, o)
 	if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), v1alpha2.AnnotationAllowDeletion) {
 		return err
@@ -114,7 +114,7 @@ func (d *deleteRequest) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnap
 
 // markForDeletion sets the deletion policy to Delete if --with-data is given. It adds the finalizer in the same request: without it, the
 // EtcdSnapshot could be gone before the operator sees that it has to delete the data.
-func (d *deleteRequest) markForDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+func (d *deleteOptions) markForDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	alreadyDeletingData := !o.DeletionTimestamp.IsZero() && o.Spec.DeletionPolicy == v1alpha2.SnapshotDelete
 	if !d.withData || alreadyDeletingData {
 		return nil
@@ -130,7 +130,7 @@ func (d *deleteRequest) markForDeletion(ctx context.Context, o *v1alpha2.EtcdSna
 	return nil
 }
 
-func (d *deleteRequest) awaitDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+func (d *deleteOptions) awaitDeletion(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	line := ui.NewProgress(d.ErrOut)
 	defer line.End()
 	last, before := "", ""

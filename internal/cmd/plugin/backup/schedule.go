@@ -37,8 +37,8 @@ func scheduleCommand(s *cli.Session) *cobra.Command {
 // ScheduleHint is the command that the plugin suggests for a cluster without snapshots. %[1]s is the name of the cluster.
 const ScheduleHint = "kubectl etcd schedule set %[1]s --every 30m --keep 3"
 
-// scheduleRequest holds the flags of "schedule set".
-type scheduleRequest struct {
+// scheduleOptions holds the flags of "schedule set".
+type scheduleOptions struct {
 	*cli.Session
 	LocationFlags
 	cluster              types.NamespacedName
@@ -50,7 +50,7 @@ type scheduleRequest struct {
 }
 
 func setScheduleCommand(s *cli.Session) *cobra.Command {
-	r := &scheduleRequest{Session: s}
+	r := &scheduleOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:   "set CLUSTER",
 		Short: "Take snapshots regularly, or change an existing schedule",
@@ -89,7 +89,7 @@ snapshots in a bucket.`,
 	return cmd
 }
 
-func (r *scheduleRequest) run(ctx context.Context) error {
+func (r *scheduleOptions) run(ctx context.Context) error {
 	kube, err := r.Kubernetes()
 	if err != nil {
 		return err
@@ -122,7 +122,7 @@ func (r *scheduleRequest) run(ctx context.Context) error {
 
 // checkManifest warns if a GitOps tool manages the schedule. It refuses to change the store type, such as s3 to pvc:
 // the next sync would merge the old and the new store into an invalid destination.
-func (r *scheduleRequest) checkManifest(before, after *v1alpha2.EtcdSnapshotSchedule) error {
+func (r *scheduleOptions) checkManifest(before, after *v1alpha2.EtcdSnapshotSchedule) error {
 	warning := cli.GitOpsWarning(before)
 	switch {
 	case warning == "":
@@ -141,7 +141,7 @@ func schemeOf(schedule *v1alpha2.EtcdSnapshotSchedule) string {
 }
 
 // write creates or changes the schedule, and fails if a GitOps tool reverts the change.
-func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before, schedule *v1alpha2.EtcdSnapshotSchedule) (err error) {
+func (r *scheduleOptions) write(ctx context.Context, kube client.Client, before, schedule *v1alpha2.EtcdSnapshotSchedule) (err error) {
 	if schedule.ResourceVersion == "" {
 		err = r.Writer(kube).Create(ctx, schedule)
 	} else {
@@ -160,7 +160,7 @@ func (r *scheduleRequest) write(ctx context.Context, kube client.Client, before,
 }
 
 // report says what the schedule does from now on.
-func (r *scheduleRequest) report(schedule *v1alpha2.EtcdSnapshotSchedule) error {
+func (r *scheduleOptions) report(schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	at, _ := task.DestinationOf(schedule)
 	if r.DryRun {
 		return r.PrintDryRun("let schedule %s take snapshots: %s, stored at %s. %s",
@@ -211,7 +211,7 @@ func NextRun(schedule *v1alpha2.EtcdSnapshotSchedule, now time.Time) time.Time {
 
 // check returns an error if the schedule could never take a snapshot: its expression is invalid or never fires, or its PVC is missing.
 // The PVC could be created later, but that is easy to forget.
-func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
+func (r *scheduleOptions) check(ctx context.Context, kube client.Client, schedule *v1alpha2.EtcdSnapshotSchedule) error {
 	next, err := timetable.Parse(schedule.Spec.Schedule, schedule.Spec.TimeZone, r.Clock.Now())
 	if err != nil {
 		return err
@@ -226,7 +226,7 @@ func (r *scheduleRequest) check(ctx context.Context, kube client.Client, schedul
 }
 
 // find returns the schedule to change, or a new one without a resourceVersion.
-func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alpha2.EtcdSnapshotSchedule, error) {
+func (r *scheduleOptions) find(ctx context.Context, kube client.Client) (*v1alpha2.EtcdSnapshotSchedule, error) {
 	existing, err := SchedulesOf(ctx, kube, r.cluster.Namespace, r.cluster.Name)
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ func (r *scheduleRequest) find(ctx context.Context, kube client.Client) (*v1alph
 }
 
 // change applies the flags that were given.
-func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
+func (r *scheduleOptions) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
 	if r.given("every") && r.every <= 0 {
 		return errors.New("--every must be a positive duration, for example 30m")
 	}
@@ -279,7 +279,7 @@ func (r *scheduleRequest) change(spec *v1alpha2.EtcdSnapshotScheduleSpec) error 
 }
 
 // changeContinuous applies --continuous. It keeps an existing spec.continuous unchanged.
-func (r *scheduleRequest) changeContinuous(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
+func (r *scheduleOptions) changeContinuous(spec *v1alpha2.EtcdSnapshotScheduleSpec) error {
 	switch {
 	case r.continuous && spec.Continuous == nil:
 		spec.Continuous = &v1alpha2.ContinuousBackup{}
@@ -293,7 +293,7 @@ func (r *scheduleRequest) changeContinuous(spec *v1alpha2.EtcdSnapshotScheduleSp
 }
 
 // changeDestination applies --to and the flags for a store. Fields without a flag keep their values.
-func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) (err error) {
+func (r *scheduleOptions) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleSpec) (err error) {
 	switch {
 	case r.to != "":
 		spec.Destination, err = r.Parse(r.to, &spec.Destination)
@@ -305,7 +305,7 @@ func (r *scheduleRequest) changeDestination(spec *v1alpha2.EtcdSnapshotScheduleS
 }
 
 // changeRetention changes only the rules whose flags were given. The value 0 removes a rule.
-func (r *scheduleRequest) changeRetention(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
+func (r *scheduleOptions) changeRetention(spec *v1alpha2.EtcdSnapshotScheduleSpec) {
 	rules := v1alpha2.SnapshotRetention{}
 	if spec.Retention != nil {
 		rules = *spec.Retention

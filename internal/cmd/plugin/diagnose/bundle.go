@@ -126,16 +126,16 @@ func (b *bundle) collectOperatorLog(ctx context.Context, reader client.Reader) {
 	b.noteMissing("Pods of the operator", reader.List(ctx, &operators, client.MatchingLabels{"app.kubernetes.io/name": "etcd-operator"}))
 	for i := range operators.Items {
 		pod := &operators.Items[i]
-		b.collectLog(ctx, pod, "", false, b.keepOwnLine)
+		b.collectLog(ctx, pod, "", false, b.keepIfAboutCluster)
 		if slices.ContainsFunc(pod.Status.ContainerStatuses, hasRestarted) {
-			b.collectLog(ctx, pod, "", true, b.keepOwnLine)
+			b.collectLog(ctx, pod, "", true, b.keepIfAboutCluster)
 		}
 	}
 }
 
-// keepOwnLine drops a line of the operator's log unless its fields name this cluster, or an object of another kind in its namespace.
+// keepIfAboutCluster drops a line of the operator's log unless its fields name this cluster, or an object of another kind in its namespace.
 // The line is JSON after a timestamp. With --zap-encoder=console, the JSON follows the last tab.
-func (b *bundle) keepOwnLine(line string) string {
+func (b *bundle) keepIfAboutCluster(line string) string {
 	var fields struct {
 		Namespace   string
 		EtcdCluster *types.NamespacedName

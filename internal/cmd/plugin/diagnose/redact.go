@@ -23,12 +23,12 @@ func redactObject(o client.Object) {
 	}
 	switch o := o.(type) {
 	case *corev1.Secret:
-		keepOwnAnnotations(o)
+		keepOperatorAnnotations(o)
 		for key := range o.Data {
 			o.Data[key] = nil
 		}
 	case *corev1.ConfigMap:
-		keepOwnAnnotations(o)
+		keepOperatorAnnotations(o)
 		for key := range o.Data {
 			o.Data[key] = ""
 		}
@@ -41,8 +41,8 @@ func redactObject(o client.Object) {
 	}
 }
 
-// keepOwnAnnotations removes all annotations except the operator's. Some tools, such as kapp, store a copy of the whole object in one.
-func keepOwnAnnotations(o client.Object) {
+// keepOperatorAnnotations removes all annotations except the operator's. Some tools, such as kapp, store a copy of the whole object in one.
+func keepOperatorAnnotations(o client.Object) {
 	maps.DeleteFunc(o.GetAnnotations(), func(name, _ string) bool { return !strings.HasPrefix(name, v1alpha2.GroupVersion.Group+"/") })
 }
 

@@ -19,14 +19,14 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// defragRequest holds the flags of "defrag".
-type defragRequest struct {
+// defragOptions holds the flags of "defrag".
+type defragOptions struct {
 	cli.Target
 	yes bool
 }
 
 func defragCommand(s *cli.Session) *cobra.Command {
-	m := &defragRequest{Target: cli.Target{Session: s}}
+	m := &defragOptions{Target: cli.Target{Session: s}}
 	cmd := m.Command("defrag CLUSTER", "Defragment the members, to reclaim disk space",
 		`Defragment the members, to reclaim disk space: one at a time, and the leader last, after a leadership transfer.
 A member serves no requests while it is defragmented. The duration grows with its data.
@@ -48,7 +48,7 @@ defragmentation is running. Each volume needs free space for a copy of the data.
 	return cmd
 }
 
-func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) error {
+func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) error {
 	if err := m.mayDefragment(ctx, o); err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (m *defragRequest) defragment(ctx context.Context, o *remote.Observation) e
 	return m.defragmentDirectly(ctx, o)
 }
 
-func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observation) error {
+func (m *defragOptions) defragmentDirectly(ctx context.Context, o *remote.Observation) error {
 	for i, member := range m.SelectedVoters(o) {
 		name := member.Object.Name
 		if i > 0 { // observe again: a member may have failed, or the leader may have changed
@@ -99,7 +99,7 @@ func (m *defragRequest) defragmentDirectly(ctx context.Context, o *remote.Observ
 }
 
 // mayDefragment returns an error if it is unsafe to defragment now. A member serves no requests while it is defragmented.
-func (m *defragRequest) mayDefragment(ctx context.Context, o *remote.Observation) error {
+func (m *defragOptions) mayDefragment(ctx context.Context, o *remote.Observation) error {
 	activities, err := observe.ReadActivities(ctx, m.Observer.Reader, o.Cluster)
 	if err != nil {
 		return fmt.Errorf("look for running snapshots: %w", err)
@@ -114,7 +114,7 @@ func (m *defragRequest) mayDefragment(ctx context.Context, o *remote.Observation
 }
 
 // defragObstacle returns an error if one of the chosen members cannot be defragmented.
-func (m *defragRequest) defragObstacle(o *remote.Observation) error {
+func (m *defragOptions) defragObstacle(o *remote.Observation) error {
 	targets, blocked := plan.SelectDefragTargets(o.Planned, plan.DefragRule{All: true})
 	if blocked.Reason != "" {
 		return errors.New(blocked.Message)
@@ -127,7 +127,7 @@ func (m *defragRequest) defragObstacle(o *remote.Observation) error {
 	return nil
 }
 
-func (m *defragRequest) checkProbes(o *remote.Observation) error {
+func (m *defragOptions) checkProbes(o *remote.Observation) error {
 	for _, member := range m.SelectedVoters(o) {
 		if resource.NeedsLongerProbe(member.Object, member.Pod, member.Probe.Status.DBSizeInUse) {
 			return fmt.Errorf("the liveness probe of %s would restart it during the defragmentation: to give its Pod a longer probe, "+
@@ -137,7 +137,7 @@ func (m *defragRequest) checkProbes(o *remote.Observation) error {
 	return nil
 }
 
-func (m *defragRequest) defragmentOne(ctx context.Context, o *remote.Observation, member *observe.Member) error {
+func (m *defragOptions) defragmentOne(ctx context.Context, o *remote.Observation, member *observe.Member) error {
 	if remote.IsLeader(member) {
 		if _, err := transferToNextLeader(ctx, o, member); err != nil && !errors.Is(err, etcd.ErrNotLeader) {
 			return err

@@ -30,7 +30,7 @@ const (
 )
 
 // prepareEtcdDefrag builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
-func (m *defragRequest) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
+func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
 	if o.OperatorAbsentFor > 0 || o.Planned.Disabled {
 		return nil, errors.New("no operator is reconciling this cluster")
 	}
@@ -51,12 +51,12 @@ func (m *defragRequest) prepareEtcdDefrag(ctx context.Context, kube client.Clien
 }
 
 // runEtcdDefrag creates the EtcdDefrag and reports its progress. If the command is interrupted, it deletes the EtcdDefrag.
-func (m *defragRequest) runEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+func (m *defragOptions) runEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	if err := createDefrag(ctx, kube, defrag); err != nil {
 		return fmt.Errorf("create an EtcdDefrag: %w", err)
 	}
 	_, _ = fmt.Fprintf(m.ErrOut, "The operator is running EtcdDefrag %s.\n", defrag.Name)
-	progress := &defragProgress{defragRequest: m, since: m.Clock.Now()}
+	progress := &defragProgress{defragOptions: m, since: m.Clock.Now()}
 	err := m.Await(ctx, max(m.Timeout, defragTimeout), func() (bool, error) {
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(defrag), defrag); err != nil {
 			return false, err
@@ -85,7 +85,7 @@ func createDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.Etcd
 	return kube.Create(ctx, defrag)
 }
 
-func (m *defragRequest) cancelEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
+func (m *defragOptions) cancelEtcdDefrag(ctx context.Context, kube client.Client, defrag *v1alpha2.EtcdDefrag) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := client.IgnoreNotFound(kube.Delete(ctx, defrag)); err != nil {
@@ -97,7 +97,7 @@ func (m *defragRequest) cancelEtcdDefrag(ctx context.Context, kube client.Client
 
 // defragProgress prints each result of an EtcdDefrag once, and what it waits for.
 type defragProgress struct {
-	*defragRequest
+	*defragOptions
 	printed []string  // members
 	since   time.Time // of the last result
 
@@ -126,7 +126,7 @@ func (p *defragProgress) report(status v1alpha2.EtcdDefragStatus) {
 	}
 }
 
-func (m *defragRequest) printResult(member string, before, after int64, took time.Duration) error {
+func (m *defragOptions) printResult(member string, before, after int64, took time.Duration) error {
 	_, err := fmt.Fprintf(m.Out, "%s: %s -> %s in %s\n", member, bytesize.Format(before), bytesize.Format(after), ui.Duration(took))
 	return err
 }

@@ -66,13 +66,13 @@ func (f *pointFlags) target(now time.Time) (archive.Target, error) {
 	return target, err
 }
 
-func (r *restoreRequest) usesArchive() bool {
+func (r *restoreOptions) usesArchive() bool {
 	isPrefix := backup.IsLocation(r.from) && strings.HasSuffix(r.from, "/") && !strings.HasPrefix(r.from, "pvc:")
 	return isPrefix || r.point != pointFlags{}
 }
 
 // archiveSource returns the point to restore. If the bucket can be read from this machine, it also sets r.archived.
-func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) archiveSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	target, err := r.point.target(r.Clock.Now())
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (r *restoreRequest) archiveSource(ctx context.Context) (*v1alpha2.RestoreSp
 }
 
 // requireEncryption applies --require-encryption, also to the location of a schedule.
-func (r *restoreRequest) requireEncryption(at *v1alpha2.SnapshotLocation) error {
+func (r *restoreOptions) requireEncryption(at *v1alpha2.SnapshotLocation) error {
 	at.RequireEncryption = at.RequireEncryption || r.RequiresEncryption()
 	if at.RequireEncryption && at.EncryptionSecretRef == nil {
 		return fmt.Errorf("--require-encryption needs keys, but the schedule for %s has no encryptionSecretRef", task.URI(*at))
@@ -123,7 +123,7 @@ type archivedPoint struct {
 	origin client.ObjectKey // the EtcdCluster that the timeline was archived from
 }
 
-func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocation, target archive.Target) error {
+func (r *restoreOptions) resolve(ctx context.Context, at v1alpha2.SnapshotLocation, target archive.Target) error {
 	from, release, err := pluginarchive.Open(ctx, r.Session, r.cluster.Namespace, at)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (r *restoreRequest) resolve(ctx context.Context, at v1alpha2.SnapshotLocati
 }
 
 // namedCluster returns the cluster whose data the user asks for: the one in --like, or else the one to restore.
-func (r *restoreRequest) namedCluster() client.ObjectKey {
+func (r *restoreOptions) namedCluster() client.ObjectKey {
 	return client.ObjectKey{Namespace: r.cluster.Namespace, Name: cmp.Or(r.likeCluster, r.cluster.Name)}
 }
 
@@ -179,7 +179,7 @@ func missingKey(p archive.Plan, keys encryption.Keys) encryption.KeyName {
 	return ""
 }
 
-func (r *restoreRequest) notePoint(target archive.Target) {
+func (r *restoreOptions) notePoint(target archive.Target) {
 	p := r.archived
 	r.note("the restore point is revision %s of timeline %s, as of %s", ui.Number(p.Revision), p.Timeline, ui.Time(p.Time))
 	if !p.UncertainUntil.IsZero() {
@@ -196,7 +196,7 @@ func (r *restoreRequest) notePoint(target archive.Target) {
 
 // archiveLocation returns the prefix in --from, or else that of the cluster's continuous backup. If a schedule has the same prefix,
 // its endpoint and credentials are used, so the user can omit the store flags.
-func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
+func (r *restoreOptions) archiveLocation(ctx context.Context) (at v1alpha2.SnapshotLocation, err error) {
 	name := r.namedCluster().Name
 	known, err := archivesOf(ctx, r.kube, r.namedCluster())
 	switch {
@@ -217,7 +217,7 @@ func (r *restoreRequest) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 
 // listedLocation returns the location of an archive in status.quorumLoss. If the schedule was deleted, the location comes from the
 // EtcdSnapshots that are the archive's base snapshots.
-func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+func (r *restoreOptions) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
 		return known[i], nil
 	}
@@ -235,7 +235,7 @@ func (r *restoreRequest) listedLocation(ctx context.Context, known []v1alpha2.Sn
 	return at, fmt.Errorf("no schedule or snapshot of %s refers to %s any more: choose another source", r.cluster.Name, r.from)
 }
 
-func (r *restoreRequest) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
+func (r *restoreOptions) namedArchive(known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
 	switch named := withURI(known, strings.TrimSuffix(r.from, "/")+"/"); {
 	case r.CheckNoStore() != nil: // store flags such as --endpoint are set, so the schedules are ignored
 	case len(named) == 1:
@@ -280,21 +280,21 @@ func archivesOf(ctx context.Context, kube client.Reader, cluster client.ObjectKe
 }
 
 // useArchive makes a point of an archive the source of the recovery.
-func (r *restoreRequest) useArchive(ctx context.Context, plan *recoveryPlan) error {
+func (r *restoreOptions) useArchive(ctx context.Context, preview *recoveryPreview) error {
 	from, err := r.archiveSource(ctx)
 	if err != nil {
 		return err
 	}
-	plan.request.Source = from.Source
-	plan.request.Until = from.Until
-	plan.notes = r.notes
-	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
+	preview.request.Source = from.Source
+	preview.request.Until = from.Until
+	preview.notes = r.notes
+	preview.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInArchive}
 	if p := r.archived; p != nil {
-		plan.data.ClusterID = p.Timeline
-		plan.data.Revision = p.Revision
-		if p.Timeline == plan.cluster.Status.ClusterID {
-			plan.data.WrittenAt = &metav1.Time{Time: p.CompleteUntil()}
-			plan.loss = "all writes after " + ui.Time(p.CompleteUntil())
+		preview.data.ClusterID = p.Timeline
+		preview.data.Revision = p.Revision
+		if p.Timeline == preview.cluster.Status.ClusterID {
+			preview.data.WrittenAt = &metav1.Time{Time: p.CompleteUntil()}
+			preview.loss = "all writes after " + ui.Time(p.CompleteUntil())
 		}
 	}
 	return nil

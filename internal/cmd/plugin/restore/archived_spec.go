@@ -18,13 +18,13 @@ import (
 )
 
 // useArchivedSpec gives the new cluster the spec recorded in the archive, and replaces the Secrets that no longer exist.
-func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
+func (r *restoreOptions) useArchivedSpec(ctx context.Context) error {
 	record, origin := r.archived.Record, r.archived.origin
 	spec, err := record.ClusterSpec()
 	if err != nil {
 		return fmt.Errorf("%w: add --like CLUSTER to use another spec", err)
 	}
-	r.isSpecRecorded = true // even if spec is nil: an attacker could remove it to disable TLS and authentication
+	r.isSpecFromArchive = true // even if spec is nil: an attacker could remove it to disable TLS and authentication
 	if spec == nil {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
 		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)
@@ -48,13 +48,13 @@ func (r *restoreRequest) useArchivedSpec(ctx context.Context) error {
 }
 
 // isSecretMissing reports whether a Secret is named and certainly does not exist.
-func (r *restoreRequest) isSecretMissing(ctx context.Context, ref *corev1.LocalObjectReference) bool {
+func (r *restoreOptions) isSecretMissing(ctx context.Context, ref *corev1.LocalObjectReference) bool {
 	return ref != nil && ref.Name != "" &&
 		apierrors.IsNotFound(r.kube.Get(ctx, client.ObjectKey{Namespace: r.cluster.Namespace, Name: ref.Name}, &corev1.Secret{}))
 }
 
 // replaceCertificates lets the operator issue the certificates whose Secrets are gone.
-func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
+func (r *restoreOptions) replaceCertificates(ctx context.Context, tls *v1alpha2.EtcdClusterTLS) {
 	if tls.Peer != nil && r.isSecretMissing(ctx, tls.Peer.SecretRef) {
 		r.note("Secret %s does not exist, so the operator issues the peer certificates", tls.Peer.SecretRef.Name)
 		tls.Peer.SecretRef = nil
@@ -81,7 +81,7 @@ func (r *restoreRequest) replaceCertificates(ctx context.Context, tls *v1alpha2.
 }
 
 // replacePassword prepares a Secret with a new password if the user's Secret is missing. Several users may share a Secret.
-func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *corev1.LocalObjectReference, key string) {
+func (r *restoreOptions) replacePassword(ctx context.Context, user string, ref *corev1.LocalObjectReference, key string) {
 	if !r.isSecretMissing(ctx, ref) {
 		return
 	}
@@ -97,7 +97,7 @@ func (r *restoreRequest) replacePassword(ctx context.Context, user string, ref *
 		ref.Name, user)
 }
 
-func (r *restoreRequest) createPasswords(ctx context.Context) error {
+func (r *restoreOptions) createPasswords(ctx context.Context) error {
 	for _, secret := range r.passwords {
 		if err := r.kube.Create(ctx, secret); client.IgnoreAlreadyExists(err) != nil {
 			return fmt.Errorf("EtcdCluster %s is created, but waits for its passwords: create Secret %s: %w", r.cluster.Name, secret.Name, err)

@@ -20,7 +20,7 @@ func Commands(s *cli.Session) []*cobra.Command {
 }
 
 func restoreCommand(s *cli.Session) *cobra.Command {
-	r := &restoreRequest{Session: s}
+	r := &restoreOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:   "restore NEW --from SNAPSHOT",
 		Short: "Restore a snapshot or a point in time into a new cluster, or with --in-place into an existing one",
@@ -103,7 +103,7 @@ second restore replaces one that can still be cancelled. --cancel, --expect, --f
 --in-place.`
 
 func recoverCommand(s *cli.Session) *cobra.Command {
-	r, drill := &recoverRequest{Session: s}, false
+	r, drill := &recoverOptions{Session: s}, false
 	cmd := &cobra.Command{
 		Use:   "recover CLUSTER",
 		Short: "Recover a cluster from quorum loss, or preview the plan",

@@ -48,16 +48,16 @@ func (f *confirmationFlags) text() (out string) {
 	return out
 }
 
-func (f *confirmationFlags) isSet() bool { return f.cancel || f.shapesRequest() }
+func (f *confirmationFlags) isSet() bool { return f.cancel || f.hasRequestFlags() }
 
-// shapesRequest reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
-func (f *confirmationFlags) shapesRequest() bool {
+// hasRequestFlags reports whether a flag for a new request differs from its default. Scripts may pass the default to any command.
+func (f *confirmationFlags) hasRequestFlags() bool {
 	return f.force || len(f.nodesOff) > 0 || f.expect != "" || f.validFor.Duration != plan.ConfirmationTimeout
 }
 
 func (f *confirmationFlags) check(from string) error {
 	switch {
-	case f.cancel && (from != "" || f.shapesRequest()):
+	case f.cancel && (from != "" || f.hasRequestFlags()):
 		return errors.New("--cancel applies to whichever request is active: remove --from, --expect, --force, --node-off and --valid-for")
 	case f.validFor.Duration < time.Second || f.validFor.Duration > 24*time.Hour:
 		return errors.New("--valid-for must be between 1s and 24h")

@@ -10,7 +10,7 @@ import (
 )
 
 // separateFrom changes a copied spec so that the new cluster can run beside the original without receiving its client traffic.
-func (r *restoreRequest) separateFrom(original string) {
+func (r *restoreOptions) separateFrom(original string) {
 	spec := &r.cluster.Spec
 	spec.HeadlessService = ""
 	switch service := spec.ClientService; {
@@ -57,14 +57,14 @@ func podSelectors(spec *v1alpha2.EtcdClusterSpec) (all []*metav1.LabelSelector) 
 // renaming replaces the name of a cluster in the values of labels.
 type renaming struct{ from, to string }
 
-// isOwn reports whether a label identifies the original cluster. app.kubernetes.io/name is "etcd" for every cluster, so it never does.
-func (n renaming) isOwn(key, value string) bool {
+// submittedHere reports whether a label identifies the original cluster. app.kubernetes.io/name is "etcd" for every cluster, so it never does.
+func (n renaming) identifiesOriginal(key, value string) bool {
 	return value == n.from && key != "app.kubernetes.io/name"
 }
 
 func (n renaming) labels(labels map[string]string) {
 	for key, value := range labels {
-		if n.isOwn(key, value) {
+		if n.identifiesOriginal(key, value) {
 			labels[key] = n.to
 		}
 	}
@@ -74,7 +74,7 @@ func (n renaming) selector(s *metav1.LabelSelector) {
 	n.labels(s.MatchLabels)
 	for _, e := range s.MatchExpressions {
 		for i, value := range e.Values {
-			if n.isOwn(e.Key, value) {
+			if n.identifiesOriginal(e.Key, value) {
 				e.Values[i] = n.to
 			}
 		}

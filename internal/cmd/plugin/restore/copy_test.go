@@ -22,7 +22,7 @@ spec:
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {matchLabels: {app.kubernetes.io/instance: demo}}}]
 `), original)).To(Succeed())
-	r := &restoreRequest{cluster: &v1alpha2.EtcdCluster{}}
+	r := &restoreOptions{cluster: &v1alpha2.EtcdCluster{}}
 	r.cluster.Name = "copy"
 	r.takeSpec(original)
 	g.Expect(r.cluster.Spec.ClientService).To(Equal(&v1alpha2.ClientServiceSpec{Port: 443}))

@@ -26,7 +26,7 @@ import (
 
 // drill is "recover --drill". It copies the cluster, destroys a majority of the copy, recovers the copy, and checks that its keys are
 // unchanged. The original cluster only sends a snapshot.
-func (r *recoverRequest) drill(ctx context.Context) (err error) {
+func (r *recoverOptions) drill(ctx context.Context) (err error) {
 	if r.from != "" || r.yes || r.isSet() {
 		return errors.New("--drill works on a copy of the cluster: remove --yes, --from, --force, --node-off, --expect, --valid-for and --cancel")
 	}
@@ -76,7 +76,7 @@ func (r *recoverRequest) drill(ctx context.Context) (err error) {
 }
 
 // checkNoCopy returns an error unless the name of the copy is known to be free.
-func (r *recoverRequest) checkNoCopy(ctx context.Context) error {
+func (r *recoverOptions) checkNoCopy(ctx context.Context) error {
 	err := r.kube.Get(ctx, r.key, &v1alpha2.EtcdCluster{})
 	switch {
 	case err == nil:
@@ -87,7 +87,7 @@ func (r *recoverRequest) checkNoCopy(ctx context.Context) error {
 	return nil
 }
 
-func (r *recoverRequest) checkOriginal(ctx context.Context, original types.NamespacedName) error {
+func (r *recoverOptions) checkOriginal(ctx context.Context, original types.NamespacedName) error {
 	c, err := remote.GetCluster(ctx, r.kube, original)
 	if err == nil && remote.DesiredMembers(c) < 2 {
 		return fmt.Errorf("--drill needs at least two members, but %s has fewer: none would be left after the loss of a majority", original.Name)
@@ -95,8 +95,8 @@ func (r *recoverRequest) checkOriginal(ctx context.Context, original types.Names
 	return err
 }
 
-func (r *recoverRequest) restoreOfCopy(original string) *restoreRequest {
-	return &restoreRequest{
+func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
+	return &restoreOptions{
 		Session: r.Session, kube: r.kube, likeCluster: original, apply: true,
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
@@ -108,7 +108,7 @@ func (r *recoverRequest) restoreOfCopy(original string) *restoreRequest {
 }
 
 // deleteCopy cleans up after a drill, and adds to failure whether the copy was deleted.
-func (r *recoverRequest) deleteCopy(ctx context.Context, failure error) error {
+func (r *recoverOptions) deleteCopy(ctx context.Context, failure error) error {
 	copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
 	if err := client.IgnoreNotFound(r.kube.Delete(ctx, copied)); err != nil {
 		return errors.Join(failure, fmt.Errorf("the copy may still exist: delete EtcdCluster %s: %w", r.key.Name, err))
@@ -120,7 +120,7 @@ func (r *recoverRequest) deleteCopy(ctx context.Context, failure error) error {
 }
 
 // copyCluster creates the copy from a snapshot, and waits until it is ready.
-func (r *recoverRequest) copyCluster(ctx context.Context, original types.NamespacedName, restore *restoreRequest) error {
+func (r *recoverOptions) copyCluster(ctx context.Context, original types.NamespacedName, restore *restoreOptions) error {
 	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {
 		return fmt.Errorf("create a directory for the snapshot: %w", err)
@@ -134,7 +134,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 	if err != nil {
 		return err
 	}
-	r.timeout = optionalDuration{Duration: r.timeout.of(o.Cluster), isSet: true}
+	r.timeout = optionalDuration{Duration: r.timeout.forCluster(o.Cluster), isSet: true}
 	restore.from = filepath.Join(dir, "drill.db")
 	if err := backup.SaveToFile(ctx, r.Session, o, o.UsableVoters(), restore.from, false); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (r *recoverRequest) copyCluster(ctx context.Context, original types.Namespa
 	})
 }
 
-func (r *recoverRequest) awaitCopy(ctx context.Context, what string, done func(*v1alpha2.EtcdCluster) bool) error {
+func (r *recoverOptions) awaitCopy(ctx context.Context, what string, done func(*v1alpha2.EtcdCluster) bool) error {
 	return r.Await(ctx, r.timeout.Duration, func() (bool, error) {
 		c, err := r.get(ctx)
 		return err == nil && done(c), err
@@ -157,7 +157,7 @@ func (r *recoverRequest) awaitCopy(ctx context.Context, what string, done func(*
 }
 
 // digestKeys reads all keys of the copy, and returns their digest.
-func (r *recoverRequest) digestKeys(ctx context.Context) (digest etcd.KeyDigest, err error) {
+func (r *recoverOptions) digestKeys(ctx context.Context) (digest etcd.KeyDigest, err error) {
 	observer, err := r.NewObserver()
 	if err != nil {
 		return digest, err
@@ -179,7 +179,7 @@ func (r *recoverRequest) digestKeys(ctx context.Context) (digest etcd.KeyDigest,
 
 // destroyMajority deletes the volumes of a majority of the copy. It disables the operator for the copy meanwhile: otherwise the
 // operator would replace the first members before the others are gone.
-func (r *recoverRequest) destroyMajority(ctx context.Context) error {
+func (r *recoverOptions) destroyMajority(ctx context.Context) error {
 	if err := r.annotate(ctx, &v1alpha2.EtcdCluster{}, r.key.Name, v1alpha2.AnnotationReconcile, v1alpha2.ReconcileDisabled); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (r *recoverRequest) destroyMajority(ctx context.Context) error {
 }
 
 // annotate sets an annotation of an object in the namespace, or removes it if the value is empty.
-func (r *recoverRequest) annotate(ctx context.Context, o client.Object, name, key, value string) error {
+func (r *recoverOptions) annotate(ctx context.Context, o client.Object, name, key, value string) error {
 	if err := r.kube.Get(ctx, types.NamespacedName{Namespace: r.key.Namespace, Name: name}, o); err != nil {
 		return fmt.Errorf("get %s: %w", name, err)
 	}

@@ -21,8 +21,8 @@ func (d *optionalDuration) Set(text string) (err error) {
 
 func (d *optionalDuration) Type() string { return "duration" }
 
-// of returns the flag's value if the user has set it, or else the default plus extra time for the quota of c.
-func (d *optionalDuration) of(c *v1alpha2.EtcdCluster) time.Duration {
+// forCluster returns the flag's value if the user has set it, or else the default plus extra time for the quota of c.
+func (d *optionalDuration) forCluster(c *v1alpha2.EtcdCluster) time.Duration {
 	if d.isSet {
 		return d.Duration
 	}

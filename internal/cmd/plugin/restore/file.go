@@ -33,7 +33,7 @@ func hintAtFile(err error, from string) error {
 	return err
 }
 
-func (r *restoreRequest) describeFile() (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) describeFile() (*v1alpha2.RestoreSpec, error) {
 	file, err := upload.Describe(r.from)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (r *restoreRequest) describeFile() (*v1alpha2.RestoreSpec, error) {
 }
 
 // specForFile derives the spec from the file itself.
-func (r *restoreRequest) specForFile() error {
+func (r *restoreOptions) specForFile() error {
 	if r.version == "" && r.file.Revision == 0 {
 		return errors.New("the version of etcd is unknown, because the snapshot is compressed: add --version VERSION, or " +
 			"--like CLUSTER to copy the spec of a cluster")
@@ -60,7 +60,7 @@ func (r *restoreRequest) specForFile() error {
 }
 
 // awaitsFile reports whether the cluster exists already, and still waits for this same file. That happens after an interrupted upload.
-func (r *restoreRequest) awaitsFile(ctx context.Context) bool {
+func (r *restoreOptions) awaitsFile(ctx context.Context) bool {
 	existing := &v1alpha2.EtcdCluster{}
 	if r.file == nil || r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), existing) != nil || existing.Status.ClusterID != "" {
 		return false
@@ -69,7 +69,7 @@ func (r *restoreRequest) awaitsFile(ctx context.Context) bool {
 	return from != nil && from.Upload != nil && from.Upload.Checksum == r.file.Checksum
 }
 
-func (r *restoreRequest) sendFile(ctx context.Context) error {
+func (r *restoreOptions) sendFile(ctx context.Context) error {
 	config, err := r.RESTConfig()
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ const (
 // beforeRestore is the infix in the name of a safety snapshot, as in demo-before-restore-20261121-020000.
 const beforeRestore = "-before-restore-"
 
-func (r *restoreRequest) checkFlags() error {
+func (r *restoreOptions) checkFlags() error {
 	switch {
 	case !r.inPlace && r.confirmation.isSet():
 		return errors.New("--cancel, --expect, --force, --node-off and --valid-for are for an existing cluster: add --in-place")
@@ -46,8 +46,8 @@ func (r *restoreRequest) checkFlags() error {
 }
 
 // restoreInPlace replaces the data of an existing cluster. Without --apply, it only says what would happen.
-func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
-	recovery := &recoverRequest{
+func (r *restoreOptions) restoreInPlace(ctx context.Context) error {
+	recovery := &recoverOptions{
 		Session: r.Session, confirmationFlags: r.confirmation, kube: r.kube, key: client.ObjectKeyFromObject(r.cluster), yes: r.apply,
 		timeout: optionalDuration{Duration: time.Hour}, output: "text",
 	}
@@ -57,20 +57,20 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	if recovery.cancel {
 		return recovery.cancelRequests(ctx)
 	}
-	c, err := recovery.getSettled(ctx)
+	c, err := recovery.getAfterCancellation(ctx)
 	if err != nil {
 		return err
 	}
-	plan, err := r.planInPlace(ctx, c)
+	preview, err := r.previewInPlace(ctx, c)
 	if err != nil {
 		return err
 	}
-	replaces, err := plan.noteActiveRequest()
+	replaces, err := preview.noteUnfinishedRequest()
 	if err != nil {
 		return err
 	}
-	save := r.planSafetySnapshot(ctx, plan)
-	if err := recovery.show(plan); err != nil || !r.apply {
+	save := r.planSafetySnapshot(ctx, preview)
+	if err := recovery.show(preview); err != nil || !r.apply {
 		return err
 	}
 	if replaces { // cancel first: during the safety snapshot, the older restore could pass its point of no return
@@ -81,19 +81,19 @@ func (r *restoreRequest) restoreInPlace(ctx context.Context) error {
 	if err := r.takeSafetySnapshot(ctx, save); err != nil {
 		return err
 	}
-	if err := recovery.submit(ctx, c, &plan.request); err != nil {
+	if err := recovery.submit(ctx, c, &preview.request); err != nil {
 		return err
 	}
-	return recovery.follow(ctx, c, plan.request.Token, true)
+	return recovery.follow(ctx, c, preview.request.Token, true)
 }
 
 // cancelReplaced cancels the restore that a new one replaces.
-func (r *recoverRequest) cancelReplaced(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+func (r *recoverOptions) cancelReplaced(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
 	if err := checkRequestInGit(c); err != nil {
 		return nil, err
 	}
 	c, err := r.cancelAll(ctx, c)
-	if err == nil && activeRequest(c) != nil {
+	if err == nil && unfinishedRequest(c) != nil {
 		err = fmt.Errorf("another request was made meanwhile: see kubectl etcd status %s", c.Name)
 	}
 	if err != nil {
@@ -102,14 +102,14 @@ func (r *recoverRequest) cancelReplaced(ctx context.Context, c *v1alpha2.EtcdClu
 	return c, nil
 }
 
-// noteActiveRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
-func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
-	c, current := plan.cluster, activeRequest(plan.cluster)
+// noteUnfinishedRequest adds a note about an earlier request, and reports whether the restore has to cancel that request first.
+func (preview *recoveryPreview) noteUnfinishedRequest() (replaces bool, err error) {
+	c, current := preview.cluster, unfinishedRequest(preview.cluster)
 	switch active := resource.ActiveRecovery(c); {
 	case current == nil:
 		return false, nil
 	case resource.IsRebootstrapping(c), observe.AwaitsOtherData(c): // only other data helps if no new member starts
-		plan.notes = append(plan.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
+		preview.notes = append(preview.notes, "this restore replaces the "+requestName(current)+". The previous members are gone already")
 		return false, nil
 	case active != nil && !observe.CanCancel(active):
 		return false, tooLate(c)
@@ -117,11 +117,11 @@ func (plan *recoveryPlan) noteActiveRequest() (replaces bool, err error) {
 		return false, fmt.Errorf("a %s is already requested: first cancel it with: %s",
 			requestName(current), cancelCommand(c.Name, current.Token))
 	}
-	plan.notes = append(plan.notes, "this restore cancels and replaces the "+requestName(current))
+	preview.notes = append(preview.notes, "this restore cancels and replaces the "+requestName(current))
 	return true, nil
 }
 
-func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (plan *recoveryPlan, err error) {
+func (r *restoreOptions) previewInPlace(ctx context.Context, c *v1alpha2.EtcdCluster) (preview *recoveryPreview, err error) {
 	if resource.IsStandby(c) {
 		return nil, fmt.Errorf("%s is a standby: promote it first, or restore into a new cluster", c.Name)
 	}
@@ -129,42 +129,42 @@ func (r *restoreRequest) planInPlace(ctx context.Context, c *v1alpha2.EtcdCluste
 	if isInSpec(c, resource.RecoveryToken(resource.RestoreToken, c.UID, number)) {
 		number++
 	}
-	plan = newPlan(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
+	preview = newPreview(c, r.confirmation.addTo(v1alpha2.RecoverySpec{Token: resource.RecoveryToken(resource.RestoreToken, c.UID, number)}))
 	switch {
 	case r.usesArchive():
-		err = r.useArchive(ctx, plan)
+		err = r.useArchive(ctx, preview)
 	case r.from == previousData:
-		err = r.usePreviousData(ctx, plan)
+		err = r.usePreviousData(ctx, preview)
 	case r.from == presentData:
-		err = r.usePresentData(ctx, plan)
+		err = r.usePresentData(ctx, preview)
 	default:
-		err = r.useSnapshot(ctx, plan)
+		err = r.useSnapshot(ctx, preview)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if plan.request.Volumes == nil {
-		r.notes = plan.notes
+	if preview.request.Volumes == nil {
+		r.notes = preview.notes
 		r.noteMissingProtection(c, c.Name)
-		plan.notes = r.notes
+		preview.notes = r.notes
 	}
 	from := "--from " + ui.ShellWord(r.from)
 	switch {
 	case r.usesArchive():
-		from = sourceFlags(*plan.request.Source, plan.request.Until)
+		from = sourceFlags(*preview.request.Source, preview.request.Until)
 	case backup.IsLocation(r.from):
-		from = backup.FlagsFor(*plan.request.Source)
-		plan.notes = append(plan.notes, "this location was not read yet. The operator reads it before any member stops")
+		from = backup.FlagsFor(*preview.request.Source)
+		preview.notes = append(preview.notes, "this location was not read yet. The operator reads it before any member stops")
 	case r.from == previousData: // pin the volume, because each restore changes what "previous" refers to
-		from += " --expect " + plan.request.Volumes[0]
+		from += " --expect " + preview.request.Volumes[0]
 	}
-	plan.next = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
-	r.offerSnapshots(ctx, plan)
-	return plan, nil
+	preview.nextCommand = fmt.Sprintf("kubectl etcd restore %s --in-place %s%s --apply", c.Name, from, r.confirmation.text())
+	r.listOtherSnapshots(ctx, preview)
+	return preview, nil
 }
 
 // useSnapshot makes the snapshot in --from the source of the recovery. If it is unusable, preview.data.Problem says why.
-func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) error {
+func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPreview) error {
 	if isFile(r.from) {
 		return errors.New("a file cannot be restored in place: restore it into a new cluster, or copy it to a bucket or a " +
 			"PersistentVolumeClaim, and name that location in --from")
@@ -173,20 +173,20 @@ func (r *restoreRequest) useSnapshot(ctx context.Context, plan *recoveryPlan) er
 		return errors.New("retained volumes cannot be restored in place: restore them into a new cluster, or use --from previous")
 	}
 	from, err := r.restoreSource(ctx)
-	plan.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
+	preview.data = &v1alpha2.RecoveryData{Name: r.from, Kind: v1alpha2.DataInSnapshot}
 	if r.snapshot != nil {
-		*plan.data = snapshotCopy(plan.cluster, r.snapshot)
+		*preview.data = snapshotCopy(preview.cluster, r.snapshot)
 		if meta.IsStatusConditionFalse(r.snapshot.Status.Conditions, v1alpha2.ConditionVerified) {
-			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", plan.cluster.Name, backup.FlagsFor(task.Exact(r.snapshot)))
+			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", preview.cluster.Name, backup.FlagsFor(task.Exact(r.snapshot)))
 		}
 	}
-	plan.notes = r.notes
-	if plan.data.Problem != "" {
+	preview.notes = r.notes
+	if preview.data.Problem != "" {
 		return nil
 	}
 	if err == nil {
-		plan.request.SnapshotRef = from.SnapshotRef
-		plan.request.Source = from.Source
+		preview.request.SnapshotRef = from.SnapshotRef
+		preview.request.Source = from.Source
 	}
 	return err
 }
@@ -197,41 +197,41 @@ func snapshotCopy(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) v1alpha2.Re
 	return data
 }
 
-// offeredSnapshots is how many usable snapshots a preview lists, and how many unusable ones.
-const offeredSnapshots = 3
+// maxListedSnapshots is how many usable snapshots a preview lists, and how many unusable ones.
+const maxListedSnapshots = 3
 
-// offerSnapshots adds the newest other snapshots of the cluster to the preview, as alternative sources.
-func (r *restoreRequest) offerSnapshots(ctx context.Context, plan *recoveryPlan) {
-	c := plan.cluster
+// listOtherSnapshots adds the newest other snapshots of the cluster to the preview, as alternative sources.
+func (r *restoreOptions) listOtherSnapshots(ctx context.Context, preview *recoveryPreview) {
+	c := preview.cluster
 	var list v1alpha2.EtcdSnapshotList
 	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
-		plan.notes = append(plan.notes, fmt.Sprintf("cannot list the other snapshots: %v", err))
+		preview.notes = append(preview.notes, fmt.Sprintf("cannot list the other snapshots: %v", err))
 		return
 	}
 	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	byUsability, more := map[bool]int{}, 0
 	for i := range list.Items {
 		s := &list.Items[i]
-		if s.Spec.ClusterRef.Name != c.Name || plan.uses(s.Name) || plan.findCopy(s.Name) != nil {
+		if s.Spec.ClusterRef.Name != c.Name || preview.uses(s.Name) || preview.findCopy(s.Name) != nil {
 			continue
 		}
 		data := snapshotCopy(c, s)
 		usable := data.Problem == ""
 		byUsability[usable]++
-		if byUsability[usable] > offeredSnapshots {
+		if byUsability[usable] > maxListedSnapshots {
 			more++
 		} else {
-			plan.copies = append(plan.copies, data)
+			preview.copies = append(preview.copies, data)
 		}
 	}
 	if more > 0 {
-		plan.notes = append(plan.notes, fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", ui.Plural(more, "older snapshot"), c.Name))
+		preview.notes = append(preview.notes, fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", ui.Plural(more, "older snapshot"), c.Name))
 	}
 }
 
 // usePreviousData makes the data that the last recovery has replaced the source of this one.
-func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan) error {
-	c := plan.cluster
+func (r *restoreOptions) usePreviousData(ctx context.Context, preview *recoveryPreview) error {
+	c := preview.cluster
 	var pvcs corev1.PersistentVolumeClaimList
 	err := r.kube.List(ctx, &pvcs, client.InNamespace(c.Namespace), client.MatchingLabels{v1alpha2.LabelClusterUID: string(c.UID)})
 	if err != nil {
@@ -246,14 +246,14 @@ func (r *restoreRequest) usePreviousData(ctx context.Context, plan *recoveryPlan
 		return fmt.Errorf("%s has no previous data: it was never recovered or restored in place, or the old volumes were "+
 			"deleted after storage.replacedVolumeTTLSeconds", c.Name)
 	}
-	plan.useVolumes("the data from before "+ui.Time(before), names)
-	plan.loss = previousLoss
+	preview.useVolumes("the data from before "+ui.Time(before), names)
+	preview.loss = previousLoss
 	return nil
 }
 
 // usePresentData makes the volumes of the current voters the source of the recovery.
-func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan) error {
-	c := plan.cluster
+func (r *restoreOptions) usePresentData(ctx context.Context, preview *recoveryPreview) error {
+	c := preview.cluster
 	if isInMemory(c) {
 		return fmt.Errorf("--from present needs volumes, but the members of %s are in memory: restore a snapshot instead", c.Name)
 	}
@@ -270,44 +270,44 @@ func (r *restoreRequest) usePresentData(ctx context.Context, plan *recoveryPlan)
 	if len(names) == 0 {
 		return fmt.Errorf("--from present needs the data of a voter, but %s has no voter", c.Name)
 	}
-	plan.useVolumes("the current data", names)
+	preview.useVolumes("the current data", names)
 	if c.Status.QuorumLoss == nil {
-		plan.loss = "none, if the operator can read a majority of these volumes"
+		preview.loss = "none, if the operator can read a majority of these volumes"
 	}
-	plan.notes = append(plan.notes, "the root password is reset to the one that the operator knows")
+	preview.notes = append(preview.notes, "the root password is reset to the one that the operator knows")
 	return nil
 }
 
-func (plan *recoveryPlan) useVolumes(what string, names []string) {
-	plan.request.Volumes = names
-	plan.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
+func (preview *recoveryPreview) useVolumes(what string, names []string) {
+	preview.request.Volumes = names
+	preview.data = &v1alpha2.RecoveryData{Name: what + ", on " + strings.Join(names, ", ")}
 }
 
 // planSafetySnapshot returns the safety snapshot to take before the data is replaced, because the old PVCs are retained only for a while.
 // It returns nil if none is needed or possible. For an in-memory cluster, the operator takes the snapshot.
-func (r *restoreRequest) planSafetySnapshot(ctx context.Context, plan *recoveryPlan) *v1alpha2.EtcdSnapshot {
+func (r *restoreOptions) planSafetySnapshot(ctx context.Context, preview *recoveryPreview) *v1alpha2.EtcdSnapshot {
 	const none = ". No snapshot is taken first, because "
-	c := plan.cluster
+	c := preview.cluster
 	if r.from == presentData || isInMemory(c) {
 		return nil
 	}
 	if !isAvailable(c) {
-		plan.safetySnapshotNote = none + c.Name + " is unavailable"
+		preview.safetySnapshotNote = none + c.Name + " is unavailable"
 		return nil
 	}
 	spec, err := backup.DefaultSpec(ctx, r.kube, client.ObjectKeyFromObject(c))
 	if err != nil { // the error may suggest flags of "snapshot create", which "restore" does not have
-		plan.safetySnapshotNote = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
+		preview.safetySnapshotNote = none + fmt.Sprintf("\"kubectl etcd snapshot create %s\" would fail: %v", c.Name, err)
 		return nil
 	}
-	plan.safetySnapshotNote = ". The command first takes a snapshot of it"
+	preview.safetySnapshotNote = ". The command first takes a snapshot of it"
 	return &v1alpha2.EtcdSnapshot{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: c.Namespace, Name: c.Name + beforeRestore + r.Clock.Now().UTC().Format("20060102-150405"),
 	}}
 }
 
 // takeSafetySnapshot takes the snapshot o, unless that is nil.
-func (r *restoreRequest) takeSafetySnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+func (r *restoreOptions) takeSafetySnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
 	if o == nil {
 		return nil
 	}

@@ -30,8 +30,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// restoreRequest holds the flags and state of one invocation of "restore".
-type restoreRequest struct {
+// restoreOptions holds the flags and state of one invocation of "restore".
+type restoreOptions struct {
 	*cli.Session
 	backup.LocationFlags
 	kube              client.Client
@@ -51,15 +51,15 @@ type restoreRequest struct {
 	notes    []string
 	adjust   func(*v1alpha2.EtcdClusterSpec) // changes the copied spec; nil changes nothing
 
-	archived       *archivedPoint   // nil unless an archive was read
-	passwords      []*corev1.Secret // to create with the cluster
-	mayHaveCreated bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
-	isSpecRecorded bool             // the spec comes from the archive, so it is untrusted
+	archived          *archivedPoint   // nil unless an archive was read
+	passwords         []*corev1.Secret // to create with the cluster
+	mayHaveCreated    bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
+	isSpecFromArchive bool             // the spec comes from the archive, so it is untrusted
 
 	isListed func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
 }
 
-func (r *restoreRequest) run(ctx context.Context) error {
+func (r *restoreOptions) run(ctx context.Context) error {
 	restore, err := r.restoreSource(ctx)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (r *restoreRequest) run(ctx context.Context) error {
 }
 
 // create creates the cluster and its password Secrets. It ignores Ctrl-C in between, because a rerun would not add the Secrets.
-func (r *restoreRequest) create(ctx context.Context) error {
+func (r *restoreOptions) create(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (r *restoreRequest) create(ctx context.Context) error {
 }
 
 // dryRunCreate prints the manifest if the API server would accept it.
-func (r *restoreRequest) dryRunCreate(ctx context.Context) error {
+func (r *restoreOptions) dryRunCreate(ctx context.Context) error {
 	if err := r.createCluster(ctx); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (r *restoreRequest) dryRunCreate(ctx context.Context) error {
 	return r.printManifest(ctx)
 }
 
-func (r *restoreRequest) createCluster(ctx context.Context) error {
+func (r *restoreOptions) createCluster(ctx context.Context) error {
 	created := r.cluster.DeepCopy()
 	err := r.Writer(r.kube).Create(ctx, created)
 	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the response to a successful request can get lost
@@ -141,7 +141,7 @@ func (r *restoreRequest) createCluster(ctx context.Context) error {
 }
 
 // adviseForExisting returns the advice for a user who has named a cluster that exists already.
-func (r *restoreRequest) adviseForExisting() string {
+func (r *restoreOptions) adviseForExisting() string {
 	if r.point.standby {
 		return "a cluster cannot become a standby, so delete it first, or use another name"
 	}
@@ -160,7 +160,7 @@ func (r *restoreRequest) adviseForExisting() string {
 }
 
 // finish sends the file, if there is one, to the cluster that was created, and prints the result with the notes.
-func (r *restoreRequest) finish(ctx context.Context) error {
+func (r *restoreOptions) finish(ctx context.Context) error {
 	if r.file != nil {
 		if err := r.sendFile(ctx); err != nil {
 			return err
@@ -172,7 +172,7 @@ func (r *restoreRequest) finish(ctx context.Context) error {
 
 // restoreSource returns the snapshot to start from. An EtcdCluster cannot refer to an EtcdSnapshot in another
 // namespace, so in that case it returns the bucket and key of the snapshot.
-func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) restoreSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	if r.usesArchive() {
 		return r.archiveSource(ctx)
 	}
@@ -194,7 +194,7 @@ func (r *restoreRequest) restoreSource(ctx context.Context) (*v1alpha2.RestoreSp
 	return r.snapshotSource(ctx)
 }
 
-func (r *restoreRequest) snapshotSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) snapshotSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	namespace, name, elsewhere := strings.Cut(r.from, "/")
 	if !elsewhere {
 		namespace = r.cluster.Namespace
@@ -222,7 +222,7 @@ func (r *restoreRequest) snapshotSource(ctx context.Context) (*v1alpha2.RestoreS
 }
 
 // namedLocation returns the location that a URI names.
-func (r *restoreRequest) namedLocation() (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) namedLocation() (*v1alpha2.RestoreSpec, error) {
 	at, err := r.Parse(r.from, nil)
 	if err == nil && task.KeyOf(at) == "" {
 		err = fmt.Errorf("%s is not the exact location of a snapshot: add the name of the object or file", r.from)
@@ -232,7 +232,7 @@ func (r *restoreRequest) namedLocation() (*v1alpha2.RestoreSpec, error) {
 
 // refuseUnverified returns an error with the command that restores the snapshot although its verification failed. That command
 // names the location instead of the EtcdSnapshot, so it also needs --like or --version.
-func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) error {
+func (r *restoreOptions) refuseUnverified(ctx context.Context, finding string) error {
 	from, like, etcdVersion := r.snapshot, r.likeCluster, r.version
 	if from.Namespace != r.cluster.Namespace {
 		if _, err := r.otherNamespaceLocation(from.Namespace); err != nil {
@@ -256,7 +256,7 @@ func (r *restoreRequest) refuseUnverified(ctx context.Context, finding string) e
 }
 
 // otherNamespaceLocation returns the location of a snapshot in another namespace.
-func (r *restoreRequest) otherNamespaceLocation(namespace string) (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) otherNamespaceLocation(namespace string) (*v1alpha2.RestoreSpec, error) {
 	at := task.Exact(r.snapshot)
 	if at.PVC != nil {
 		return nil, fmt.Errorf("%s is on PVC %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to a "+
@@ -276,13 +276,13 @@ func endOf(s backup.Snapshot) time.Time {
 	return s.CreatedAt.Time
 }
 
-func (r *restoreRequest) note(format string, args ...any) {
+func (r *restoreOptions) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
 }
 
 // copySpec gives the new cluster the spec of the one in --like, or of the one that the snapshot was taken from. Without such a cluster,
 // it uses minimalSpec.
-func (r *restoreRequest) copySpec(ctx context.Context) error {
+func (r *restoreOptions) copySpec(ctx context.Context) error {
 	key := types.NamespacedName{Namespace: r.cluster.Namespace, Name: r.likeCluster}
 	if r.likeCluster == "" && r.snapshot != nil {
 		key = types.NamespacedName{Namespace: r.snapshot.Namespace, Name: r.snapshot.Spec.ClusterRef.Name}
@@ -313,7 +313,7 @@ func (r *restoreRequest) copySpec(ctx context.Context) error {
 }
 
 // takeSpec copies the spec of model, except for fields that apply only to that cluster.
-func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
+func (r *restoreOptions) takeSpec(model *v1alpha2.EtcdCluster) {
 	key := client.ObjectKeyFromObject(model)
 	r.cluster.Spec = *model.Spec.DeepCopy()
 	r.cluster.Spec.Storage = resource.StorageForRestore(model)
@@ -331,7 +331,7 @@ func (r *restoreRequest) takeSpec(model *v1alpha2.EtcdCluster) {
 
 // noteSecrets adds notes about Secrets in the copied spec that may not fit the new cluster: certificates for the DNS names of the old
 // cluster, and a root password that differs from the one in the snapshot.
-func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
+func (r *restoreOptions) noteSecrets(model *v1alpha2.EtcdCluster) {
 	if tls := model.Spec.TLS; tls != nil {
 		var secrets []string
 		if tls.Client != nil && tls.Client.ServerSecretRef != nil {
@@ -352,7 +352,7 @@ func (r *restoreRequest) noteSecrets(model *v1alpha2.EtcdCluster) {
 }
 
 // minimalSpec derives a minimal spec from the data source.
-func (r *restoreRequest) minimalSpec() error {
+func (r *restoreOptions) minimalSpec() error {
 	spec := &r.cluster.Spec
 	if r.file != nil {
 		return r.specForFile()
@@ -375,7 +375,7 @@ func (r *restoreRequest) minimalSpec() error {
 }
 
 // checkVersion returns an error if the new cluster would run an older minor version of etcd than the snapshot comes from.
-func (r *restoreRequest) checkVersion() error {
+func (r *restoreOptions) checkVersion() error {
 	sourceVersion := ""
 	switch {
 	case r.file != nil:
@@ -400,7 +400,7 @@ func (r *restoreRequest) checkVersion() error {
 }
 
 // notesText returns the notes, each on one line that starts with prefix. A second line would not be a comment in a manifest.
-func (r *restoreRequest) notesText(prefix string) string {
+func (r *restoreOptions) notesText(prefix string) string {
 	var out strings.Builder
 	for _, remark := range r.notes {
 		out.WriteString(prefix + printable.Line(remark) + ".\n")
@@ -408,7 +408,7 @@ func (r *restoreRequest) notesText(prefix string) string {
 	return out.String()
 }
 
-func (r *restoreRequest) printManifest(ctx context.Context) error {
+func (r *restoreOptions) printManifest(ctx context.Context) error {
 	if err := r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), &v1alpha2.EtcdCluster{}); err == nil {
 		r.note("EtcdCluster %s already exists: to replace its data, add --in-place instead; to keep it, use another name",
 			r.cluster.Name)

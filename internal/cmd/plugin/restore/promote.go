@@ -24,8 +24,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/archive"
 )
 
-// promoteRequest holds the flags and clients of one invocation of "promote".
-type promoteRequest struct {
+// promoteOptions holds the flags and clients of one invocation of "promote".
+type promoteOptions struct {
 	*cli.Session
 	kube      client.Client
 	key       types.NamespacedName
@@ -35,7 +35,7 @@ type promoteRequest struct {
 }
 
 func promoteCommand(s *cli.Session) *cobra.Command {
-	r := &promoteRequest{Session: s}
+	r := &promoteOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:   "promote STANDBY",
 		Short: "Promote a standby, for a switchover or failover",
@@ -83,7 +83,7 @@ type promotion struct {
 	overwritingRootSuffices bool // --overwrite root removes Comparison.Obstacle
 }
 
-func (r *promoteRequest) run(ctx context.Context) error {
+func (r *promoteOptions) run(ctx context.Context) error {
 	c, err := remote.GetCluster(ctx, r.kube, r.key)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (r *promoteRequest) run(ctx context.Context) error {
 	return r.follow(ctx, c)
 }
 
-func (r *promoteRequest) refusal(p promotion) error {
+func (r *promoteOptions) refusal(p promotion) error {
 	name := r.key.Name
 	force := "use: kubectl etcd promote " + name + " --force"
 	if r.overwrite != "" {
@@ -149,7 +149,7 @@ func (r *promoteRequest) refusal(p promotion) error {
 }
 
 // submit requests the promotion with annotations. They contain the UID, so they have no effect if c was recreated meanwhile.
-func (r *promoteRequest) submit(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+func (r *promoteOptions) submit(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	annotated := c.DeepCopy()
 	metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, v1alpha2.AnnotationPromote, string(c.UID))
 	if what := v1alpha2.Overwrite(r.overwrite); what != "" {
@@ -205,9 +205,9 @@ func (p promotion) accessText() string {
 	return "users, roles and passwords stay as on the primary"
 }
 
-func (r *promoteRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+func (r *promoteOptions) follow(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	line, began, text := ui.NewProgress(r.ErrOut), r.Clock.Now(), "waiting for the operator"
-	before, timeout := status.PublishedSummary(c).Message, r.timeout.of(c)
+	before, timeout := status.PublishedSummary(c).Message, r.timeout.forCluster(c)
 	err := r.Await(ctx, timeout, func() (done bool, err error) {
 		if c, err = remote.GetCluster(ctx, r.kube, r.key); err != nil {
 			return false, err

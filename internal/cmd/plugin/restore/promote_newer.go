@@ -16,7 +16,7 @@ import (
 // findNewer searches the backups of the standby's own site for timelines that are newer than its data, and adds them to p.
 // Example: the standby was promoted, accepted writes, and was then recreated from its old manifest. Promoting it again would
 // discard those writes. The standby Pod cannot detect this, because it reads only the primary's archive.
-func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
+func (r *promoteOptions) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) {
 	own := archive.TimelineSummary{Timeline: archive.Timeline{ID: p.Reached.Timeline, Start: p.Reached.Time.Time}}
 	if since := p.Comparison.Since; since != nil {
 		own.Start = since.Time
@@ -35,7 +35,7 @@ func (r *promoteRequest) findNewer(ctx context.Context, c *v1alpha2.EtcdCluster,
 }
 
 // archivedTimelines lists the archives of the cluster's schedules.
-func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
+func (r *promoteOptions) archivedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
 	locations, err := archivesOf(ctx, r.kube, client.ObjectKeyFromObject(c))
 	if err != nil {
 		p.unchecked = append(p.unchecked, "whether the archives of this site have newer data: "+remote.ShortError(err))
@@ -57,7 +57,7 @@ func (r *promoteRequest) archivedTimelines(ctx context.Context, c *v1alpha2.Etcd
 }
 
 // savedTimelines derives timelines from the cluster's EtcdSnapshots, which needs no access to the object store.
-func (r *promoteRequest) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
+func (r *promoteOptions) savedTimelines(ctx context.Context, c *v1alpha2.EtcdCluster, p *promotion) (all []archive.TimelineSummary) {
 	var list v1alpha2.EtcdSnapshotList
 	if err := r.kube.List(ctx, &list, client.InNamespace(c.Namespace)); err != nil {
 		p.unchecked = append(p.unchecked, "whether an EtcdSnapshot has newer data: "+remote.ShortError(err))

@@ -9,7 +9,7 @@ import (
 
 // requireCertificates enables mutual TLS in a generated spec. The operator's client certificate authenticates it as root, so it needs
 // no password for the restored data.
-func (r *restoreRequest) requireCertificates(why string) {
+func (r *restoreOptions) requireCertificates(why string) {
 	r.cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{
 		Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}, Peer: &v1alpha2.PeerTLS{Auto: &v1alpha2.PeerAutoTLS{}},
 	}
@@ -18,8 +18,8 @@ func (r *restoreRequest) requireCertificates(why string) {
 
 // noteMissingProtection adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
 // If the data comes from that same cluster, the restore exposes nothing new, and there is no note.
-func (r *restoreRequest) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
-	if r.isSpecRecorded || r.isSource(model) { // warningsText describes a recorded spec
+func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
+	if r.isSpecFromArchive || r.isSource(model) { // warningsText describes a recorded spec
 		return
 	}
 	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
@@ -37,7 +37,7 @@ func (r *restoreRequest) noteMissingProtection(c *v1alpha2.EtcdCluster, model st
 }
 
 // isSource reports whether the data is known to come from the cluster with this name.
-func (r *restoreRequest) isSource(name string) bool {
+func (r *restoreOptions) isSource(name string) bool {
 	if r.archived != nil {
 		return r.archived.origin.Name == name && r.archived.origin.Namespace == r.cluster.Namespace
 	}

@@ -37,8 +37,8 @@ const (
 	acknowledgeTimeout = 2 * time.Minute
 )
 
-// recorded returns status.recovery if it belongs to the request with this token, or nil.
-func recorded(c *v1alpha2.EtcdCluster, token string) *v1alpha2.RecoveryStatus {
+// recoveryStatusFor returns status.recovery if it belongs to the request with this token, or nil.
+func recoveryStatusFor(c *v1alpha2.EtcdCluster, token string) *v1alpha2.RecoveryStatus {
 	if r := c.Status.Recovery; r != nil && r.Request.Token == token {
 		return r
 	}
@@ -49,8 +49,8 @@ func isInSpec(c *v1alpha2.EtcdCluster, token string) bool {
 	return c.Spec.Recovery != nil && c.Spec.Recovery.Token == token
 }
 
-// activeRequest returns a copy of the pending request, or else of the running one, or nil.
-func activeRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
+// unfinishedRequest returns a copy of the pending request, or else of the running one, or nil.
+func unfinishedRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	switch active := resource.ActiveRecovery(c); {
 	case observe.UnrecordedRequest(c) != nil, active != nil && isInSpec(c, active.Request.Token):
 		return c.Spec.Recovery.DeepCopy()
@@ -60,20 +60,20 @@ func activeRequest(c *v1alpha2.EtcdCluster) *v1alpha2.RecoverySpec {
 	return nil
 }
 
-// isBeingCancelled reports whether the running request was cancelled, and the operator has not acknowledged that yet.
-func isBeingCancelled(c *v1alpha2.EtcdCluster) bool {
+// isBeingCanceled reports whether the running request was canceled, and the operator has not acknowledged that yet.
+func isBeingCanceled(c *v1alpha2.EtcdCluster) bool {
 	r := c.Status.Recovery
 	if !observe.CanCancel(r) || observe.UnrecordedRequest(c) != nil {
 		return false
 	}
 	removedFromSpec := r.FollowsSpec && !isInSpec(c, r.Request.Token)
-	return activeRequest(c).Cancel || removedFromSpec
+	return unfinishedRequest(c).Cancel || removedFromSpec
 }
 
 func isRestore(token string) bool { return strings.HasPrefix(token, string(resource.RestoreToken)) }
 
-// edit reads the cluster, lets change alter spec.recovery, and patches it. It retries on conflict.
-func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdCluster) error) error {
+// patchRequest reads the cluster, lets change alter spec.recovery, and patches it. It retries on conflict.
+func (r *recoverOptions) patchRequest(ctx context.Context, change func(*v1alpha2.EtcdCluster) error) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c, err := r.get(ctx)
 		if err != nil {
@@ -85,7 +85,7 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 		}
 		// Without timeoutSeconds, the operator assumes an older plugin, and does not treat removing the request as a cancellation.
 		if request := changed.Spec.Recovery; request != nil && request.TimeoutSeconds == nil {
-			request.TimeoutSeconds = new(int32(r.validFor.of(c) / time.Second))
+			request.TimeoutSeconds = new(int32(r.validFor.forCluster(c) / time.Second))
 		}
 		return kube.Patch(ctx, r.kube, c, changed, cli.FieldOwner)
 	})
@@ -93,10 +93,10 @@ func (r *recoverRequest) edit(ctx context.Context, change func(*v1alpha2.EtcdClu
 
 // submit writes request to spec.recovery. previewed is the cluster as it was when the user was shown the preview.
 // submit fails if another request has started or finished since then, because the preview is then out of date.
-func (r *recoverRequest) submit(ctx context.Context, seen *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) error {
-	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
-		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(seen) && recorded(c, request.Token) == nil
-		if otherHasRun || isBeingCancelled(c) || !equality.Semantic.DeepEqual(activeRequest(c), activeRequest(seen)) {
+func (r *recoverOptions) submit(ctx context.Context, previewed *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) error {
+	err := r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error {
+		otherHasRun := resource.LastRecoveryNumber(c) != resource.LastRecoveryNumber(previewed) && recoveryStatusFor(c, request.Token) == nil
+		if otherHasRun || isBeingCanceled(c) || !equality.Semantic.DeepEqual(unfinishedRequest(c), unfinishedRequest(previewed)) {
 			return fmt.Errorf("another request has started or finished meanwhile: see kubectl etcd status %s", c.Name)
 		}
 		if err := checkRequestInGit(c); err != nil && !isInSpec(c, request.Token) {
@@ -106,7 +106,7 @@ func (r *recoverRequest) submit(ctx context.Context, seen *v1alpha2.EtcdCluster,
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("request the recovery of %s: %w", seen.Name, err)
+		return fmt.Errorf("request the recovery of %s: %w", previewed.Name, err)
 	}
 	return nil
 }
@@ -123,8 +123,8 @@ func checkRequestInGit(c *v1alpha2.EtcdCluster) error {
 
 // removeRequest removes spec.recovery if it has this token. Otherwise "kubectl apply" would merge leftover fields, such as force,
 // into the next request.
-func (r *recoverRequest) removeRequest(ctx context.Context, token string) error {
-	err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
+func (r *recoverOptions) removeRequest(ctx context.Context, token string) error {
+	err := r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error {
 		if isInSpec(c, token) {
 			c.Spec.Recovery = nil
 		}
@@ -138,13 +138,13 @@ func (r *recoverRequest) removeRequest(ctx context.Context, token string) error 
 
 // follow prints the operator's progress until the cluster serves again. submittedHere is true if this command made the request.
 // If the operator refuses such a request, follow removes it: otherwise it could take effect later, when nobody expects it.
-func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, isOwn bool) error {
+func (r *recoverOptions) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, submittedHere bool) error {
 	began := r.Clock.Now()
 	c, refusal, err := r.awaitOutcome(ctx, c, token)
-	switch recovery := recorded(c, token); {
+	switch recovery := recoveryStatusFor(c, token); {
 	case err != nil:
 		return fmt.Errorf("%w\n%s", err, r.stillActiveText(c, token))
-	case refusal != "" && isOwn:
+	case refusal != "" && submittedHere:
 		return errors.Join(fmt.Errorf("the operator refuses to recover %s: %s", c.Name, refusal), r.removeRequest(ctx, token))
 	case refusal != "":
 		return fmt.Errorf("the operator refuses to recover %s: %s\n%s", c.Name, refusal, r.stillActiveText(c, token))
@@ -157,13 +157,13 @@ func (r *recoverRequest) follow(ctx context.Context, c *v1alpha2.EtcdCluster, to
 }
 
 // awaitOutcome waits until a request has finished or is refused. It always returns the last state of the cluster that it has seen.
-func (r *recoverRequest) awaitOutcome(
+func (r *recoverOptions) awaitOutcome(
 	ctx context.Context, c *v1alpha2.EtcdCluster, token string,
 ) (last *v1alpha2.EtcdCluster, refusal string, err error) {
 	line, text := ui.NewProgress(r.ErrOut), "waiting for the operator"
-	notRefusedAt := r.Clock.Now() // reset by each poll that finds no refusal
+	graceStart := r.Clock.Now() // reset by each poll that finds no refusal
 	line.Keep = true
-	timeout := r.timeout.of(c)
+	timeout := r.timeout.forCluster(c)
 	err = r.Await(ctx, timeout, func() (bool, error) {
 		read, err := r.get(ctx)
 		if err != nil {
@@ -178,8 +178,8 @@ func (r *recoverRequest) awaitOutcome(
 		line.Update(text, "")
 		replaced := c.Spec.Recovery != nil && !isInSpec(c, token)
 		if s.State != observe.RequestNoEffect || replaced {
-			notRefusedAt = r.Clock.Now()
-		} else if r.Clock.Since(notRefusedAt) > refusalGracePeriod {
+			graceStart = r.Clock.Now()
+		} else if r.Clock.Since(graceStart) > refusalGracePeriod {
 			refusal = text
 		}
 		return refusal != "", nil
@@ -191,7 +191,7 @@ func (r *recoverRequest) awaitOutcome(
 
 // isFinished reports whether a request is gone, has failed, or has led to a cluster that serves.
 func isFinished(c *v1alpha2.EtcdCluster, token string) bool {
-	r := recorded(c, token)
+	r := recoveryStatusFor(c, token)
 	if r == nil {
 		return !isInSpec(c, token) || c.Spec.Recovery.Cancel
 	}
@@ -200,15 +200,15 @@ func isFinished(c *v1alpha2.EtcdCluster, token string) bool {
 }
 
 // cancelRequests implements --cancel.
-func (r *recoverRequest) cancelRequests(ctx context.Context) error {
+func (r *recoverOptions) cancelRequests(ctx context.Context) error {
 	c, err := r.get(ctx)
 	if err != nil {
 		return err
 	}
-	if r.DryRun && (activeRequest(c) != nil || c.Spec.Recovery != nil) {
+	if r.DryRun && (unfinishedRequest(c) != nil || c.Spec.Recovery != nil) {
 		return r.previewCancel(c)
 	}
-	if activeRequest(c) != nil {
+	if unfinishedRequest(c) != nil {
 		_, err := r.cancelAll(ctx, c)
 		return err
 	}
@@ -218,7 +218,7 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 			return err
 		}
 		text = text + "spec.recovery had no effect any more, and is removed.\n"
-		last = recorded(c, request.Token)
+		last = recoveryStatusFor(c, request.Token)
 	}
 	switch {
 	case last == nil:
@@ -230,7 +230,7 @@ func (r *recoverRequest) cancelRequests(ctx context.Context) error {
 	return r.Fprintf(r.Out, "%s", text)
 }
 
-func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
+func (r *recoverOptions) previewCancel(c *v1alpha2.EtcdCluster) error {
 	last := c.Status.Recovery
 	targetsLast := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
 	if targetsLast && resource.IsIrreversible(last) {
@@ -240,23 +240,23 @@ func (r *recoverRequest) previewCancel(c *v1alpha2.EtcdCluster) error {
 }
 
 // cancelAll cancels the pending and the running request of c, whichever exist. It returns the updated cluster.
-func (r *recoverRequest) cancelAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
-	current, earlier := activeRequest(c), resource.ActiveRecovery(c)
+func (r *recoverOptions) cancelAll(ctx context.Context, c *v1alpha2.EtcdCluster) (*v1alpha2.EtcdCluster, error) {
+	current, running := unfinishedRequest(c), resource.ActiveRecovery(c)
 	c, err := r.cancelOne(ctx, current)
-	if err == nil && earlier != nil && earlier.Request.Token != current.Token {
-		return r.cancelOne(ctx, &earlier.Request)
+	if err == nil && running != nil && running.Request.Token != current.Token {
+		return r.cancelOne(ctx, &running.Request)
 	}
 	return c, err
 }
 
 // cancelOne cancels one request, and waits for the operator to acknowledge it. It returns an error unless the cancellation was in time.
-func (r *recoverRequest) cancelOne(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
+func (r *recoverOptions) cancelOne(ctx context.Context, request *v1alpha2.RecoverySpec) (*v1alpha2.EtcdCluster, error) {
 	token := request.Token
-	if err := r.edit(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, token) }); err != nil {
+	if err := r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, token) }); err != nil {
 		return nil, fmt.Errorf("cancel the request: %w", err)
 	}
 	c, err := r.awaitOperator(ctx, func(c *v1alpha2.EtcdCluster) bool {
-		if recovery := recorded(c, token); recovery != nil {
+		if recovery := recoveryStatusFor(c, token); recovery != nil {
 			return !observe.CanCancel(recovery)
 		}
 		return c.Status.ObservedGeneration >= c.Generation
@@ -265,10 +265,10 @@ func (r *recoverRequest) cancelOne(ctx context.Context, request *v1alpha2.Recove
 		return nil, fmt.Errorf("%w\nThe cancellation stays in spec.recovery, and it is unknown whether it was in time. Check again with: %s",
 			err, cancelCommand(r.key.Name, token))
 	}
-	recovery := recorded(c, token)
+	recovery := recoveryStatusFor(c, token)
 	wasTooLate := recovery != nil && recovery.Phase != v1alpha2.RecoveryFailed // a canceled recovery ends as Failed
 	if wasTooLate {
-		return nil, errors.Join(tooLate(c), r.edit(ctx, func(c *v1alpha2.EtcdCluster) error {
+		return nil, errors.Join(tooLate(c), r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error {
 			if isInSpec(c, token) {
 				c.Spec.Recovery.Cancel = false // the recovery may still need force and nodesOff
 			}
@@ -278,12 +278,12 @@ func (r *recoverRequest) cancelOne(ctx context.Context, request *v1alpha2.Recove
 	if err := r.removeRequest(ctx, token); err != nil {
 		return nil, err
 	}
-	return c, r.Fprintf(r.Out, "%s", cancelledText(c, request))
+	return c, r.Fprintf(r.Out, "%s", canceledText(c, request))
 }
 
 // setCancel sets cancel in the request with this token, unless that would have no effect.
 func setCancel(c *v1alpha2.EtcdCluster, token string) error {
-	switch current, recovery := activeRequest(c), recorded(c, token); {
+	switch current, recovery := unfinishedRequest(c), recoveryStatusFor(c, token); {
 	case current == nil, recovery != nil && !observe.CanCancel(recovery):
 	case current.Token != token:
 		return fmt.Errorf("another request has replaced it meanwhile: see kubectl etcd status %s", c.Name)
@@ -294,7 +294,7 @@ func setCancel(c *v1alpha2.EtcdCluster, token string) error {
 	return nil
 }
 
-func (r *recoverRequest) awaitOperator(ctx context.Context, isDone func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
+func (r *recoverOptions) awaitOperator(ctx context.Context, isDone func(*v1alpha2.EtcdCluster) bool) (c *v1alpha2.EtcdCluster, err error) {
 	line, timeout := ui.NewProgress(r.ErrOut), min(r.timeout.Duration, acknowledgeTimeout)
 	defer line.End()
 	err = r.Await(ctx, timeout, func() (done bool, err error) {
@@ -313,7 +313,7 @@ func (r *recoverRequest) awaitOperator(ctx context.Context, isDone func(*v1alpha
 }
 
 // undoCommand returns the command that undoes a restore, or "" if none is known to work.
-func (r *recoverRequest) undoCommand(ctx context.Context, c *v1alpha2.EtcdCluster) string {
+func (r *recoverOptions) undoCommand(ctx context.Context, c *v1alpha2.EtcdCluster) string {
 	if !isInMemory(c) {
 		followedQuorumLoss := c.Status.Recovery.LostSince != nil
 		if followedQuorumLoss || retentionSeconds(c) == 0 {

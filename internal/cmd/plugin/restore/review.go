@@ -18,8 +18,8 @@ import (
 
 // reviewSpec prints a spec that was read from a bucket, and asks for confirmation on a terminal. Anyone who can write to the bucket
 // controls that spec, and the new cluster decrypts the data.
-func (r *restoreRequest) reviewSpec(ctx context.Context) error {
-	if !r.isSpecRecorded {
+func (r *restoreOptions) reviewSpec(ctx context.Context) error {
+	if !r.isSpecFromArchive {
 		return nil
 	}
 	spec := r.cluster.Spec.DeepCopy()
@@ -52,8 +52,8 @@ func hideValues(c *v1alpha2.Customization) {
 }
 
 // warningsText returns the risks of a spec that was read from a bucket. Each line starts with prefix.
-func (r *restoreRequest) warningsText(prefix string) string {
-	if !r.isSpecRecorded {
+func (r *restoreOptions) warningsText(prefix string) string {
+	if !r.isSpecFromArchive {
 		return ""
 	}
 	var all risks

@@ -135,14 +135,14 @@ func requestName(request *v1alpha2.RecoverySpec) string {
 }
 
 // stillActiveText explains what happens to a request after the command has stopped waiting for it.
-func (r *recoverRequest) stillActiveText(c *v1alpha2.EtcdCluster, token string) string {
+func (r *recoverOptions) stillActiveText(c *v1alpha2.EtcdCluster, token string) string {
 	follow := "Follow it with: kubectl etcd status " + c.Name + " -w"
-	validity := r.validFor.of(c)
+	validity := r.validFor.forCluster(c)
 	if isInSpec(c, token) {
 		validity = observe.RecoveryTimeout(c, *c.Spec.Recovery)
 	}
 	until := ui.Seconds(int64(validity/time.Second)) + " after the operator has accepted it"
-	switch recovery := recorded(c, token); {
+	switch recovery := recoveryStatusFor(c, token); {
 	case recovery == nil:
 	case !observe.CanCancel(recovery):
 		return "The operator continues, and the request can no longer be cancelled.\n" + follow
@@ -153,9 +153,9 @@ func (r *recoverRequest) stillActiveText(c *v1alpha2.EtcdCluster, token string) 
 		until, cancelCommand(c.Name, token), follow)
 }
 
-func cancelledText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
+func canceledText(c *v1alpha2.EtcdCluster, request *v1alpha2.RecoverySpec) string {
 	text := fmt.Sprintf("The %s was cancelled in time: it has not replaced the data of %s.\n", requestName(request), c.Name)
-	if recorded(c, request.Token) == nil {
+	if recoveryStatusFor(c, request.Token) == nil {
 		return text + "If a manifest has the request, remove it there too: its token is still valid.\n"
 	}
 	if !isAvailable(c) {

@@ -31,7 +31,7 @@ that you name. The operator copies the one with the newest data, and needs no ol
 after "kubectl delete --cascade=orphan" are stopped first.`
 
 // usesVolumes reports whether --from names volumes. An EtcdSnapshot with the same name takes precedence.
-func (r *restoreRequest) usesVolumes(ctx context.Context) bool {
+func (r *restoreOptions) usesVolumes(ctx context.Context) bool {
 	key := client.ObjectKey{Namespace: r.cluster.Namespace, Name: r.from}
 	if name, isNamed := strings.CutPrefix(r.from, volumePrefix); isNamed {
 		key = client.ObjectKey{Namespace: strings.TrimSuffix(volumePrefix, "/"), Name: name}
@@ -52,7 +52,7 @@ func hintAtVolumes(err error, from string) error {
 	return err
 }
 
-func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
+func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpec, error) {
 	var pvcs corev1.PersistentVolumeClaimList
 	err := r.kube.List(ctx, &pvcs, client.InNamespace(r.cluster.Namespace), client.HasLabels{v1alpha2.LabelMember})
 	if err != nil {
@@ -81,7 +81,7 @@ func (r *restoreRequest) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 
 // checkVolumeUsers refuses volumes that a member may still write to. The operator stops only orphaned members that have the
 // new cluster's name in spec.clusterName.
-func (r *restoreRequest) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
+func (r *restoreOptions) checkVolumeUsers(members []v1alpha2.EtcdMember, names []string) error {
 	for i := range members {
 		m := &members[i]
 		pvc := resource.PVCNameOf(m)
@@ -166,7 +166,7 @@ func pvcNames(pvcs []corev1.PersistentVolumeClaim) (names []string) {
 }
 
 // specForVolumes derives the spec from the volumes themselves.
-func (r *restoreRequest) specForVolumes() error {
+func (r *restoreOptions) specForVolumes() error {
 	if r.version == "" {
 		return errors.New("a volume does not record the spec of its cluster: apply the manifest of the cluster first, or add " +
 			"--like CLUSTER, or --version VERSION")
@@ -181,7 +181,7 @@ func (r *restoreRequest) specForVolumes() error {
 }
 
 // confirmVolumes confirms the initial data of a new cluster. Otherwise the operator would find the retained PVCs, and wait for a decision.
-func (r *restoreRequest) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
+func (r *restoreOptions) confirmVolumes(ctx context.Context, created *v1alpha2.EtcdCluster) error {
 	if r.volumes == nil || r.DryRun {
 		return nil
 	}

@@ -23,9 +23,9 @@ import (
 // its initial data. For such a cluster, "restore" records that choice instead of creating a cluster.
 
 // dispatch chooses the kind of restore. A cluster that waits for its initial data has no data to replace, so --in-place is ignored.
-func (r *restoreRequest) dispatch(ctx context.Context) error {
+func (r *restoreOptions) dispatch(ctx context.Context) error {
 	if waiting := r.waitingCluster(ctx); waiting != nil && !r.confirmation.cancel && !r.point.standby {
-		return r.startWaiting(ctx, waiting)
+		return r.bootstrapWaitingCluster(ctx, waiting)
 	}
 	if r.inPlace {
 		return r.restoreInPlace(ctx)
@@ -34,7 +34,7 @@ func (r *restoreRequest) dispatch(ctx context.Context) error {
 }
 
 // waitingCluster returns the named cluster if it exists and waits for a decision about its initial data, otherwise nil.
-func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdCluster {
+func (r *restoreOptions) waitingCluster(ctx context.Context) *v1alpha2.EtcdCluster {
 	c := &v1alpha2.EtcdCluster{}
 	if r.kube.Get(ctx, client.ObjectKeyFromObject(r.cluster), c) != nil {
 		return nil
@@ -46,8 +46,8 @@ func (r *restoreRequest) waitingCluster(ctx context.Context) *v1alpha2.EtcdClust
 	return c
 }
 
-// startWaiting gives a waiting cluster its initial data.
-func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.EtcdCluster) error {
+// bootstrapWaitingCluster gives a waiting cluster its initial data.
+func (r *restoreOptions) bootstrapWaitingCluster(ctx context.Context, waiting *v1alpha2.EtcdCluster) error {
 	if err := r.checkKeepsSpec(waiting); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (r *restoreRequest) startWaiting(ctx context.Context, waiting *v1alpha2.Etc
 }
 
 // checkKeepsSpec rejects flags that contradict the manifest of a waiting cluster.
-func (r *restoreRequest) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
+func (r *restoreOptions) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
 	switch {
 	case r.likeCluster != "" && r.likeCluster != c.Name:
 		return fmt.Errorf("EtcdCluster %s exists and keeps its spec: remove --like", c.Name)
@@ -93,13 +93,13 @@ func (r *restoreRequest) checkKeepsSpec(c *v1alpha2.EtcdCluster) error {
 	return nil
 }
 
-func (r *restoreRequest) changesVersion(c *v1alpha2.EtcdCluster) bool {
+func (r *restoreOptions) changesVersion(c *v1alpha2.EtcdCluster) bool {
 	return r.version != "" && c.Spec.Version != "" && r.version != c.Spec.Version
 }
 
 // setInitialData records the data source in an annotation, which a GitOps sync does not revert. It fails if the cluster has started
 // meanwhile.
-func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+func (r *restoreOptions) setInitialData(ctx context.Context, seen *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c := &v1alpha2.EtcdCluster{}
 		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(seen), c); err != nil {
@@ -128,7 +128,7 @@ func (r *restoreRequest) setInitialData(ctx context.Context, seen *v1alpha2.Etcd
 
 // hasOlderCRD reports whether the operator is too old to read a data source from the annotation. The CRD of such a version
 // prunes restore.volumes, and then rejects the empty restore. A dry run detects this without permission to read CRDs.
-func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
+func (r *restoreOptions) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluster) bool {
 	trial := c.DeepCopy()
 	trial.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Volumes: &[]string{"any"}}}
 	err := r.kube.Patch(ctx, trial, client.MergeFrom(c), client.DryRunAll, client.FieldValidation(metav1.FieldValidationIgnore))
@@ -137,7 +137,7 @@ func (r *restoreRequest) hasOlderCRD(ctx context.Context, c *v1alpha2.EtcdCluste
 
 // setInitialDataInSpec writes the data source to spec.bootstrap, for older operator versions. It refuses under GitOps, where a forced sync
 // of the earlier manifest would delete the cluster.
-func (r *restoreRequest) setInitialDataInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
+func (r *restoreOptions) setInitialDataInSpec(ctx context.Context, c *v1alpha2.EtcdCluster, from *v1alpha2.RestoreSpec) error {
 	if tool := cli.GitOpsTool(c); tool != "" {
 		return fmt.Errorf("this operator reads the source only from spec.bootstrap, which %s manages: upgrade the operator and its CRDs, "+
 			"or set that field in Git and follow kubectl etcd status %s", tool, c.Name)

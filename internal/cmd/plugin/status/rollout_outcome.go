@@ -31,7 +31,7 @@ func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
 		return unobserved, nil
 	case remote.DesiredMembers(c) == 0:
 		return RolloutProgress{Done: true, Text: "paused: members get the changes when the cluster resumes"}, nil
-	case r == nil && !isRecorded(c):
+	case r == nil && !isRolloutRecorded(c):
 		return unobserved, nil
 	case r == nil && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha2.ConditionReady):
 		text := fmt.Sprintf("done: %s, version %s", ui.Plural(len(c.Status.Members), "member"), c.Status.Version)
@@ -63,9 +63,9 @@ func isStaleFailure(c *v1alpha2.EtcdCluster, o Operator) bool {
 	return o.Reason == v1alpha2.ReasonRehearsalFailed && r.Rehearsal != nil && r.Rehearsal.Template != resource.StartupCheckHash(c)
 }
 
-// isRecorded reports whether the operator has recorded that all members got the requested settings. If the restart
+// isRolloutRecorded reports whether the operator has recorded that all members got the requested settings. If the restart
 // annotation was removed in the meantime, no restart is requested.
-func isRecorded(c *v1alpha2.EtcdCluster) bool {
+func isRolloutRecorded(c *v1alpha2.EtcdCluster) bool {
 	t, at := c.Status.Template, c.Annotations[v1alpha2.AnnotationRestartedAt]
 	return t != nil && t.Version == c.Spec.Version && (at == "" || t.RestartedAt == at)
 }

@@ -25,7 +25,7 @@ const previewExitCodes = `Exit codes with --dry-run or --plan:
   2  the operator would have to wait for something first`
 
 func upgradeCommand(s *cli.Session) *cobra.Command {
-	r := &rolloutRequest{Session: s}
+	r := &rolloutOptions{Session: s}
 	var to string
 	versions := newestVersions()
 	previous, newest := versions[len(versions)-2], versions[len(versions)-1]
@@ -70,7 +70,7 @@ func newestVersions() []string {
 }
 
 func restartCommand(s *cli.Session) *cobra.Command {
-	r := &rolloutRequest{Session: s}
+	r := &rolloutOptions{Session: s}
 	cmd := &cobra.Command{
 		Use:   "restart CLUSTER",
 		Short: "Restart the members of a cluster, one at a time",
@@ -99,7 +99,7 @@ unavailable during the restart, so the command asks for a confirmation.
 	return cmd
 }
 
-func (r *rolloutRequest) addFlags(cmd *cobra.Command) {
+func (r *rolloutOptions) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	r.DryRunFlag(cmd)
 	flags.BoolVar(&r.plan, "plan", false, "The same as --dry-run")

@@ -98,22 +98,22 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	}
 	state := *o.State
 	state.Cluster = desired
-	seen := observe.BuildCluster(&state, o.At)
-	o.AssumeCorrect(&seen)
-	p.orderMembers(&state, seen)
+	observed := observe.BuildCluster(&state, o.At)
+	o.AssumeCorrect(&observed)
+	p.orderMembers(&state, observed)
 	kind := p.checkVersions(&state)
-	p.Refused = cmp.Or(p.Refused, seen.Versions.KnownCrash())
+	p.Refused = cmp.Or(p.Refused, observed.Versions.KnownCrash())
 	if kind != etcdversion.SameMinor && p.Refused == "" && o.Unreachable == nil {
-		for _, c := range plan.Preflight(seen) {
+		for _, c := range plan.Preflight(observed) {
 			p.Checks = append(p.Checks, Check(c))
 		}
 	}
-	p.estimateImpact(desired, seen, podStartTime(o.State))
+	p.estimateImpact(desired, observed, podStartTime(o.State))
 	if o.Unreachable != nil {
 		p.Notes = append(p.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p
 	}
-	d := plan.Next(seen)
+	d := plan.Next(observed)
 	p.First = status.DecisionOf(d)
 	if d.Status == progress.Stalled && p.Refused == "" {
 		p.Refused = d.Reason + ": " + d.Message
@@ -149,7 +149,7 @@ func (p *Proposal) checkVersions(s *observe.State) (kind etcdversion.Change) {
 }
 
 // orderMembers sets Order to the members that need an update, the leader last, and Changes to the fields that differ.
-func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
+func (p *Proposal) orderMembers(s *observe.State, observed plan.Cluster) {
 	var leader []MemberUpdate
 	for i, m := range s.Members {
 		changes := status.PendingChanges(s.Cluster, m)
@@ -157,7 +157,7 @@ func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
 			continue
 		}
 		p.Changes = status.MergeChanges(p.Changes, changes)
-		update := MemberUpdate{Member: m.Object.Name, Leads: seen.Members[i].Leader(),
+		update := MemberUpdate{Member: m.Object.Name, Leads: observed.Members[i].Leader(),
 			Replaced: m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory}
 		if update.Leads {
 			leader = append(leader, update)
@@ -169,27 +169,27 @@ func (p *Proposal) orderMembers(s *observe.State, seen plan.Cluster) {
 }
 
 // estimateImpact sets the effects on clients, and the duration.
-func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, seen plan.Cluster, podStart time.Duration) {
+func (p *Proposal) estimateImpact(c *v1alpha2.EtcdCluster, observed plan.Cluster, podStart time.Duration) {
 	p.CancelsPending = len(p.Order) == 0 && p.FromVersion != p.ToVersion
 	p.Manual = c.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete &&
 		slices.ContainsFunc(p.Order, func(update MemberUpdate) bool { return !update.Replaced })
 	if p.Manual {
 		return
 	}
-	if seen.Want == 0 {
+	if observed.Want == 0 {
 		p.Notes = append(p.Notes, "the cluster is paused; members get the change when it resumes")
-		if seen.HealthyVoters() > 0 { // the pause may be refused
-			p.Outage = outageReason(seen, p.Order)
+		if observed.HealthyVoters() > 0 { // the pause may be refused
+			p.Outage = outageReason(observed, p.Order)
 		}
 		return
 	}
-	p.Outage = outageReason(seen, p.Order)
-	p.EstimateSeconds = (int64(estimateDuration(seen, *p, podStart).Seconds()) + 9) / 10 * 10 // rounded up to 10 s
+	p.Outage = outageReason(observed, p.Order)
+	p.EstimateSeconds = (int64(estimateDuration(observed, *p, podStart).Seconds()) + 9) / 10 * 10 // rounded up to 10 s
 }
 
 // outageReason returns why the cluster is unavailable during a rolling restart, or "" if it stays available.
-func outageReason(seen plan.Cluster, order []MemberUpdate) string {
-	n := seen.Voters()
+func outageReason(observed plan.Cluster, order []MemberUpdate) string {
+	n := observed.Voters()
 	if n > 2 || len(order) == 0 || order[0].Replaced {
 		return ""
 	}
@@ -215,9 +215,9 @@ func podStartTime(s *observe.State) time.Duration {
 	return took[(len(took)-1)/2]
 }
 
-func estimateDuration(seen plan.Cluster, p Proposal, podStart time.Duration) time.Duration {
+func estimateDuration(observed plan.Cluster, p Proposal, podStart time.Duration) time.Duration {
 	took := time.Duration(len(p.Order)) * max(podStart-quickPodStart, 0)
-	copied := time.Duration(float64(seen.DBSize) / copyBytesPerSecond * float64(time.Second))
+	copied := time.Duration(float64(observed.DBSize) / copyBytesPerSecond * float64(time.Second))
 	for _, update := range p.Order {
 		took += restartDuration
 		if update.Replaced {

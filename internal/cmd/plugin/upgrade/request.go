@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// rolloutRequest holds the flags and clients of "upgrade" or "restart".
-type rolloutRequest struct {
+// rolloutOptions holds the flags and clients of "upgrade" or "restart".
+type rolloutOptions struct {
 	*cli.Session
 	kube    client.Client
 	key     types.NamespacedName
@@ -37,7 +37,7 @@ type rolloutRequest struct {
 	question string // asked before the change; empty if no confirmation is needed
 }
 
-func (r *rolloutRequest) run(ctx context.Context, arg string) error {
+func (r *rolloutOptions) run(ctx context.Context, arg string) error {
 	r.DryRun = r.DryRun || r.plan
 	o, err := r.observe(ctx, arg)
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *rolloutRequest) run(ctx context.Context, arg string) error {
 	return r.apply(ctx, o.Cluster, p)
 }
 
-func (r *rolloutRequest) observe(ctx context.Context, arg string) (o *remote.Observation, err error) {
+func (r *rolloutOptions) observe(ctx context.Context, arg string) (o *remote.Observation, err error) {
 	if r.key, err = r.ClusterKey(arg); err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (r *rolloutRequest) observe(ctx context.Context, arg string) (o *remote.Obs
 }
 
 // readSnapshots reads the snapshots of the cluster. If the user may not read them, it returns a note.
-func (r *rolloutRequest) readSnapshots(ctx context.Context, o *remote.Observation) (notes []string) {
+func (r *rolloutOptions) readSnapshots(ctx context.Context, o *remote.Observation) (notes []string) {
 	if o.State == nil {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (p Proposal) mustWait() bool { return p.First != nil && p.First.Step == "" 
 
 // dryRun sends the change to the API server without applying it. It records a rejection in p, and adds a note if another tool, such as
 // Argo CD, may revert the change.
-func (r *rolloutRequest) dryRun(ctx context.Context, o *remote.Observation, p *Proposal) error {
+func (r *rolloutOptions) dryRun(ctx context.Context, o *remote.Observation, p *Proposal) error {
 	err := r.patch(ctx, o.Cluster, client.DryRunAll)
 	switch {
 	case apierrors.IsInvalid(err):
@@ -132,7 +132,7 @@ func ruleMessages(err error) (all []string) {
 	return all
 }
 
-func (r *rolloutRequest) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opts ...client.PatchOption) error {
+func (r *rolloutOptions) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opts ...client.PatchOption) error {
 	desired := c.DeepCopy()
 	r.change(desired)
 	if err := r.kube.Patch(ctx, desired, client.MergeFrom(c), append(opts, r.options...)...); err != nil {
@@ -142,7 +142,7 @@ func (r *rolloutRequest) patch(ctx context.Context, c *v1alpha2.EtcdCluster, opt
 }
 
 // apply makes the change, and follows the rollout with --watch.
-func (r *rolloutRequest) apply(ctx context.Context, c *v1alpha2.EtcdCluster, p Proposal) error {
+func (r *rolloutOptions) apply(ctx context.Context, c *v1alpha2.EtcdCluster, p Proposal) error {
 	if !r.yes && (p.Outage != "" || r.question != "") {
 		if err := r.Confirm(ctx, strings.TrimSpace(r.question+" "+p.outageWarning())); err != nil {
 			return err
@@ -161,7 +161,7 @@ func (r *rolloutRequest) apply(ctx context.Context, c *v1alpha2.EtcdCluster, p P
 }
 
 // readChanged reads the cluster into c, and fails if it no longer has the requested change.
-func (r *rolloutRequest) readChanged(ctx context.Context, c *v1alpha2.EtcdCluster) error {
+func (r *rolloutOptions) readChanged(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	switch err := r.kube.Get(ctx, r.key, c); {
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("EtcdCluster %s was deleted", r.key.Name)
@@ -187,7 +187,7 @@ func (p Proposal) outageWarning() string {
 
 // followRollout prints what the operator does, one line per change with the elapsed time, until all members are
 // updated.
-func (r *rolloutRequest) followRollout(ctx context.Context) error {
+func (r *rolloutOptions) followRollout(ctx context.Context) error {
 	began := r.Clock.Now()
 	last := ""
 	observed := false // the operator has acted on the change
