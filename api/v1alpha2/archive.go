@@ -16,7 +16,8 @@ type ArchiveTarget struct {
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
 
-	// Timeline is the cluster ID of the history to use. It is needed only if several timelines match. "kubectl etcd archive" lists them.
+	// Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+	// match. "kubectl etcd archive" lists them.
 	//
 	// +kubebuilder:validation:MaxLength=16
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9a-f]+$')",message="timeline must be a cluster ID in hexadecimal, such as 5e73a2b78ca5c273"
@@ -26,7 +27,7 @@ type ArchiveTarget struct {
 
 // ArchivePoint is a point in an archive that can be restored.
 type ArchivePoint struct {
-	// Timeline is the cluster ID of the history.
+	// Timeline is the ID of the etcd cluster that had this revision.
 	Timeline string `json:"timeline"`
 	// Revision is the last revision that the point contains.
 	Revision int64 `json:"revision"`
@@ -61,7 +62,7 @@ type ContinuousStatus struct {
 	// quorum loss or during a pause.
 	// +optional
 	End *ArchivePoint `json:"end,omitempty"`
-	// Sealed is true if the cluster is paused, and the archive records that it has all changes.
+	// Sealed is true if the cluster is paused, and an end record in the archive proves that no change is missing.
 	// +optional
 	Sealed bool `json:"sealed,omitempty"`
 	// Keys are the encryption keys of the archive.
@@ -81,7 +82,7 @@ type ContinuousStatus struct {
 type ArchiveKey struct {
 	// PublicKey is the age public key.
 	PublicKey string `json:"publicKey"`
-	// Timeline is the cluster ID of the changes.
+	// Timeline is the cluster ID of the changes that this key encrypts.
 	Timeline string `json:"timeline"`
 	// UsedUntil is when the last archiver with this key had stopped. It is unset while one runs.
 	// +optional

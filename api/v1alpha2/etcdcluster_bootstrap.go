@@ -2,7 +2,7 @@ package v1alpha2
 
 import corev1 "k8s.io/api/core/v1"
 
-// BootstrapSpec defines the initial data of a cluster. It has no effect once the cluster has formed.
+// BootstrapSpec defines the initial data of a cluster. It has no effect once the cluster has bootstrapped.
 type BootstrapSpec struct {
 	// Restore starts the cluster from a snapshot.
 	// +optional
@@ -11,7 +11,7 @@ type BootstrapSpec struct {
 
 // FirstData is the initial data that a user chose for a cluster that waited for this decision. It overrides spec.bootstrap.
 type FirstData struct {
-	// UID of the EtcdCluster, so that the choice does not apply to a copy.
+	// UID of the EtcdCluster, so that the choice does not apply to an EtcdCluster that a backup tool recreates.
 	UID string `json:"uid"`
 
 	// Restore is the snapshot or archive. Without it, the cluster starts empty.
@@ -24,7 +24,7 @@ type FirstData struct {
 }
 
 // RestoreSpec names the snapshot that a cluster starts from: exactly one of source, snapshotRef, upload and volumes. It has no
-// effect once the cluster has formed.
+// effect once the cluster has bootstrapped.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.source), has(self.snapshotRef), has(self.upload), has(self.volumes)].filter(x, x).size() == 1",message="restore needs exactly one of source, snapshotRef and upload, or else volumes"
 // +kubebuilder:validation:XValidation:rule="!has(self.until) || has(self.source) && !has(self.source.pvc)",message="until needs the bucket with the archive in source"

@@ -9,7 +9,7 @@ import (
 //
 // The operator prepares a new member with that data, and stops the current members last. The cluster keeps its name, Services,
 // certificates and users, and gets new members and a new cluster ID. The previous data is set aside: unused, and deleted later.
-// To withdraw the request, remove it before the phase is Replacing.
+// To cancel the request, remove it before the phase is Replacing.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.snapshotRef), has(self.source), has(self.volumes)].filter(x, x).size() <= 1",message="recovery needs at most one of snapshotRef, source and volumes"
 // +kubebuilder:validation:XValidation:rule="!self.token.startsWith('restore-') || has(self.snapshotRef) || has(self.source) || has(self.volumes)",message="a token that begins with restore- needs the data to restore: snapshotRef, source or volumes"
@@ -69,15 +69,15 @@ type RecoverySpec struct {
 	// +optional
 	TimeoutSeconds *int32 `json:"timeoutSeconds,omitempty"`
 
-	// Cancel withdraws the request with this token, like its removal.
+	// Cancel cancels the request with this token, like its removal.
 	// +optional
 	Cancel bool `json:"cancel,omitempty"`
 }
 
 // QuorumLossStatus describes quorum loss: the remaining members, and the data that a recovery can save.
 type QuorumLossStatus struct {
-	// Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
-	// gets worse.
+	// Token is the value for spec.recovery.token that permits a recovery from this quorum loss. It changes after use, and when a
+	// recovery would lose more data than before.
 	Token string `json:"token"`
 	// Since is when the operator noticed the loss.
 	Since metav1.Time `json:"since"`
@@ -93,7 +93,7 @@ type QuorumLossStatus struct {
 	// Data is the copy that a recovery would use now. It is unset if no copy can be used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
-	// Others are the other copies, and the newest snapshots. Those that cannot be used have a problem.
+	// Others are the other copies, and the newest snapshots. The field problem marks those that cannot be used.
 	// +optional
 	Others []RecoveryData `json:"others,omitempty"`
 }
@@ -137,7 +137,7 @@ const (
 	DataInMember RecoveryDataKind = "Member"
 )
 
-// RecoveryData is a copy of the data from which the cluster can form again.
+// RecoveryData is a copy of the data from which the cluster can be re-bootstrapped.
 type RecoveryData struct {
 	// Name of the PersistentVolumeClaim or the member, or the name or location of the snapshot.
 	Name string `json:"name"`
@@ -169,23 +169,23 @@ type RecoveryPhase string
 const (
 	// RecoveryChecking: the operator prepares the new member and its data. The members keep running.
 	RecoveryChecking RecoveryPhase = "Checking"
-	// RecoveryStopping: all members pause. They resume if the recovery fails or is withdrawn.
+	// RecoveryStopping: all members pause. They resume if the recovery fails or is canceled.
 	RecoveryStopping RecoveryPhase = "Stopping"
 	// RecoveryReplacing: the previous members never start again, and their volumes are set aside.
 	RecoveryReplacing RecoveryPhase = "Replacing"
-	// RecoveryForming: the cluster forms again, with one member that has the data.
+	// RecoveryForming: the cluster is re-bootstrapped from one member that has the data.
 	RecoveryForming RecoveryPhase = "Forming"
 	// RecoveryGrowing: the cluster serves again, and gets its other members.
 	RecoveryGrowing RecoveryPhase = "Growing"
 	// RecoveryComplete: the cluster has all its members again.
 	RecoveryComplete RecoveryPhase = "Complete"
-	// RecoveryFailed: the recovery has failed, has expired or was withdrawn. The cluster has its previous members and data.
+	// RecoveryFailed: the recovery has failed, has expired or was canceled. The cluster has its previous members and data.
 	RecoveryFailed RecoveryPhase = "Failed"
 )
 
 // RecoveryStatus is the progress of the last recovery.
 type RecoveryStatus struct {
-	// Request is the part of the spec that the operator carries out.
+	// Request is the copy of spec.recovery that the operator carries out.
 	Request RecoverySpec `json:"request"`
 	// Phase is the progress.
 	Phase RecoveryPhase `json:"phase"`
@@ -197,16 +197,17 @@ type RecoveryStatus struct {
 	// ExpiresAt is when the operator aborts the recovery, unless it has reached its next phase.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
-	// FollowsSpec is true if the removal of spec.recovery withdraws the request. Earlier versions of kubectl etcd remove it at once.
+	// FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
+	// which remove the field while the recovery runs.
 	// +optional
 	FollowsSpec bool `json:"followsSpec,omitempty"`
 	// StoppedAt is when all previous members were gone. Every lost write lies between data.writtenAt and this time.
 	// +optional
 	StoppedAt *metav1.Time `json:"stoppedAt,omitempty"`
-	// ServingSince is when the cluster had formed again.
+	// ServingSince is when the re-bootstrapped cluster began to serve.
 	// +optional
 	ServingSince *metav1.Time `json:"servingSince,omitempty"`
-	// Data is the copy that was confirmed and, from the phase Replacing on, the one that the operator has used.
+	// Data is the data source: first the copy that the user confirmed, and from the phase Replacing on, the copy that was used.
 	// +optional
 	Data *RecoveryData `json:"data,omitempty"`
 	// Restore is how the first member gets this data.
@@ -218,7 +219,7 @@ type RecoveryStatus struct {
 	// ProvenSettings is true while the first new member uses the last known good configuration, status.template, instead of the spec.
 	// +optional
 	ProvenSettings bool `json:"provenSettings,omitempty"`
-	// Origin is the copy that an earlier recovery has used. The cluster keeps that data if this recovery fails.
+	// Origin is the data source of an earlier recovery. The cluster keeps that data if this recovery fails.
 	// +optional
 	Origin *RecoveryData `json:"origin,omitempty"`
 	// LeaderVolume is the PersistentVolumeClaim of the last leader, which has all of the previous data.
@@ -250,7 +251,7 @@ type RecoverySuccessor struct {
 	// Tried are volumes that had too little free space.
 	// +optional
 	Tried []string `json:"tried,omitempty"`
-	// Grant names its Pod and the volume with its data.
+	// Grant permits the first start of etcd, in one Pod and on the volume with the restored data.
 	// +optional
 	Grant *StartGrant `json:"grant,omitempty"`
 }
@@ -281,9 +282,9 @@ const (
 	ReasonRecoveryPending = "RecoveryPending"
 	// ReasonRecoveryRefused: spec.recovery has no effect.
 	ReasonRecoveryRefused = "RecoveryRefused"
-	// ReasonRecovering: the cluster forms again from one copy of its data.
+	// ReasonRecovering: the cluster is being re-bootstrapped from one copy of its data.
 	ReasonRecovering = "Recovering"
-	// ReasonRecoveryFailed: the recovery has failed, has expired or was withdrawn.
+	// ReasonRecoveryFailed: the recovery has failed, has expired or was canceled.
 	ReasonRecoveryFailed = "RecoveryFailed"
 	// ReasonNoUsableData: no volume of a member can be read, and there is no snapshot.
 	ReasonNoUsableData = "NoUsableData"

@@ -135,7 +135,7 @@ const (
 	TLSSecured  TLSStage = "Secured"
 	TLSMutual   TLSStage = "Mutual"
 
-	// TLSSelfSigned and TLSLeavingSelfSigned only occur among members that came from an earlier operator.
+	// TLSSelfSigned and TLSLeavingSelfSigned only occur among members that were inherited from operator 0.5 or through etcd-migrate.
 	TLSSelfSigned        TLSStage = "SelfSigned"
 	TLSLeavingSelfSigned TLSStage = "LeavingSelfSigned"
 )
@@ -153,7 +153,7 @@ type PlaneTLSStatus struct {
 	//   - Secured: with TLS.
 	//   - Mutual (clients only): with TLS, and clients need certificates.
 	//   - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-	//     their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
+	//     their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
 	//   - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
 	// +optional
 	Stage TLSStage `json:"stage,omitempty"`
@@ -342,15 +342,15 @@ type AuthStatus struct {
 	// spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
 	// +optional
 	Adopted bool `json:"adopted,omitempty"`
-	// Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
-	// time. The operator does not reconcile an entry until its declaration changes.
+	// Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
+	// Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
 	// +optional
 	Held map[string]string `json:"held,omitempty"`
 }
 
 // AuthHistory names the users and roles that the operator manages or has removed.
 type AuthHistory struct {
-	// ClusterID is the cluster that was last checked for them.
+	// ClusterID is the etcd cluster that was last checked for removed users and roles.
 	// +optional
 	ClusterID string `json:"clusterID,omitempty"`
 	// Users that the operator manages or has removed.

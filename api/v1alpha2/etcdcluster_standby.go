@@ -29,7 +29,7 @@ type StandbyComparison struct {
 	// Obstacle says why the promoted standby could not serve the primary's clients, and how to fix that.
 	// +optional
 	Obstacle string `json:"obstacle,omitempty"`
-	// Differences do not prevent a promotion.
+	// Differences lists the differences that do not prevent a promotion.
 	// +listType=atomic
 	// +optional
 	Differences []string `json:"differences,omitempty"`

@@ -44,7 +44,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	Selector string `json:"selector,omitempty"`
 
-	// ClusterID is etcd's cluster ID in hexadecimal. It is recorded when the cluster has formed. Only a recovery changes it.
+	// ClusterID is etcd's cluster ID in hexadecimal. It is recorded when the cluster has bootstrapped. Only a recovery changes it.
 	// +optional
 	ClusterID string `json:"clusterID,omitempty"`
 
@@ -53,13 +53,13 @@ type EtcdClusterStatus struct {
 	// +optional
 	ClusterToken string `json:"clusterToken,omitempty"`
 
-	// InitialMembers are the names of the members that form the cluster. They are recorded before the first of them is
+	// InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
 	// created. Only a recovery changes them.
 	// +optional
 	InitialMembers []string `json:"initialMembers,omitempty"`
 
 	// SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-	// is created. Clusters that an earlier operator created do not have it.
+	// is created. Clusters that older operator versions created do not have it.
 	// +optional
 	SpreadWithNodeAffinity bool `json:"spreadWithNodeAffinity,omitempty"`
 
@@ -235,7 +235,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	FirstDataChosen bool `json:"firstDataChosen,omitempty"`
 
-	// FirstData is the choice in the annotation start-with, as it was when the cluster began to form.
+	// FirstData is the choice in the annotation start-with, as it was when the cluster began to bootstrap.
 	// +optional
 	FirstData *FirstData `json:"firstData,omitempty"`
 
@@ -244,7 +244,7 @@ type EtcdClusterStatus struct {
 	// +optional
 	HighestRevision int64 `json:"highestRevision,omitempty"`
 
-	// TakeOver is the progress of taking over a cluster that version 0.5 of the operator created, and what its members ran
+	// TakeOver is the progress of adopting a cluster that version 0.5 of the operator created, and what its members ran
 	// with. It is unset for all other clusters.
 	// +optional
 	TakeOver *TakeOverStatus `json:"takeOver,omitempty"`
@@ -322,7 +322,7 @@ type ObservedClusterSpec struct {
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 }
 
-// TakeOverPhase is the progress of taking over a cluster.
+// TakeOverPhase is the progress of adopting a cluster.
 //
 // +kubebuilder:validation:Enum=Preparing;Settling;Complete
 type TakeOverPhase string
@@ -336,9 +336,9 @@ const (
 	TakeOverComplete TakeOverPhase = "Complete"
 )
 
-// TakeOverStatus is the progress of taking over a cluster that version 0.5 of the operator created.
+// TakeOverStatus is the progress of adopting a cluster that version 0.5 of the operator created.
 type TakeOverStatus struct {
-	// Phase is the progress. Until it is Complete, only the steps of the take-over change the cluster.
+	// Phase is the progress. Until it is Complete, only the steps of the adoption change the cluster.
 	Phase TakeOverPhase `json:"phase"`
 	// Since is when the phase began.
 	Since metav1.Time `json:"since"`

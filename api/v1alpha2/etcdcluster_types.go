@@ -73,7 +73,7 @@ type EtcdClusterList struct {
 type EtcdClusterSpec struct {
 	// Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 	//
-	// Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has formed.
+	// Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has bootstrapped.
 	//
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:XValidation:rule="self >= 0",message="replicas must be 0 (paused) or more"
@@ -137,7 +137,8 @@ type EtcdClusterSpec struct {
 	// Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
 	// unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
 	// restore.until while it has no data.
-	// Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
+	// Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
+	// again.
 	// +optional
 	Bootstrap *BootstrapSpec `json:"bootstrap,omitempty"`
 
@@ -150,7 +151,7 @@ type EtcdClusterSpec struct {
 	// +optional
 	Join *JoinSpec `json:"join,omitempty"`
 
-	// Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
+	// Recovery re-bootstraps the cluster from one copy of its data: after quorum loss, or to restore a snapshot in place.
 	// It needs a token, and each token works once. "kubectl etcd recover" writes this field.
 	// +optional
 	Recovery *RecoverySpec `json:"recovery,omitempty"`

@@ -31,7 +31,7 @@ type MemberRestore struct {
 	// +optional
 	Artifact *SnapshotArtifact `json:"artifact,omitempty"`
 
-	// MemberData is true if source is the data directory of an earlier member, not a snapshot.
+	// MemberData is true if source is the data directory of a former member, not a snapshot.
 	// +optional
 	MemberData bool `json:"memberData,omitempty"`
 

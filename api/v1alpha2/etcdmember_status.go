@@ -24,7 +24,7 @@ type EtcdMemberStatus struct {
 	// +optional
 	IsVoter bool `json:"isVoter,omitempty"`
 
-	// Incarnation binds the member ID to the volume that holds the member's vote. It is recorded once, before the member
+	// Incarnation binds the member ID to the volume that holds the member's Raft state. It is recorded once, before the member
 	// can vote on writes of clients.
 	// +optional
 	Incarnation *MemberIncarnation `json:"incarnation,omitempty"`
@@ -70,7 +70,7 @@ type EtcdMemberStatus struct {
 	Selector string `json:"selector,omitempty"`
 }
 
-// MemberIncarnation binds a member ID to the volume that holds the member's vote.
+// MemberIncarnation binds a member ID to the volume that holds the member's Raft state.
 type MemberIncarnation struct {
 	// MemberID is etcd's member ID in hexadecimal.
 	MemberID string `json:"memberID"`

@@ -113,7 +113,7 @@ type EtcdMemberSpec struct {
 	// +optional
 	UpdateStrategy *UpdateStrategy `json:"updateStrategy,omitempty"`
 
-	// Bootstrap is true for an initial member, which forms the cluster, and false for a member that joins later.
+	// Bootstrap is true for an initial member, which bootstraps the cluster, and false for a member that joins later.
 	// +optional
 	Bootstrap bool `json:"bootstrap,omitempty"`
 
@@ -277,7 +277,8 @@ type EtcdMemberTLS struct {
 	// +optional
 	PeerTrustRef *corev1.LocalObjectReference `json:"peerTrustRef,omitempty"`
 	// PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-	// member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
+	// member. It is set only if the cluster was inherited that way from operator 0.5 or through etcd-migrate, and only until spec.tls.peer is
+	// set.
 	// +optional
 	PeerAutoTLS bool `json:"peerAutoTLS,omitempty"`
 }

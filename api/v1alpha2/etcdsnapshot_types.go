@@ -172,7 +172,7 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	Artifact *SnapshotArtifact `json:"artifact,omitempty"`
 
-	// PrefixKeys are the public keys that the snapshots in the prefix needed when this one was saved.
+	// PrefixKeys are the age public keys that the snapshots under the same prefix were encrypted for when this one was saved.
 	//
 	// +listType=atomic
 	// +optional

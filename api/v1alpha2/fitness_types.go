@@ -6,7 +6,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type NotServing struct {
 	// Since is when the operator detected the failure. A restart of the member does not change it.
 	Since metav1.Time `json:"since"`
-	// Cause is NoLeader, Unheard, LogStands, LosesPackets or Hangs.
+	// Cause is NoLeader, Unheard (the leader does not hear it), LogStands (its Raft log is not advancing), LosesPackets or Hangs.
 	Cause string `json:"cause"`
 }
 
@@ -53,7 +53,7 @@ type ClientsFreed struct {
 	// Start is the value of spec.start that requested the last of these Pods.
 	// +optional
 	Start int64 `json:"start,omitempty"`
-	// Withdrawn is true if the member served again before its Pod was replaced. That Pod stays.
+	// Withdrawn is true if the restart was canceled, because the member served again before its Pod was replaced. That Pod stays.
 	// +optional
 	Withdrawn bool `json:"withdrawn,omitempty"`
 }

@@ -21,7 +21,7 @@ const (
 	RoleLearner = "learner"
 
 	// AnnotationReconcile with the value ReconcileDisabled on an EtcdCluster stops all changes of that cluster by the
-	// operator. The status is still updated. Backups go on, but none expires.
+	// operator. The status is still updated. Backups continue, but retention deletes none.
 	AnnotationReconcile = "etcd-operator.cozystack.io/reconcile"
 	// AnnotationRestartedAt on an EtcdCluster, with any new value, restarts its members one after the other, as on a
 	// Deployment.
@@ -33,7 +33,7 @@ const (
 	SetAsideScaledDown = "ScaledDown"
 	// AnnotationMemberID is etcd's member ID in hexadecimal.
 	//
-	//   - On a volume: the member whose vote the volume holds, or will hold once the member is promoted. The volume outlives
+	//   - On a volume: the member whose Raft state the volume holds, as a voter or as a learner about to be promoted. The volume outlives
 	//     its EtcdMember, so the operator can recreate an EtcdMember that was deleted by accident.
 	//   - On a Pod: the member has run before. If its data is missing, it was lost.
 	//   - On an EtcdMember: the ID that etcd assigned to a joining member, recorded before its first start.
@@ -45,12 +45,12 @@ const (
 	AnnotationClaimName = "etcd-operator.cozystack.io/claim-name"
 	// AnnotationHeadlessService on a volume is EtcdMemberSpec.HeadlessService, if that is set.
 	AnnotationHeadlessService = "etcd-operator.cozystack.io/headless-service"
-	// AnnotationPeerScheme on a volume is the scheme of its member's peer URL: http or https. A deleted EtcdMember returns with it, because
-	// etcd learns another URL only while it has a quorum.
+	// AnnotationPeerScheme on a volume is the scheme of its member's peer URL: http or https. A deleted EtcdMember is recreated with
+	// this scheme, because etcd can change a peer URL only while it has a quorum.
 	AnnotationPeerScheme = "etcd-operator.cozystack.io/peer-scheme"
 	// AnnotationUID on a Pod or a volume of a member repeats the UID of that object. A copy, for example from a backup tool, gets
 	// a new UID but keeps the annotation, and so can be recognized. etcd never starts in a copied Pod, and no member uses a copied
-	// volume, because its data may be old. An EtcdCluster gets it once it has formed, and its copies wait for AnnotationStartWith.
+	// volume, because its data may be old. An EtcdCluster gets it once it has bootstrapped, and its copies wait for AnnotationStartWith.
 	AnnotationUID = "etcd-operator.cozystack.io/uid"
 	// AnnotationStartWith on an EtcdCluster that waits for a decision about its data is "nothing-UID" to start empty, "snapshot-UID"
 	// to start from spec.bootstrap, or FirstData as JSON. UID is that of the EtcdCluster, so the decision does not apply to a copy.

@@ -18,8 +18,9 @@ const (
 	// AnnotationAgentResources on a Job has the resource requests and limits that the operator set for its container.
 	// The Pod template of the Job is no reliable record, because admission policies may change it.
 	AnnotationAgentResources = "etcd-operator.cozystack.io/agent-resources"
-	// AnnotationOrigin on an EtcdSnapshot repeats its UID and its result as JSON, because backup tools drop both. With it, a copy
-	// adopts the stored snapshot instead of taking a new one. On an EtcdSnapshotSchedule, it has the namespace and the prefix.
+	// AnnotationOrigin on an EtcdSnapshot repeats its UID and its result as JSON, because backup tools drop both. An EtcdSnapshot that
+	// such a tool recreates then refers to the stored snapshot, instead of taking a new one. On an EtcdSnapshotSchedule, the annotation
+	// has the namespace and the prefix.
 	AnnotationOrigin = "etcd-operator.cozystack.io/origin"
 	// AnnotationVerify on an EtcdSnapshot requests a verification. Each new value requests another one.
 	AnnotationVerify = "etcd-operator.cozystack.io/verify"
@@ -58,7 +59,7 @@ const (
 	ReasonSnapshotSaving   = "Saving"
 	// ReasonClusterMissing: the EtcdCluster does not exist.
 	ReasonClusterMissing = "ClusterMissing"
-	// ReasonClusterNotReady: the cluster has not formed yet, is paused, or is not available.
+	// ReasonClusterNotReady: the cluster has not bootstrapped yet, is paused, or is not available.
 	ReasonClusterNotReady = "ClusterNotReady"
 	// ReasonStoreUnreadable: a Secret or another object that describes the store cannot be read.
 	ReasonStoreUnreadable = "StoreUnreadable"
