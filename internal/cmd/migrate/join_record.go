@@ -110,7 +110,8 @@ func (w workload) objects() (all []client.Object) {
 	return all
 }
 
-// joinedByValue is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated Pods.
+// joinedByValue is the value of annotationJoinedBy. It includes the source, because a forged wider selector would also match the annotated
+// Pods.
 func (j *joiner) joinedByValue() string { return fmt.Sprintf("%s %s", j.cluster.UID, j.record.Source) }
 
 func (j *joiner) isMarked(o client.Object) bool {

@@ -123,7 +123,8 @@ func (j *joiner) runFinish(ctx context.Context) error {
 		return err
 	}
 	printNotes(j.Out, j.notes...)
-	steps := append(j.lockStep(), step{"make all new members voters, and compare old and new data if the database is small", j.promoteNewMembers})
+	steps := append(j.lockStep(),
+		step{"make all new members voters, and compare old and new data if the database is small", j.promoteNewMembers})
 	if j.record.Source.Kind == kindMachines {
 		steps = append(steps, step{"wait while you move the clients, and stop the old members one at a time", j.awaitMachines})
 	} else {
@@ -134,7 +135,8 @@ func (j *joiner) runFinish(ctx context.Context) error {
 			step{"check that the old Services and DNS names route to ready members", j.ensureRouting})
 	}
 	steps = append(steps, j.markSourceStep("remove the annotation from the source", false)...)
-	return j.runSteps(ctx, append(steps, step{"remove spec.join", j.completeJoin}), "The operator now manages the cluster.\n"+j.removalAdvice())
+	return j.runSteps(ctx, append(steps, step{"remove spec.join", j.completeJoin}),
+		"The operator now manages the cluster.\n"+j.removalAdvice())
 }
 
 func (j *joiner) detachStep() step {

@@ -254,8 +254,9 @@ func (w *world) plan() *migration {
 		}
 	}
 	return &migration{
-		Client: w.Client, source: s, target: translate(s), out: io.Discard, checkSourceOperatorStopped: func(context.Context) error { return nil },
-		isOperatorStopped: func(context.Context) bool { return false }, api: apiClient{w.Client, w.etcd},
+		Client: w.Client, source: s, target: translate(s), out: io.Discard,
+		checkSourceOperatorStopped: func(context.Context) error { return nil },
+		isOperatorStopped:          func(context.Context) bool { return false }, api: apiClient{w.Client, w.etcd},
 	}
 }
 

@@ -194,8 +194,8 @@ func (m *migration) restoreSchedules(ctx context.Context) error {
 	return nil
 }
 
-// deleteKeepingFiles deletes o, but none of its stored files. It leaves an object that refers to another cluster, which may use the name by now.
-// clusterRef and policy must point into o.
+// deleteKeepingFiles deletes o, but none of its stored files. It leaves an object that refers to another cluster, which may use the name by
+// now. clusterRef and policy must point into o.
 func (m *migration) deleteKeepingFiles(
 	ctx context.Context, o client.Object, clusterRef *corev1.LocalObjectReference, policy *v1alpha2.SnapshotDeletionPolicy,
 ) error {

@@ -30,7 +30,8 @@ func (c *command) deployment(ctx context.Context, flag, value string) (*appsv1.D
 	return deployment, nil
 }
 
-// checkSourceOperatorStopped returns an error if the operator that the cluster is migrated from still runs, because it would undo the changes.
+// checkSourceOperatorStopped returns an error if the operator that the cluster is migrated from still runs, because it would undo the
+// changes.
 func (c *command) checkSourceOperatorStopped(ctx context.Context) error {
 	if c.skipCheck {
 		return nil

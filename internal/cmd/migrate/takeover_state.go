@@ -86,7 +86,7 @@ func (m *migration) checkRecreated(ctx context.Context, state string) (reason st
 }
 
 // checkDeleted returns a reason not to go on if a user has deleted the cluster since its migration began, or has created another one with
-// its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the source one.
+// its name. The migration itself never leaves a cluster without an EtcdCluster: it creates the new one before it deletes the old one.
 func (m *migration) checkDeleted(ctx context.Context, state string, isSourceGone bool) (reason string, err error) {
 	if state == stateComplete {
 		return "", nil // nothing is left to do

@@ -35,7 +35,7 @@ type migration struct {
 // steps are in this order for a reason:
 //
 //   - The source objects are stored in a Secret before any of them is changed or deleted.
-//   - The new objects exist before the source ones lose their owners, so the new objects are ready to become the owners.
+//   - The new objects exist before the source objects lose their owners, so the new objects are ready to become the owners.
 //   - The StatefulSet is deleted before its Pods get another owner. Otherwise it would take them back.
 //   - The operator ignores the cluster until the last step. Otherwise it would create Pods beside those that it does not recognize yet.
 //

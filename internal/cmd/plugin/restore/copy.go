@@ -57,7 +57,8 @@ func podSelectors(spec *v1alpha2.EtcdClusterSpec) (all []*metav1.LabelSelector) 
 // renaming replaces the name of a cluster in the values of labels.
 type renaming struct{ from, to string }
 
-// submittedHere reports whether a label identifies the original cluster. app.kubernetes.io/name is "etcd" for every cluster, so it never does.
+// identifiesOriginal reports whether a label identifies the original cluster. app.kubernetes.io/name is "etcd" for every cluster, so it
+// never does.
 func (n renaming) identifiesOriginal(key, value string) bool {
 	return value == n.from && key != "app.kubernetes.io/name"
 }

@@ -225,7 +225,8 @@ func (r *restoreOptions) listOtherSnapshots(ctx context.Context, preview *recove
 		}
 	}
 	if more > 0 {
-		preview.notes = append(preview.notes, fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", ui.Plural(more, "older snapshot"), c.Name))
+		preview.notes = append(preview.notes,
+			fmt.Sprintf("for %s, see: kubectl etcd snapshot list %s", ui.Plural(more, "older snapshot"), c.Name))
 	}
 }
 

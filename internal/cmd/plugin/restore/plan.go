@@ -106,7 +106,8 @@ func (preview *recoveryPreview) check(expect string) error {
 	case expect != "" && data == nil:
 		return fmt.Errorf("the source is no longer %s, and there is no other one: nothing was changed", expect)
 	case expect != "" && !preview.uses(expect):
-		return fmt.Errorf("the source is %s now, not %s: nothing was changed. To confirm this plan, use: %s", data.Name, expect, preview.nextCommand)
+		return fmt.Errorf("the source is %s now, not %s: nothing was changed. To confirm this plan, use: %s",
+			data.Name, expect, preview.nextCommand)
 	case data != nil && data.Problem != "":
 		return fmt.Errorf("%s cannot be used: %s", data.Name, data.Problem)
 	}

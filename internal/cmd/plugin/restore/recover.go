@@ -172,7 +172,8 @@ func (r *recoverOptions) execute(ctx context.Context, preview *recoveryPreview) 
 	if !preview.alreadyRequested || r.force || len(r.nodesOff) > 0 {
 		sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&preview.request) != ""
 		if warning := preview.newerDataWarning(); warning != "" && !sourceConfirmed {
-			return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s", warning, preview.nextCommand)
+			return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s",
+				warning, preview.nextCommand)
 		}
 		if err := r.submit(ctx, preview.cluster, &preview.request); err != nil {
 			return err
