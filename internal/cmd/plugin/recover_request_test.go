@@ -114,8 +114,10 @@ func TestEachEndOfARequestIsReportedAndLeavesTheRightSpec(t *testing.T) {
 		says  string
 		left  string // the token that stays in the spec
 	}{
-		"an expected snapshot":       {lossEnv(onlySnapshot), yes + " --force --expect nightly", succeeds, "serves again", ""},
-		"a refusal after the record": {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest}, "refuses to recover demo: the cluster is paused", ""},
+		"an expected snapshot": {lossEnv(onlySnapshot), yes + " --force --expect nightly", succeeds, "serves again", ""},
+		"a refusal after the record": {
+			lossEnv(nil), yes, steps{acceptsRequest, holdsRequest}, "refuses to recover demo: the cluster is paused", "",
+		},
 		"a brief refusal":            {lossEnv(nil), yes, steps{acceptsRequest, holdsRequest, endsRequest}, "serves again", ""},
 		"a timeout":                  {lossEnv(nil), yes + " --timeout 2s", steps{acceptsRequest}, "Cancel it with", lossToken},
 		"no operator":                {lossEnv(nil), yes + " --timeout 2s --valid-for 5m", nil, "until 5m after the operator", lossToken},
