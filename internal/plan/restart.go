@@ -150,9 +150,8 @@ func endRestart(m Member, isWanted bool) (Decision, bool) {
 	return noDecision()
 }
 
-// RestartWaitPrefix begins the last part of a ready cluster's message if a restart is deferred. An EtcdDefrag quotes that part, because
-// only the cluster controller knows whether the cluster is queued. Released operators look for this text, so it must not change.
-const RestartWaitPrefix = "; the restart of "
+// restartWaitPrefix begins the note about a deferred restart. Older operator versions look for this text.
+const restartWaitPrefix = "; the restart of "
 
 // restartNote says why an optional restart does not begin, to be appended to a message.
 func restartNote(c Cluster) string {
@@ -162,9 +161,9 @@ func restartNote(c Cluster) string {
 	case restartObstacle(c, m) != "":
 		return fmt.Sprintf("; %s is not restarted, and keeps its open connections: %s", m.Name, restartObstacle(c, m))
 	case wouldBackOff(m):
-		return RestartWaitPrefix + fmt.Sprintf("%s is deferred until it has run for %s, to avoid CrashLoopBackOff", m.Name, backOffReset)
+		return restartWaitPrefix + fmt.Sprintf("%s is deferred until it has run for %s, to avoid CrashLoopBackOff", m.Name, backOffReset)
 	case c.NoSlot[RolloutSlot] != "":
-		return RestartWaitPrefix + fmt.Sprintf("%s is queued: %s", m.Name, c.NoSlot[RolloutSlot])
+		return restartWaitPrefix + fmt.Sprintf("%s is queued: %s", m.Name, c.NoSlot[RolloutSlot])
 	}
 	return ""
 }

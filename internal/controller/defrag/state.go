@@ -109,7 +109,7 @@ func (r *Reconciler) readObstacles(ctx context.Context, key client.ObjectKey, ru
 	if c := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha2.ConditionReady); c != nil && c.Status != metav1.ConditionTrue {
 		run.Unready = c.Reason
 	} else if c != nil {
-		_, run.RestartWait, _ = strings.Cut(c.Message, plan.RestartWaitPrefix)
+		run.ReadyMessage = c.Message
 	}
 	run.Activities, _ = observe.ReadActivities(ctx, r.Client, cluster)
 }

@@ -26,10 +26,10 @@ type Run struct {
 	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
 
 	// These are read once the EtcdDefrag has started.
-	Members     map[string]Progress // the members that are not leaving, by name
-	Unready     string              // reason of the cluster's condition Ready, unless that is true
-	RestartWait string              // why the restart of a member waits, from the message of that condition
-	Activities  plan.Activities
+	Members      map[string]Progress // the members that are not leaving, by name
+	Unready      string              // reason of the cluster's condition Ready, unless that is true
+	ReadyMessage string              // its message if it is true; it mentions a deferred restart
+	Activities   plan.Activities
 }
 
 // Ref identifies an EtcdDefrag. Those of one cluster run in the order of their creation.
@@ -169,8 +169,8 @@ func (r Run) advance() Decision {
 		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
 	case r.Activities.SnapshotRunning == plan.Yes:
 		d.Message += "; the next member waits for EtcdSnapshot " + r.Activities.Snapshot + " to finish"
-	case r.RestartWait != "":
-		d.Message += plan.RestartWaitPrefix + r.RestartWait
+	case r.ReadyMessage != "":
+		d.Message += "; the EtcdCluster reports: " + r.ReadyMessage
 	}
 	return d
 }

@@ -68,7 +68,7 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 		"stuck DefragFailed a=Failed":     {Members: members{"a": failed, "b": done}},
 		"a=Pending b=Pending next=a":      {Members: members{"a": {Begun: true}, "b": {}}, Deadline: past},
 		"a=Defragmented b=Failed next=:":  {Members: members{"a": done, "b": {}}, Deadline: past},
-		"the restart of a waits":          {Members: members{"a": {}}, RestartWait: "a waits"},
+		"the restart of a waits":          {Members: members{"a": {}}, ReadyMessage: "the restart of a waits"},
 		"has the reason QuorumLost":       {Members: members{"a": {}}, Unready: "QuorumLost"},
 		"EtcdSnapshot nightly to finish":  {Members: members{"a": {}}, Unready: "Defragmenting", Activities: saving},
 	} {
