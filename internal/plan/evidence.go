@@ -232,7 +232,7 @@ type Findings struct {
 	// These are symptoms. They never lead to a replacement.
 	ProbeProblem string // why the operator's probe failed
 	PodUnready   bool   // the probe failed, and the Pod is not ready
-	PodPending   string // what the Pod waits for
+	PodPending   string // why the Pod is pending
 	PodQuota     int64  // the backend quota in the Pod's flags; set only if the volume grows automatically
 }
 

@@ -13,7 +13,7 @@ type TemplateSource int
 // The sources of a template.
 const (
 	RequestedTemplate          TemplateSource = iota // the spec, with the version that is possible now
-	PreviousTemplate                                 // what the members had before; volumes may still grow
+	PreviousTemplate                                 // the members' previous template; volumes may still grow
 	SpecWithPreviousVersion                          // the spec without its version change
 	SpecWithoutCheckedSettings                       // the spec without the changes that need the startup check
 	SpecWithoutFailedSettings                        // the spec without the changes of a failed rollout

@@ -1,4 +1,4 @@
-// Package wording_test checks that all text of the project is plain English: comments, messages, help and docs.
+// Package wording_test checks that all text of the project is clear English: comments, messages, help and docs.
 package wording_test
 
 import (
@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,6 +26,33 @@ var forbidden = []struct{ pattern, instead string }{
 	{`\bbe (it|they|that) (a|an|the|of|for|by|in|on)\b`, "whether ... or ..., also"},
 	{`\bdata (that )?(are|were|have|do|differ|stay|come|belong)\b`, "data is, data was, ..."},
 	{`\b(in vain|anew|for good|all the same|but for)\b`, "without result, again, permanently, anyway, except"},
+}
+
+// paraphrases replace a term of etcd or Kubernetes. They are checked in the product's code. CONTRIBUTING.md has the whole table.
+var paraphrases = []struct{ pattern, instead string }{
+	{`\b(next|each|every|this|same) pass\b`, "reconcile"},
+	{`\b(moves?|takes?|has|gets?|loses?) the lead\b`, "leadership"},
+	{`\bdrops? the history\b`, "compacts"},
+	{`\bServices? leads? to\b`, "routes to"},
+	{`\b(needs?|lacks?|more|no) rights\b`, "RBAC permissions"},
+	{`\b(its|their) turn\b`, "concurrency slot"},
+	{`\bmembers? in memory\b`, "in-memory member"},
+}
+
+var productCode = regexp.MustCompile(`^\.\./\.\./(api|cmd|internal)/.*\.go:`)
+
+func TestTheProductUsesTheTermsOfTheField(t *testing.T) {
+	texts := slices.DeleteFunc(collect(t), func(one text) bool {
+		return !productCode.MatchString(one.place) || strings.Contains(one.place, "_test.go")
+	})
+	for _, p := range paraphrases {
+		pattern := regexp.MustCompile("(?i)" + p.pattern)
+		for _, text := range texts {
+			if found := pattern.FindString(text.words); found != "" {
+				t.Errorf("%s: %q\n\tbetter: %s", text.place, found, p.instead)
+			}
+		}
+	}
 }
 
 // exceptions are texts that say it best, by a part of their sentence.
