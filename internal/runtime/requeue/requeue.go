@@ -52,7 +52,7 @@ func Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 		case kube.IsConflict(err):
 			result.RequeueAfter = progress.CacheDelay
 		case kube.IsCanceled(err):
-			log.FromContext(ctx).V(1).Info("reconcile canceled", "error", err.Error())
+			log.FromContext(ctx).Info("reconcile canceled", "error", err.Error())
 			result.RequeueAfter = progress.RetryDelay
 		case kube.IsNamespaceTerminating(err), kube.IsNamespaceDeleted(err):
 			log.FromContext(ctx).V(1).Info("the namespace is being deleted", "refused", err.Error())
