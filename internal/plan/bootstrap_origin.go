@@ -148,5 +148,5 @@ func retainedVolumesNote(c Cluster) string {
 	if c.Origin.StartedFromVolumes {
 		return "; the data was restored from a volume, and the previous cluster's PVCs remain: " + progress.JoinNames(c.Origin.RetainedVolumes)
 	}
-	return "; a previous cluster with this name left unused data on " + progress.JoinNames(c.Origin.RetainedVolumes)
+	return "; no member uses the data that a previous cluster with this name left on " + progress.JoinNames(c.Origin.RetainedVolumes)
 }

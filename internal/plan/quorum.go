@@ -29,7 +29,7 @@ func adviseOutage(c Cluster) string {
 	if len(lost) == 0 || c.count(isHeld) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; while %s is down, restarting a member with the new CA would lose the quorum: %s%s",
+	return fmt.Sprintf("; with %s down, restarting a member with the new CA would lose the quorum: %s%s",
 		memberNames(lost), advisePause(c), memberProblems(lost))
 }
 

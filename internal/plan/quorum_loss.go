@@ -79,7 +79,7 @@ func voterSummary(c Cluster) string {
 	}
 	text := fmt.Sprintf("%d of %d voters respond; a quorum needs %d", len(names[Running]), c.Voters(), quorum.Size(c.Voters()))
 	var parts []string
-	for remains, what := range []string{"responding", "down with data intact", "data lost"} {
+	for remains, what := range []string{"responding", "down, but may recover", "data lost"} {
 		if members := names[Remains(remains)]; len(members) > 0 {
 			parts = append(parts, what+": "+progress.JoinNames(members))
 		}

@@ -255,7 +255,7 @@ func ensureSafetySnapshot(c Cluster) (Decision, bool) {
 	case c.count(r.isUnpausable) <= quorum.Tolerance(c.Voters()), r.SafetySnapshot.Complete:
 		return noDecision()
 	case c.isInterrupted() && !r.Force:
-		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it, " +
+		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it and lose the current data, " +
 			"use kubectl etcd recover --yes --force")
 	case !c.Listed, r.SafetySnapshot.Problem != "" && r.Force:
 		return noDecision()

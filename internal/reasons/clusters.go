@@ -118,7 +118,7 @@ var clusters = []Reason{
 	{ScaledDown, "The member is removed because `spec.replicas` was lowered.", ""},
 	{Recovered, "The member is removed because a recovery has replaced it.", ""},
 	{Deleted, "The member is removed because its EtcdMember was deleted under version 0.5 of the operator.", ""},
-	{MovingLeader, "Leadership is transferred before the leader stops, or to stop it from repeatedly hashing its database.", ""},
+	{MovingLeader, "Leadership is transferred before the leader stops, or to stop a follower from repeatedly hashing its database.", ""},
 	{RemovingMember, "etcd removes the member from its list.", ""},
 	{RemovalRefused, "The member cannot be removed safely now.", seeObstacle},
 	{MemberRemoved, "etcd does not list the member any more. Its Pod and volume are deleted next.", ""},

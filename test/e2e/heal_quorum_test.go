@@ -60,7 +60,7 @@ func loseQuorum(t *testing.T, damage, repair, kind, reported string) {
 // could start.
 func TestOperatorWaitsForALostQuorum(t *testing.T) {
 	parallel(t, 3)
-	loseQuorum(t, `chmod 0 "$1/data/member"`, `chmod 700 "$1/data/member"`, v1alpha2.ConditionReady, "down with data intact: ")
+	loseQuorum(t, `chmod 0 "$1/data/member"`, `chmod 700 "$1/data/member"`, v1alpha2.ConditionReady, "down, but may recover: ")
 }
 
 // TestPermanentLossOfQuorumIsReportedAndNothingElseIsDeleted empties the volumes of two members. The operator must report that their data

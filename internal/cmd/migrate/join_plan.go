@@ -220,7 +220,7 @@ func (j *joiner) checkMembers() {
 		j.record.Members = append(j.record.Members, m)
 	}
 	if len(old.statuses) == 1 {
-		j.note("during --finish, etcd briefly has two voters, so the failure of either loses the quorum")
+		j.note("during --finish, etcd temporarily has two voters, so the failure of either loses the quorum")
 	}
 }
 

@@ -34,7 +34,7 @@ is local. The output is in UTC.
 
 The plugin reads the object store with the schedule's Secrets, or with those named in the flags. It reaches an in-cluster
 store by port forwarding. To use your own credentials, set KUBECTL_ETCD_LOCAL_CREDENTIALS=true and the provider's
-environment variables. This is required if the schedule uses workload identity.
+environment variables. This is required if the schedule uses only workload identity.
 
 The variables are:
   S3      AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and optionally AWS_SESSION_TOKEN
