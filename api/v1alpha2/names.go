@@ -53,7 +53,7 @@ const (
 	// volume, because its data may be old. An EtcdCluster gets it once it has bootstrapped, and its copies wait for AnnotationStartWith.
 	AnnotationUID = "etcd-operator.cozystack.io/uid"
 	// AnnotationStartWith on an EtcdCluster that waits for a decision about its data is "nothing-UID" to start empty, "snapshot-UID"
-	// to start from spec.bootstrap, or FirstData as JSON. UID is that of the EtcdCluster, so the decision does not apply to a copy.
+	// to start from spec.bootstrap, or FirstData as JSON. UID is the EtcdCluster's UID, so the decision does not apply to a copy.
 	AnnotationStartWith = "etcd-operator.cozystack.io/start-with"
 	// LabelSetAside on a volume is the reason why it was taken out of use. Such a volume is never used again.
 	LabelSetAside = "etcd-operator.cozystack.io/set-aside"
@@ -206,7 +206,7 @@ const (
 	ReasonExpansionFailed        = "Failed"                  // the storage or the node could not expand it
 )
 
-// Failures of a member, as in EtcdMemberStatus.Failure. Package internal/plan decides which of them lead to a
+// Failures of a member, reported in EtcdMemberStatus.Failure. Package internal/plan decides which of them lead to a
 // replacement, and after how long; docs/reference/evidence.md lists that.
 const (
 	// FailureForeignData: the volume holds the data of another member, cluster or volume (exit code 41 of the launcher).
@@ -230,7 +230,7 @@ const (
 	FailureCorruptLog = "CorruptLog"
 	// FailureCorruptDatabase: etcd cannot read its database.
 	FailureCorruptDatabase = "CorruptDatabase"
-	// FailureDataInconsistent: when etcd started, its corruption check found data that differs from that of its peers.
+	// FailureDataInconsistent: when etcd started, its corruption check found data that differs from its peers' data.
 	FailureDataInconsistent = "DataInconsistent"
 	// FailureDataDiverged: the member's data differs from that of a majority of the voters at the same revision.
 	FailureDataDiverged = "DataDiverged"

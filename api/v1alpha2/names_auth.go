@@ -5,13 +5,13 @@ package v1alpha2
 // etcd requires credentials that are not configured.
 const ConditionAuthReady = "AuthReady"
 
-// Reasons of the condition AuthReady, in addition to those of steps in progress.
+// Reasons of the condition AuthReady, in addition to the reasons of steps in progress.
 const (
 	// ReasonRootRefused: authentication is on, and etcd accepts none of the known passwords for root.
 	ReasonRootRefused = "RootRefused"
 	// ReasonRootWithoutPassword: the spec names a password for root, but root was created without one, and etcd never adds one.
 	ReasonRootWithoutPassword = "RootWithoutPassword"
-	// ReasonSecretRefused: Kubernetes rejects the operator's own Secret.
+	// ReasonSecretRefused: Kubernetes refuses to create or update the Secret <cluster>-operator-root, for example because of a quota.
 	ReasonSecretRefused = "SecretRefused"
 	// ReasonAuthConflict: a user or role of spec.auth already exists in etcd, and was not created by the operator.
 	ReasonAuthConflict = "AuthConflict"

@@ -32,7 +32,7 @@ const (
 	FinalizerSchedule = "etcd-operator.cozystack.io/snapshot-schedule"
 )
 
-// Condition types of EtcdSnapshot, in addition to those of kstatus.
+// Condition types of EtcdSnapshot, in addition to the kstatus conditions.
 const (
 	ConditionComplete = "Complete"
 	ConditionFailed   = "Failed"

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// The steps of an agent, as in SnapshotProgress.
+// The steps of an agent, reported in SnapshotProgress.
 const (
 	stepConnecting = "Connecting"
 	stepStreaming  = "Streaming"

@@ -207,7 +207,7 @@ func copyUnpacked(to *copyWriter, stored *bufio.Reader, keys encryption.Keys, li
 	}
 	isRefused := errors.Is(err, unpack.ErrUnusable) || errors.Is(err, unpack.ErrTooLarge) || errors.Is(err, encryption.ErrNoKey)
 	if to.err == nil && !isRefused {
-		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum is that of all stored bytes
+		_, _ = io.Copy(io.Discard, packed) // read the rest, because the checksum covers all stored bytes
 	}
 	got.stored = packed.size
 	got.checksum = packed.Sum()

@@ -77,7 +77,7 @@ func HasCurrentMetadata(desired, pod *corev1.Pod) bool {
 	return equality.Semantic.DeepEqual(refreshed, &pod.ObjectMeta)
 }
 
-// SetLabels copies the labels of desired to actual. It copies no annotations, because those of a volume say for which member
+// SetLabels copies the labels of desired to actual. It copies no annotations, because a PVC's annotations say for which member
 // the volume was created.
 func SetLabels(desired, actual metav1.Object) {
 	actual.SetLabels(mergeMaps(actual.GetLabels(), desired.GetLabels()))

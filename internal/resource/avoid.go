@@ -79,7 +79,7 @@ func cloneAffinity(pod *corev1.Pod) *corev1.Affinity {
 	return affinity
 }
 
-// annotationPreferredNode distinguishes the affinity term of PreferNode from those of users and webhooks.
+// annotationPreferredNode distinguishes the affinity term of PreferNode from terms that users and webhooks add.
 const annotationPreferredNode = "etcd-operator.cozystack.io/preferred-node"
 
 // PreferNode adds a preferred affinity for a node. The term has the lowest weight, so that the nodes that users prefer come first.

@@ -92,7 +92,7 @@ func etcdImage(repository, version string, own v1alpha2.Customization) string {
 // digest.
 var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString
 
-// withExtraArgs adds the users' flags to those of the operator. Feature gates are merged into one flag.
+// withExtraArgs adds the users' flags to the operator's flags. Feature gates are merged into one flag.
 func withExtraArgs(flags []string, extra map[string]string) []string {
 	for _, name := range slices.Sorted(maps.Keys(extra)) {
 		flag, value := "--"+name+"=", escapeVariables(extra[name])

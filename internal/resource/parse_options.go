@@ -69,7 +69,7 @@ func setOption(o *v1alpha2.EtcdOptions, field, value string) bool {
 	return false
 }
 
-// etcd accepts more values than the API does. These patterns match those of the API.
+// etcd accepts more values than the API does. These patterns match the CRD's validation.
 var (
 	bcryptCosts  = regexp.MustCompile(`^([4-9]|1[0-2])$`)
 	http2Suites  = regexp.MustCompile(`TLS_ECDHE_(ECDSA|RSA)_WITH_AES_128_GCM_SHA256`)

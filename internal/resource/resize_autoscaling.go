@@ -32,7 +32,7 @@ func Quantity(name corev1.ResourceName, amount int64) resource.Quantity {
 	return *resource.NewQuantity(amount, resource.BinarySI)
 }
 
-// ResourcesOf returns the resources for the members of c: those of the spec, with the recommendation that the status records.
+// ResourcesOf returns the resources for the members of c: spec.resources, with the recommendation that the status records.
 func ResourcesOf(c *v1alpha2.EtcdCluster) corev1.ResourceRequirements {
 	a := c.Status.Autoscaling
 	if !c.Spec.VerticalAutoscaling || a == nil || len(a.Current.Requests) == 0 {

@@ -57,7 +57,7 @@ func KeepsMemory(m *v1alpha2.EtcdMember) bool {
 	return m.Annotations[v1alpha2.AnnotationKeepMemory] != ""
 }
 
-// GiveMemory raises the memory of m to that of r, and protects it from a rollback. It never lowers the memory.
+// GiveMemory raises the memory of m to the memory in r, and protects it from a rollback. It never lowers the memory.
 func GiveMemory(m *v1alpha2.EtcdMember, r corev1.ResourceRequirements) {
 	if HasMoreMemory(r, m.Spec.Resources) {
 		m.Spec.Resources = RaiseMemory(m.Spec.Resources, r)

@@ -46,7 +46,7 @@ type AgentIntent struct {
 	Source AgentSource
 	// EtcdVersion is the version of etcd that a verification runs.
 	EtcdVersion string
-	// Customization is that of the members. A verification uses only its image.
+	// Customization is the members' custom image, flags and variables. A verification uses only its image.
 	Customization v1alpha2.Customization
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // chooseResources returns spec.resources of the EtcdSnapshot, or else resources within the same quotas as the members. If the cluster no
-// longer exists, they are those of an earlier agent of this snapshot.
+// longer exists, they are copied from an earlier agent of this snapshot.
 func chooseResources(s *v1alpha2.EtcdSnapshot, in AgentIntent) corev1.ResourceRequirements {
 	switch own := s.Spec.Resources; {
 	case len(own.Requests) > 0 || len(own.Limits) > 0:

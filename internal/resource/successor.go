@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/untrusted"
 )
 
-// The successor is the first new member of a recovery. Its Pod is that of a member, with other labels, and with init containers that
+// The successor is the first new member of a recovery. Its Pod is a member Pod, with other labels, and with init containers that
 // prepare the data:
 //
 //	install-launcher  also waits until the Pod that sends the data responds

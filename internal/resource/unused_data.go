@@ -43,7 +43,7 @@ func SetUnusedData(pvc *corev1.PersistentVolumeClaim, all []UnusedData) {
 	}
 }
 
-// HasPreviousData reports whether a volume has the data of an earlier member beside that of its own.
+// HasPreviousData reports whether a volume has an earlier member's data in addition to the current member's.
 func HasPreviousData(pvc metav1.Object) bool {
 	return slices.ContainsFunc(UnusedDataOf(pvc), func(d UnusedData) bool { return !d.SetAsideAt.IsZero() })
 }

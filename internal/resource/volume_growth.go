@@ -58,7 +58,7 @@ func growthOfNewMember(c *v1alpha2.EtcdCluster) *v1alpha2.VolumeGrowth {
 	return &v1alpha2.VolumeGrowth{Requested: size, Reached: size}
 }
 
-// LacksGrowth reports whether the volumes of c have grown beyond that of m.
+// LacksGrowth reports whether the volumes of c have grown beyond the volume of m.
 func LacksGrowth(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) bool {
 	g := growthOfNewMember(c)
 	return g != nil && g.Reached.Cmp(UsableSize(m)) > 0

@@ -214,7 +214,7 @@ func (d *draft) checkRoot(ctx context.Context, api apiClient, old etcd.Target) {
 		old.Username = etcd.Root
 		old.Password = etcd.NewSecret(string(password))
 		if err := api.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
-			d.refuse("the old etcd rejects the password for Secret %s: use root's current password (%v)", name, err)
+			d.refuse("the old etcd rejects the password in Secret %s: use root's current password (%v)", name, err)
 		}
 	case !mutual:
 		d.refuse("the operator needs the password of root: add --user root --password-file FILE")

@@ -105,7 +105,7 @@ func checkVolumes(s *Source) string {
 // checkMembers returns what is wrong with the members in etcd.
 func checkMembers(s *Source, statuses map[string]probeResult) (reasons []string) {
 	if reason := checkClusterIDs(s, statuses); reason != "" {
-		return []string{reason} // the member list is that of only one of the clusters, and would blame the members of the others
+		return []string{reason} // the member list describes only one of the clusters, and would blame the members of the others
 	}
 	for _, pod := range s.Pods {
 		reasons = append(reasons, checkMember(s, pod.Name, statuses[pod.Name]))

@@ -23,7 +23,7 @@ func TestRestoreChoosesRetainedVolumes(t *testing.T) {
 		"old --from volumes --like demo":     "the newest data on a, b, without",
 		"old --from volumes --version 3.7.4": "its clients need certificates",
 		"old --from volumes":                 "apply the manifest of the cluster first",
-		"new --from volume/a --like demo":    "the last writes may be only on another of a, b",
+		"new --from volume/a --like demo":    "newer writes may be on a PVC that you omitted; the cluster last used a, b",
 		"new --from volumes":                 "there is no retained PVC of a cluster named new",
 		"new --from volume/":                 `there is no member PVC named ""`,
 		"new --from volume/a,c":              "a and c are from different clusters",

@@ -27,7 +27,7 @@ type Observation struct {
 
 	OperatorAbsentFor time.Duration // time since the operator was last active; 0 if it runs, or if this is unknown
 
-	Planned    plan.Cluster     // the input of the operator's rules; its Members have the same order as those of State
+	Planned    plan.Cluster     // the input of the operator's rules; its Members have the same order as State.Members
 	Decision   plan.Decision    // the result of these rules
 	Unreadable []string         // kinds that the user may not read; they are assumed to be correct
 	Failures   map[string]error // by member: why it could not be reached through the API server

@@ -146,7 +146,7 @@ func (r *Reconciler) reconcileLive(ctx context.Context, key types.NamespacedName
 	return r.advance(ctx, s, observed, prepares)
 }
 
-// advance makes sure that the operator has its Secret, and then takes the next step.
+// advance makes sure that the Secret <cluster>-operator-root exists, and then takes the next step.
 func (r *Reconciler) advance(ctx context.Context, s *authState, observed *observe.State, prepares bool) (time.Duration, error) {
 	switch owned, foreign := s.ownsSecret(); {
 	case foreign:

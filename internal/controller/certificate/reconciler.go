@@ -50,7 +50,7 @@ type Reconciler struct {
 	Client client.Client
 	// APIReader reads from the API server. The cache of Client lacks Secrets without the cluster's labels.
 	APIReader client.Reader
-	// Names lists the metadata of all Secrets, to find those of applications.
+	// Names lists the metadata of all Secrets, to find the Secrets in which applications request certificates.
 	Names client.Reader
 	// Certificates reads by handshake which certificate a member presents.
 	Certificates etcd.CertificateReader

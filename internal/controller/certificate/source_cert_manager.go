@@ -29,7 +29,7 @@ import (
 
 // +kubebuilder:rbac:groups=cert-manager.io,resources=certificates,verbs=list;create;update;delete
 
-// desiredCertificate is a Certificate that the spec requires. Its name is that of the Secret that cert-manager writes; certificateName
+// desiredCertificate is a Certificate that the spec requires. It is named after the Secret that cert-manager writes; certificateName
 // derives the name of the Certificate from it.
 type desiredCertificate struct {
 	secretReference

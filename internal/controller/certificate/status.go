@@ -22,7 +22,7 @@ import (
 
 // updateStatus writes status.tls and the condition TLSReady, and records Events. planes are the kinds of connections (client, peer) with
 // TLS. The CAs that members and clients have to trust change only if publish is true. extra are problems of the writes in this reconcile,
-// which are reported with those of the certificate sources.
+// which are reported with the problems of the certificate sources.
 func (r *Reconciler) updateStatus(ctx context.Context, s *clusterState, planes []*plane, publish bool, extra []problem) error {
 	before := s.cluster
 	after := before.DeepCopy()

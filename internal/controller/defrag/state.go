@@ -21,7 +21,7 @@ import (
 // defragState is what one reconcile has read about an EtcdDefrag.
 type defragState struct {
 	run     defrag.Run
-	members map[string]*v1alpha2.EtcdMember // those of run.Members
+	members map[string]*v1alpha2.EtcdMember // the EtcdMembers of run.Members
 }
 
 func (r *Reconciler) readState(ctx context.Context, etcdDefrag *v1alpha2.EtcdDefrag) (s *defragState, err error) {

@@ -67,7 +67,8 @@ func (r *ArchiveReconciler) updateMetrics(s *archiveState, record backup.Archive
 	r.Metrics.SetArchive(key, m)
 }
 
-// neededKeys returns the public keys of all encrypted backups: the snapshots, those of previous clusters in the prefix, and the archive.
+// neededKeys returns the public keys of all encrypted backups: current snapshots, previous clusters' snapshots in the prefix, and the
+// archive.
 func (s *scheduleState) neededKeys() (keys []string) {
 	if complete := s.plan.Completed(); len(complete) > 0 {
 		keys = slices.Clone(s.snapshots[complete[len(complete)-1].Name].Status.PrefixKeys)

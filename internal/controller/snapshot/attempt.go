@@ -141,7 +141,7 @@ func isCompleteReport(r task.Report, kind task.Kind) bool {
 	return r.Succeeded && a != nil && a.URI != "" && a.SizeBytes > 0 && strings.HasPrefix(a.Checksum, "sha256:")
 }
 
-// reportOf returns the report of the agent, or that of an init container that failed before.
+// reportOf returns the agent's report, or the report of an init container that failed before.
 func reportOf(pod *corev1.Pod) task.Report {
 	agent := helperpod.Result(pod)
 	report := task.ParseReport(agent.Exit.Message)

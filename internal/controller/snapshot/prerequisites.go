@@ -126,7 +126,7 @@ func readSource(ctx context.Context, from client.Reader, s *snapshotState) (err 
 	return err
 }
 
-// agentIntent returns the settings of the next agent. If the cluster is gone, its Pod is modeled on that of an earlier Job.
+// agentIntent returns the settings of the next agent. If the cluster is gone, its Pod is modeled on an earlier Job's Pod.
 func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	in := resource.AgentIntent{Kind: kind, EtcdVersion: resource.VerificationVersion(s.snapshot, s.prerequisites.cluster)}
 	deadline := s.input.Deadline

@@ -178,7 +178,7 @@ func alwaysKept(complete []ScheduledSnapshot) map[string]bool {
 	return always
 }
 
-// countFormerClusters counts the cluster IDs among the complete snapshots, except that of the latest cluster.
+// countFormerClusters counts the cluster IDs among the complete snapshots, except the latest ID.
 func (s Schedule) countFormerClusters() int64 {
 	clusters := map[string]bool{}
 	for _, snapshot := range s.Completed() {

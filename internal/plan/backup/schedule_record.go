@@ -96,7 +96,7 @@ func (s Schedule) laterUnlessFuture(known, t time.Time) time.Time {
 	return known
 }
 
-// laterMilestone chooses between the recorded milestone (before) and that of the existing snapshots (now). The recorded one wins only
+// laterMilestone chooses between the recorded milestone (before) and the newest existing one (now). The recorded one wins only
 // if its snapshot was deleted, is newer, and has no future timestamp.
 func (s Schedule) laterMilestone(before, now Milestone) Milestone {
 	present := slices.ContainsFunc(s.Snapshots, func(o ScheduledSnapshot) bool { return o.Name == before.Snapshot && !o.isDeleting() })
@@ -144,7 +144,7 @@ func (s Schedule) countFailures(before ScheduleRecord, after *ScheduleRecord, si
 	}
 }
 
-// deletedNames returns those of the given snapshot names that no longer exist.
+// deletedNames returns the given snapshot names that no longer exist.
 func (s Schedule) deletedNames(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return slices.ContainsFunc(s.Snapshots, func(o ScheduledSnapshot) bool { return o.Name == name })

@@ -65,7 +65,7 @@ type Attempt struct {
 	PodRemains, JobDeleting bool
 	JobDeletingSince        time.Time
 	// Outdated means that its Pod waits, and that a new Job would refer to other objects, such as another CA bundle, so this Job is deleted.
-	// Late means that its Pod takes too long to start.
+	// SlowToStart means that its Pod takes too long to start.
 	Outdated, Late bool
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool

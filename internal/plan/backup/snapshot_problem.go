@@ -9,15 +9,14 @@ import (
 // problem when the Job reaches its deadline.
 type Problem struct{ Job, Message string }
 
-// lastTask points to the attempts of the current task, which is to delete, to save or to verify. Without a task, it points to an empty
-// list.
+// lastTask returns the attempts of the current task (delete, save or verify), or an empty list if there is no task.
 func (s *Snapshot) lastTask() *[]Attempt {
 	switch {
 	case s.Deleting:
 		return &s.Deletes
 	case !s.Record.IsFinished():
 		return &s.Saves
-	case s.Request != s.Record.AnsweredRequest:
+	case s.Request != s.Record.AnsweredRequest: // a verification is pending
 		return &s.Verifications
 	}
 	return new([]Attempt)
@@ -41,8 +40,8 @@ func (s Snapshot) explainTimeout() Snapshot {
 	return s
 }
 
-// nextProblem returns the problem to remember. Every new Pod is pending for a moment, so a pending Pod replaces the failure of an earlier
-// attempt only once it is Late.
+// nextProblem returns the problem to remember. Every new Pod is Pending for a moment, so the previous attempt's error is kept
+// until the new Pod has been Pending for too long.
 func (s Snapshot) nextProblem() Problem {
 	t := lastAttempt(*s.lastTask())
 	switch {
@@ -52,7 +51,7 @@ func (s Snapshot) nextProblem() Problem {
 		return Problem{t.Job, t.failure()}
 	case t.State == AttemptSucceeded:
 		return Problem{}
-	case t.Message == "" && s.Problem.Job == t.Job: // the Pod has started
+	case t.Message == "" && s.Problem.Job == t.Job: // no waiting message, so the Pod has started
 		return Problem{}
 	case t.Message != "" && (t.Late || s.Problem.Message == "" || s.Problem.Job == t.Job):
 		return Problem{t.Job, t.Message}

@@ -53,8 +53,8 @@ func (s Snapshot) currentSave() *Attempt {
 }
 
 // isHanging reports whether an attempt should have ended long ago. A clock may be ahead, so the deadline must have passed by two clocks:
-// the operator's, which recorded Created, and that of Kubernetes, which started the Job. An agent that still runs does not hang: Kubernetes
-// would have stopped it if the deadline had really passed.
+// the operator's, which recorded Created, and the control plane's, which started the Job. An agent that still runs does not hang:
+// Kubernetes would have stopped it if the deadline had really passed.
 func (s Snapshot) isHanging(t *Attempt) bool {
 	return !t.AgentRunning && s.Now.Sub(s.deadline()) > hangTimeout && s.Now.Sub(t.EndsBy) > hangTimeout
 }

@@ -145,8 +145,9 @@ func (b *Background) begin(ctx context.Context, req reconcile.Request) *runningR
 	return run
 }
 
-// slowDown delays the next reconcile of a stuck object: a hanging member made its reconcile slow, and it expects no progress within a
-// second. Otherwise a hundred of them would cost as much as a thousand healthy ones. An event still starts a reconcile at once.
+// slowDown delays the next reconcile of a stuck object: a hanging member made its reconcile slow, and its RequeueAfter is at least
+// RetryDelay. Otherwise a hundred stuck objects would cost as much as a thousand healthy ones.
+// An event still starts a reconcile at once.
 func (b *Background) slowDown(req reconcile.Request, run *runningReconcile) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

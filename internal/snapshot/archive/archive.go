@@ -35,7 +35,7 @@ type Archive struct {
 	Keys encryption.Keys
 	// Reader decides which snapshots a plan prefers, and which objects count in a History.
 	Reader task.Reader
-	// MaxBytes is as in task.Task.
+	// MaxBytes limits the size of the data that is read: see task.Task.MaxBytes.
 	MaxBytes int64
 	// Progress is optional. It is called with byte counts, in the caller's goroutine. total is 0 if unknown.
 	Progress func(step Step, done, total int64)

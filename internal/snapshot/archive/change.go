@@ -73,7 +73,7 @@ func (r Row) Decode() (kv KeyValue, err error) {
 // Change is one whole revision.
 type Change struct {
 	Revision int64
-	// Time is when the archiver saw the change. Late means that it was catching up, so the change may be much older.
+	// Time is when the archiver saw the change. If Delayed is set, the archiver was catching up, so the change may be much older.
 	Time time.Time
 	Late bool
 	Rows []Row
@@ -108,7 +108,7 @@ const maxEvents = 2_000_000
 // ErrCompacted: a snapshot no longer has all events of the requested revisions.
 var ErrCompacted = errors.New("etcd has compacted the revisions")
 
-// ReadChanges visits the changes after a revision in a snapshot file, oldest first. They are Late, have no Time, and are valid only
+// ReadChanges visits the changes after a revision in a snapshot file, oldest first. They are Delayed, have no Time, and are valid only
 // during the visit. It returns the revision of the file, also with ErrCompacted.
 func ReadChanges(file string, after int64, visit func(Change) error) (revision int64, err error) {
 	err = database.Read(file, func(db *database.Reader) error {

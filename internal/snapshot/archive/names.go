@@ -59,9 +59,9 @@ type Segment struct {
 	Timeline string
 	// The segment has the revisions from After+1 to Last. They are equal in a segment without changes.
 	After, Last int64
-	// Time is the last time at which Last was the newest revision that the writer knew.
+	// Time is when the writer last knew of no revision newer than Last.
 	Time   time.Time
-	Behind time.Duration // as in Point, in whole seconds
+	Behind time.Duration // the archiver's lag, in whole seconds: see Point.Behind
 	Writer string
 	// AfterGap: the writer has missed the revisions up to After. HasAuth: it has users and roles. End: the cluster has stopped at Last.
 	AfterGap, HasAuth, End bool

@@ -27,7 +27,7 @@ const (
 // Timeline describes the history of one cluster ID. Each restore begins a new one.
 type Timeline struct {
 	ID string `json:"id"`
-	// Namespace, Name and UID are those of the EtcdCluster.
+	// Namespace, Name and UID identify the EtcdCluster.
 	Namespace string    `json:"namespace,omitempty"`
 	Name      string    `json:"name,omitempty"`
 	UID       string    `json:"uid,omitempty"`

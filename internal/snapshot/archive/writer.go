@@ -23,7 +23,7 @@ var (
 
 // Writer builds the consecutive segments of one archiver. Their timestamps never decrease. It is not safe for concurrent use.
 type Writer struct {
-	open          Segment   // its Time is that of the last change or segment
+	open          Segment   // the segment being built; its Time is the timestamp of the last change or sealed segment
 	sealed        time.Time // of the previous segment
 	completeUntil time.Time // no write from before this time is missing
 	records       []byte
@@ -163,7 +163,7 @@ func (w *Writer) beginRecord(kind protowire.Number, size, parts int) error {
 	return nil
 }
 
-// Seal returns the segment and the data to store under its name, and begins the next one. at is the last time at which Last was
+// Seal returns the segment and the data to store under its name, and begins the next one. at is when Last was last known to be
 // the newest revision. A segment without changes only records that.
 func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, error) {
 	s := w.open

@@ -111,10 +111,10 @@ func (a *Archiver) Run(ctx context.Context) (err error) {
 	defer stopUploads()
 	var uploader, others sync.WaitGroup
 	uploader.Go(func() { a.upload(uploading) })
-	follower := newFollower(a)
-	follower.keepsCrashing = a.noteStart(a.recorder.last()) >= maxCrashes
+	watcher := newWatcher(a)
+	watcher.keepsCrashing = a.noteStart(a.recorder.last()) >= maxCrashes
 	defer func() { _ = os.Remove(a.startsFile()) }()
-	others.Go(func() { follower.run(ctx) })
+	others.Go(func() { watcher.run(ctx) })
 	others.Go(func() { newSurveyor(a).run(ctx) })
 	others.Go(func() { a.recordSpecs(ctx) })
 	a.runTimers(ctx)

@@ -43,7 +43,7 @@ func TestNoWatchAsksAgainForARevisionThatKillsTheArchiver(t *testing.T) {
 		a.recorder = &recorder{Archiver: a}
 		a.recorder.beginAt(archive.Point{Timeline: "a", Revision: archived})
 		feed := idleFeed{watchedFrom: make(chan int64, 1)}
-		s := &session{follower: newFollower(a), feed: feed}
+		s := &session{watcher: newWatcher(a), feed: feed}
 		for s.keepsCrashing = true; err == nil; {
 			err = s.follow(t.Context())
 		}

@@ -19,8 +19,8 @@ import (
 // slowLoginTimeout is for CPU-starved members. They keep hashing the password of a canceled request, so quick retries never succeed.
 const slowLoginTimeout = time.Minute
 
-// follower runs one session at a time, and holds the state that survives a reconnect. It is unrelated to a Raft follower.
-type follower struct {
+// watcher follows the cluster. It runs one session at a time, and holds the state that survives a reconnect.
+type watcher struct {
 	*Archiver
 	leases      leases
 	users       users
@@ -34,11 +34,11 @@ type follower struct {
 	keepsCrashing bool  // earlier containers crashed on the next revisions
 }
 
-func newFollower(a *Archiver) *follower {
-	return &follower{Archiver: a, leases: leases{known: map[int64]int64{}}, users: users{archived: untouchedAuth}}
+func newWatcher(a *Archiver) *watcher {
+	return &watcher{Archiver: a, leases: leases{known: map[int64]int64{}}, users: users{archived: untouchedAuth}}
 }
 
-func (f *follower) run(ctx context.Context) {
+func (f *watcher) run(ctx context.Context) {
 	for f.awaitSpoolSpace(ctx) {
 		began := f.Now()
 		err := f.followOne(ctx)
@@ -57,7 +57,7 @@ func (f *follower) run(ctx context.Context) {
 
 // awaitSpoolSpace waits until a full spool has drained completely, because every new watch makes the member replay a backlog. It returns
 // false if ctx is canceled.
-func (f *follower) awaitSpoolSpace(ctx context.Context) bool {
+func (f *watcher) awaitSpoolSpace(ctx context.Context) bool {
 	for waits := f.spool.isFull(); waits; {
 		waits = wait(ctx, f.Limits.Probe) && f.spool.bytes() > 0
 	}
@@ -65,7 +65,7 @@ func (f *follower) awaitSpoolSpace(ctx context.Context) bool {
 }
 
 // followOne follows one member until that fails.
-func (f *follower) followOne(ctx context.Context) error {
+func (f *watcher) followOne(ctx context.Context) error {
 	s, err := f.choose(ctx)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (f *follower) followOne(ctx context.Context) error {
 }
 
 // choose connects to a Raft follower, or else to the leader. The member of the last session is the last resort.
-func (f *follower) choose(ctx context.Context) (leader *session, err error) {
+func (f *watcher) choose(ctx context.Context) (leader *session, err error) {
 	all := f.status.read().orders.Endpoints
 	next := slices.IndexFunc(all, func(e task.Endpoint) bool { return e.Member == f.previous }) + 1
 	refusals := errors.New("no member is available")
@@ -110,7 +110,7 @@ func (f *follower) choose(ctx context.Context) (leader *session, err error) {
 	return leader, nil
 }
 
-func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, error) {
+func (f *watcher) connect(ctx context.Context, at task.Endpoint) (*session, error) {
 	limit := f.Limits.RequestTimeout / 2
 	if f.isLoginSlow {
 		limit = slowLoginTimeout
@@ -127,7 +127,7 @@ func (f *follower) connect(ctx context.Context, at task.Endpoint) (*session, err
 		_ = m.Feed.Close()
 		return nil, err
 	}
-	return &session{follower: f, member: m, feed: m.Feed}, nil
+	return &session{watcher: f, member: m, feed: m.Feed}, nil
 }
 
 // checkPatch refuses the versions of etcd that lack a fix for lost or repeated events.
@@ -250,7 +250,7 @@ func (s *session) leaveGap(ctx context.Context, cause error) error {
 }
 
 // skipToArchiveEnd skips to the end of the archive if another archiver is ahead, and reports whether it did.
-func (f *follower) skipToArchiveEnd(ctx context.Context) bool {
+func (f *watcher) skipToArchiveEnd(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, f.Limits.RequestTimeout)
 	defer cancel()
 	in, err := f.Open()

@@ -20,7 +20,7 @@ func TestFollowersComeFirstAndTheFailedMemberLast(t *testing.T) {
 		{want: "b"}, {previous: "b", want: "c"}, {previous: "c", want: "b"}, {previous: "gone", down: "b", want: "c"},
 		{previous: "b", down: "c", want: "leader"}, {previous: "b", down: "c leader", want: "b"},
 	} {
-		f := newFollower(&Archiver{Connect: func(_ context.Context, at task.Endpoint) (Member, error) {
+		f := newWatcher(&Archiver{Connect: func(_ context.Context, at task.Endpoint) (Member, error) {
 			if slices.Contains(strings.Fields(c.down), at.Member) {
 				return Member{}, etcd.ErrUnreachable
 			}
@@ -40,7 +40,7 @@ func (stoppedFeed) Revision(context.Context) (int64, error) { return 0, etcd.Err
 
 func TestOnlyAnAnswerAfterTheOrderRefutesTheEnd(t *testing.T) {
 	for orderedWhileAsking, wantStopped := range map[string]bool{"before": false, "leader": true, "last": true} {
-		f := newFollower(&Archiver{Clock: time.Now, recorder: &recorder{}})
+		f := newWatcher(&Archiver{Clock: time.Now, recorder: &recorder{}})
 		f.ReadOrders = func() (task.Orders, error) { return task.Orders{EndAt: 7}, nil }
 		f.Connect = func(_ context.Context, at task.Endpoint) (Member, error) {
 			if at.Member == orderedWhileAsking {
@@ -62,7 +62,7 @@ func TestALoginThatDidNotFinishGetsMoreTime(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
 	var hadTime []bool
-	f := newFollower(&Archiver{Clock: time.Now, spool: &spool{limit: 1}, Connect: func(ctx context.Context, _ task.Endpoint) (Member, error) {
+	f := newWatcher(&Archiver{Clock: time.Now, spool: &spool{limit: 1}, Connect: func(ctx context.Context, _ task.Endpoint) (Member, error) {
 		if hadTime = append(hadTime, ctx.Err() == nil); len(hadTime) == 2 {
 			end()
 		}

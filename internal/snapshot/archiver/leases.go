@@ -22,7 +22,7 @@ const (
 type leases struct {
 	mu       sync.Mutex
 	known    map[int64]int64 // the TTL of each ID; 0 if the lease had expired
-	failed   []int64         // the first IDs whose lookup has failed during the last watch
+	failed   []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
 	isListed bool            // the last archived list is still current
 }
 
@@ -85,7 +85,7 @@ func (s *session) lookUp(ctx context.Context, id int64) error {
 	return s.addLease(archive.Lease{ID: id, TTL: ttl})
 }
 
-func (f *follower) addLease(l archive.Lease) error {
+func (f *watcher) addLease(l archive.Lease) error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
 	f.leases.known[l.ID] = l.TTL
@@ -93,7 +93,7 @@ func (f *follower) addLease(l archive.Lease) error {
 	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLease(f.Now(), l) })
 }
 
-func (f *follower) addLeasesOf(file string) error {
+func (f *watcher) addLeasesOf(file string) error {
 	all, err := archive.ReadLeases(file)
 	for i := 0; i < len(all) && err == nil; i++ {
 		err = f.addLease(all[i])
@@ -101,7 +101,7 @@ func (f *follower) addLeasesOf(file string) error {
 	return err
 }
 
-// sampleLeases lists all leases, to find those without keys and those that expired. On success, the recorder also has all earlier writes.
+// sampleLeases lists all leases, to find those without keys and those that expired. It also waits until the watch has caught up.
 func (s *session) sampleLeases(ctx context.Context) error {
 	gone := s.leases.active()
 	if _, err := s.readRevision(ctx, s.Limits.ReadTimeout); err != nil { // a member lists only what it has applied
@@ -131,7 +131,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 	return s.addLeaseList()
 }
 
-func (f *follower) addLeaseList() error {
+func (f *watcher) addLeaseList() error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
 	if f.leases.isListed {

@@ -51,7 +51,7 @@ func (r *recorder) lastLocked() int64 {
 	return r.writer.Last()
 }
 
-// add records the next revision. Without a recent confirm, the watch may be lagging, so the change is marked Late.
+// add records the next revision. Without a recent linearizable read, the watch may be lagging, so the change is marked Delayed.
 func (r *recorder) add(c archive.Change) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,7 +18,7 @@ var errBacklog = errors.New("the watch is too far behind")
 
 // session is one connection to one member.
 type session struct {
-	*follower
+	*watcher
 	member          Member
 	feed            etcd.Feed
 	isAfterSnapshot bool  // just caught up from a snapshot; another one would not shrink the backlog

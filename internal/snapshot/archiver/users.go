@@ -57,7 +57,7 @@ func (s *session) hasSameUsers(ctx context.Context) (bool, error) {
 }
 
 // addUsersOf records the users of a snapshot, with the time at which it began.
-func (f *follower) addUsersOf(file string, at time.Time) error {
+func (f *watcher) addUsersOf(file string, at time.Time) error {
 	auth, err := archive.ReadAuth(file)
 	if err == nil {
 		err = f.recorder.addSample(func(w *archive.Writer) error { return w.AddAuth(at, auth) })

@@ -28,7 +28,7 @@ func (r Row) appendKey(to []byte) []byte {
 	return to
 }
 
-// Entry is a key and its value in a bucket without revisions, such as that of leases.
+// Entry is a key and its value in a bucket without revisions, such as the lease bucket.
 type Entry struct{ Key, Value []byte }
 
 // Reader reads an open database.
@@ -68,7 +68,7 @@ func (r *Reader) Entries(bucket string) (all []Entry) {
 	return all
 }
 
-// OtherBuckets returns a copy of all buckets except that of the rows.
+// OtherBuckets returns a copy of all buckets except the MVCC bucket "key".
 func (r *Reader) OtherBuckets() map[string][]Entry {
 	all := map[string][]Entry{}
 	cursor := r.tx.Cursor()

@@ -39,5 +39,5 @@ func (p PlainObjects) Notice() string {
 	if more := p.Count - len(names); more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return "the location has keys, but the restore uses data that is not encrypted: " + list
+	return "encryption is configured for this location, but the restore uses data that is not encrypted: " + list
 }

@@ -60,7 +60,7 @@ type Access struct {
 	Secret func(key string) string
 	// InPod allows the use of the Pod's cloud identity.
 	InPod bool
-	// CAs are trusted instead of those of the system (PEM).
+	// CAs are trusted instead of the system CAs (PEM).
 	CAs []byte
 	// Dial opens the connections to the store if it is set, for example through a forwarded port.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)

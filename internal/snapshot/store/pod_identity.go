@@ -34,7 +34,7 @@ type podIdentity struct {
 	lastError error // why the last request for credentials failed
 }
 
-// newPodIdentity returns a podIdentity that trusts the CAs of the system, because the CA of the store is not that of the cloud.
+// newPodIdentity returns a podIdentity that trusts the system CAs, because the store's CA does not cover the cloud's identity endpoints.
 func newPodIdentity(region string) *podIdentity {
 	return &podIdentity{IAM: credentials.IAM{Client: &http.Client{Timeout: identityTimeout}, Region: region}, pause: identityPause}
 }

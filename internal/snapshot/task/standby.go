@@ -35,7 +35,7 @@ type StandbyState struct {
 
 // Primary is what the archive tells a standby about its primary.
 type Primary struct {
-	// Since, Ancestors and Newer are as in StandbyComparison.
+	// Since, Ancestors and Newer are documented in v1alpha2.StandbyComparison.
 	Since     time.Time               `json:"since,omitzero"`
 	Ancestors []v1alpha2.ArchivePoint `json:"ancestors,omitempty"`
 	Newer     []v1alpha2.ArchivePoint `json:"newer,omitempty"`

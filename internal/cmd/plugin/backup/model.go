@@ -24,7 +24,7 @@ type Snapshot struct {
 	DueAt    *metav1.Time `json:"dueAt,omitempty"`
 	// Phase is Pending, Started, Complete, Failed or Deleting.
 	Phase string `json:"phase"`
-	// Reason and Message are those of the condition Ready.
+	// Reason and Message come from the condition Ready.
 	Reason    string       `json:"reason,omitempty"`
 	Message   string       `json:"message,omitempty"`
 	CreatedAt metav1.Time  `json:"createdAt"`

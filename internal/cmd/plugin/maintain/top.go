@@ -26,7 +26,7 @@ type MemberLoad struct {
 	Name   string `json:"name"`
 	Leader bool   `json:"leader,omitempty"`
 	Role   string `json:"role"` // as in the output of "status"
-	// RequestsPerSecond are those of clients, WritesPerSecond the changes that the member applied.
+	// RequestsPerSecond counts client requests, and WritesPerSecond the changes that the member applied.
 	RequestsPerSecond float64 `json:"requestsPerSecond"`
 	WritesPerSecond   float64 `json:"writesPerSecond"`
 	// SlowWrites is how many requests took more than 100 ms to apply, or more than spec.options.warningApplyDuration if that is set.

@@ -27,7 +27,7 @@ type Sender struct {
 	Address   string `json:"address,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Pod       string `json:"pod,omitempty"`
-	Node      string `json:"node,omitempty"` // if the address is that of a node
+	Node      string `json:"node,omitempty"` // if the address belongs to a node
 }
 
 // SlowClient sums up the slow requests of a sender.

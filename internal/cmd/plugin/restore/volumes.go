@@ -22,7 +22,7 @@ import (
 
 // These values of --from stand for volumes of a deleted cluster.
 const (
-	allVolumes   = "volumes" // those of the previous cluster with the same name
+	allVolumes   = "volumes" // all PVCs of the previous cluster with the same name
 	volumePrefix = "volume/" // followed by comma-separated PVC names
 )
 
@@ -74,7 +74,7 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	names := pvcNames(r.volumes)
 	r.note("the operator copies the newest data on %s, without modifying the source", strings.Join(names, ", "))
 	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
-		r.note("the last writes may be only on another of %s", strings.Join(pvcNames(last), ", "))
+		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
 	}
 	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
 }

@@ -107,7 +107,7 @@ func (t *Table) widths() []int {
 	return widths
 }
 
-// missingWidth returns by how much the table is too wide for the page, even with the narrowest last column.
+// missingWidth returns how many characters wider than the page the table is, even with the narrowest last column.
 func missingWidth(widths []int, p Page) int {
 	last := widths[len(widths)-1]
 	return totalWidth(widths) - last + min(last, minLastColumn) - p.Width
