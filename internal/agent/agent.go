@@ -89,7 +89,7 @@ func (a *Agent) execute(ctx context.Context, kind task.Kind, t task.Task) (repor
 	case kind == task.Send:
 		err = a.send(ctx, t)
 	case kind == task.Reach:
-		err = a.reach(ctx, t)
+		err = a.awaitSender(ctx, t)
 	case kind == task.Cleanup:
 		err = a.deleteDataDir(t)
 	case kind == task.Archive:

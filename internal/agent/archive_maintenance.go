@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
-// archiveBeside returns the archive under the same prefix as a snapshot, and the snapshot's name relative to that prefix.
-func (a *Agent) archiveBeside(exact v1alpha2.SnapshotLocation) (in archive.Archive, name string, err error) {
+// archiveOfSnapshot returns the archive under the same prefix as a snapshot, and the snapshot's name relative to that prefix.
+func (a *Agent) archiveOfSnapshot(exact v1alpha2.SnapshotLocation) (in archive.Archive, name string, err error) {
 	prefix, name := path.Split(task.KeyOf(exact))
 	in.Reader.RefusesPlain = exact.RequireEncryption
 	if in.Keys, err = a.keys(); err == nil {
@@ -36,7 +36,7 @@ func (a *Agent) recordBase(ctx context.Context, t task.Task, saved v1alpha2.Snap
 	if !t.Exact {
 		t.Location = task.StoredAt(t.Snapshot, t.Location, t.Compression)
 	}
-	in, name, err := a.archiveBeside(t.Location)
+	in, name, err := a.archiveOfSnapshot(t.Location)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (a *Agent) proveArchive(ctx context.Context, t task.Task, file string) *tas
 // snapshot, for messages.
 func (a *Agent) compareWithArchive(ctx context.Context, t task.Task, file string) (from string, err error) {
 	from = "the previous snapshot"
-	in, _, err := a.archiveBeside(t.Location)
+	in, _, err := a.archiveOfSnapshot(t.Location)
 	if err != nil {
 		return from, err
 	}

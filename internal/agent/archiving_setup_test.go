@@ -66,7 +66,7 @@ func newBackedUp(t *testing.T, version string, size int) *backedUp {
 	b.jobs.agent.Roots.Keys, b.jobs.agent.Roots.EtcdLogin = t.TempDir(), b.mounts
 	b.jobs.agent.Roots.Programs = filepath.Dir(etcdtest.Program(t, "etcd-v"+version+"/etcd"))
 	b.ok(os.WriteFile(filepath.Join(b.jobs.agent.Roots.Keys, task.KeysFile), []byte(key.String()), 0o600))
-	b.archive, _, err = b.jobs.agent.archiveBeside(b.s3.location("prod/demo/any.db"))
+	b.archive, _, err = b.jobs.agent.archiveOfSnapshot(b.s3.location("prod/demo/any.db"))
 	b.ok(err)
 	b.order(func(o *task.Orders) {
 		o.PublicKey = key.Recipient().String()

@@ -48,11 +48,11 @@ func Command(getenv func(string) string) *cobra.Command {
 }
 
 const (
-	// memoryTarget is the memory limit of the garbage collector. Buffers take 18 MiB, and data in transit 8 MiB. The program itself (34 MiB)
-	// and the mapped part of a database (up to 10 MiB) do not count here.
-	memoryTarget = 48 << 20
-	// savingTarget allows for the larger upload parts of a large snapshot. Near its limit, the collector would run all the time.
-	savingTarget = 72 << 20
+	// defaultMemoryLimit is the memory limit of the garbage collector. Buffers take 18 MiB, and data in transit 8 MiB. The program itself (34
+	// MiB) and the mapped part of a database (up to 10 MiB) do not count here.
+	defaultMemoryLimit = 48 << 20
+	// saveMemoryLimit allows for the larger upload parts of a large snapshot. Near its limit, the collector would run all the time.
+	saveMemoryLimit = 72 << 20
 	// gcPercent is low, so that little garbage accumulates between two collections.
 	gcPercent = 30
 )
@@ -64,9 +64,9 @@ func tuneRuntime(kind task.Kind) {
 		runtime.GOMAXPROCS(1)
 		return
 	}
-	debug.SetMemoryLimit(memoryTarget)
+	debug.SetMemoryLimit(defaultMemoryLimit)
 	if kind == task.Save {
-		debug.SetMemoryLimit(savingTarget)
+		debug.SetMemoryLimit(saveMemoryLimit)
 	}
 	debug.SetGCPercent(gcPercent)
 }

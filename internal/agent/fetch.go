@@ -55,11 +55,11 @@ func (a *Agent) fetch(ctx context.Context, t task.Task, object source) (notice s
 		return "", scratchError(fmt.Errorf("rename the downloaded snapshot: %w", err))
 	}
 	a.Log.Info("fetched", "uri", object.URI(), "file", t.File, "revision", facts.Revision, "clusterVersion", facts.ClusterVersion)
-	return a.notePlain(t, facts.plain), nil
+	return a.unencryptedWarning(t, facts.plain), nil
 }
 
-// notePlain returns a warning if a restore from an encrypted location used unencrypted objects, or "".
-func (a *Agent) notePlain(t task.Task, plain encryption.PlainObjects) string {
+// unencryptedWarning returns a warning if a restore from an encrypted location used unencrypted objects, or "".
+func (a *Agent) unencryptedWarning(t task.Task, plain encryption.PlainObjects) string {
 	if t.Location.EncryptionSecretRef == nil || plain.Count == 0 {
 		return ""
 	}

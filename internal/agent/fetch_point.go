@@ -65,7 +65,7 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 	}
 	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
 	ancestors := apiPoints(archive.Ancestors(timelines, point.Timeline))
-	return task.Report{Point: new(point.API()), Ancestors: ancestors, Message: f.notePlain(f.task, point.plain)}, nil
+	return task.Report{Point: new(point.API()), Ancestors: ancestors, Message: f.unencryptedWarning(f.task, point.plain)}, nil
 }
 
 // restored is a restored point, with the unencrypted objects that were used for it.

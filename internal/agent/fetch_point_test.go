@@ -197,7 +197,7 @@ func TestAPointThatOneClusterLacksIsNotTakenFromItsNeighbor(t *testing.T) {
 func TestATimeWithoutAnArchiverReportsTheAgeOfItsData(t *testing.T) {
 	p := newPointTest(t)
 	lastSeen := p.primary.Now
-	p.primary.Late, p.primary.Tick = true, time.Hour
+	p.primary.Delayed, p.primary.Tick = true, time.Hour
 	p.write("at an unknown time")
 	p.task.Until.Target.Time = &metav1.Time{Time: lastSeen.Add(50 * time.Minute)}
 	report, err := p.run(t.Context())

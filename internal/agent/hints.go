@@ -35,11 +35,11 @@ const nameTakenHint = "it stays unchanged, and may be a backup that you can rest
 // hintFor returns the hint for a failed task. An EtcdSnapshot's destination is immutable, so only a schedule's can be corrected.
 func hintFor(kind task.Kind, at v1alpha2.SnapshotLocation, reason task.Reason) string {
 	hint := storeHint(at, reason)
-	mayBeWrongLocation := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
+	mightBeWrongLocation := reason == task.StoreMissing || reason == task.StoreUnreachable || reason == task.StoreFailed
 	switch {
 	case kind == task.Save && reason == task.SnapshotMissing:
 		return "if this EtcdSnapshot came back from a backup, retention may have deleted its data since: use a newer one; otherwise " + hint
-	case !mayBeWrongLocation, !task.InBucket(at):
+	case !mightBeWrongLocation, !task.InBucket(at):
 		return hint
 	case kind == task.Save:
 		return hint + "; if the endpoint or bucket is wrong, correct the schedule, or create another EtcdSnapshot"

@@ -89,8 +89,8 @@ func (s sender) Read(ctx context.Context) (io.ReadCloser, error) {
 	return s.request(ctx, http.MethodGet)
 }
 
-// reach waits until the sender responds, so that a blocking NetworkPolicy is detected before any member is stopped.
-func (a *Agent) reach(ctx context.Context, t task.Task) error {
+// awaitSender waits until the sender responds, so that a blocking NetworkPolicy is detected before any member is stopped.
+func (a *Agent) awaitSender(ctx context.Context, t task.Task) error {
 	if !t.FromSender || hasData(t.DataDir) {
 		return nil
 	}

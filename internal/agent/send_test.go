@@ -51,7 +51,7 @@ func startSender(t *testing.T, ca authority, inUse bool) *Agent {
 	var running sync.WaitGroup
 	running.Go(func() { _ = from.send(t.Context(), what) })
 	t.Cleanup(running.Wait)
-	if err := to.reach(t.Context(), task.Task{FromSender: true, DataDir: t.TempDir()}); err != nil {
+	if err := to.awaitSender(t.Context(), task.Task{FromSender: true, DataDir: t.TempDir()}); err != nil {
 		t.Fatal(err)
 	}
 	return to

@@ -34,13 +34,13 @@ type standby struct {
 	access  accessCheck
 	merging *mergeJob // nil unless the copy is being merged
 
-	ended      bool      // the copy ends with an end record: the primary has stopped cleanly
-	isListed   bool      // the last listing succeeded
-	changedAt  time.Time // when a poll last brought a revision
-	currentAt  time.Time // when the copy was last caught up with the archive
-	nextSearch time.Time // earliest time to search again for a snapshot that the standby's version can read
-	nextReload time.Time
-	failure    error // of the last reload
+	ended             bool      // the copy ends with an end record: the primary has stopped cleanly
+	lastListSucceeded bool      // the last listing succeeded
+	changedAt         time.Time // when a poll last brought a revision
+	currentAt         time.Time // when the copy was last caught up with the archive
+	nextSearch        time.Time // earliest time to search again for a snapshot that the standby's version can read
+	nextReload        time.Time
+	failure           error // of the last reload
 }
 
 func newStandby(f pointFetch) (*standby, error) {
@@ -110,7 +110,7 @@ func (s *standby) follow(ctx context.Context) error {
 	}
 	reached := s.local.Reached
 	state := task.StandbyState{Ended: s.ended && err == nil && began.Sub(reached.Time) <= archive.EndLifetime}
-	state.Listed = s.isListed
+	state.Listed = s.lastListSucceeded
 	switch {
 	case err != nil:
 		s.Log.Info("cannot follow the archive", "cause", err.Error())
@@ -214,7 +214,7 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 	defer cancel()
 	p, err := plan(listing, s.local.Reached)
 	s.ended = p.Ended
-	s.isListed = p.Revision > 0
+	s.lastListSucceeded = p.Revision > 0
 	return cmp.Or(s.local.extend(ctx, from, p), err)
 }
 

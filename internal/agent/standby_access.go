@@ -21,8 +21,8 @@ import (
 // This file compares the standby's spec.auth with the primary's users and roles. The agent does that itself, so that no password hash
 // leaves its Pod.
 
-// maxListed limits the lists in a standby's state.
-const maxListed = 8
+// maxReportedItems limits the lists in a standby's state.
+const maxReportedItems = 8
 
 // accessCheck caches the last comparison of spec.auth with the users and roles in the local copy.
 type accessCheck struct {
@@ -114,8 +114,8 @@ func (c accessCheck) describe(primary *v1alpha2.EtcdClusterSpec) []string {
 			}
 		}
 	}
-	if more := len(all) - maxListed; more > 1 {
-		all = append(all[:maxListed], fmt.Sprintf("%d more users, roles or passwords differ", more))
+	if more := len(all) - maxReportedItems; more > 1 {
+		all = append(all[:maxReportedItems], fmt.Sprintf("%d more users, roles or passwords differ", more))
 	}
 	return all
 }
@@ -156,7 +156,7 @@ func (s *standby) describePrimary() *task.Primary {
 		newer := archive.Newer(all, all[i])
 		p.Since = all[i].Start
 		p.Ancestors = apiPoints(archive.Ancestors(all, all[i].ID))
-		p.Newer = apiPoints(newer[max(len(newer)-maxListed, 0):])
+		p.Newer = apiPoints(newer[max(len(newer)-maxReportedItems, 0):])
 	}
 	return p
 }

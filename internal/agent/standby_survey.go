@@ -137,7 +137,7 @@ func (s *standby) timelineToFollow(all []archive.TimelineSummary) (archive.Timel
 	if len(all) == 0 || !found {
 		return archive.TimelineSummary{}, fmt.Errorf("%s no longer has the timeline %s", s.bucket.URI(), own)
 	}
-	s.remember(all)
+	s.saveTimelines(all)
 	switch otherWriter, isShared := archive.ConcurrentWriter(all, latest.ID, s.Now()); {
 	case isShared && latest.DescendsFrom(otherWriter.ID):
 		return archive.TimelineSummary{}, fmt.Errorf("split brain: timeline %s was restored from %s, and both accept writes; stop one cluster",
@@ -172,9 +172,9 @@ func (s *standby) recoverFromGap(ctx context.Context, from archive.Archive, all 
 	return err
 }
 
-// remember saves the timelines for a promotion without the bucket. The followed timeline stays even if it was pruned, because
+// saveTimelines saves the timelines for a promotion without the bucket. The followed timeline stays even if it was pruned, because
 // latestContinuation starts from it.
-func (s *standby) remember(all []archive.TimelineSummary) {
+func (s *standby) saveTimelines(all []archive.TimelineSummary) {
 	all = slices.Clone(all)
 	isOwn := func(o archive.TimelineSummary) bool { return o.ID == s.local.Reached.Timeline }
 	if i := slices.IndexFunc(s.local.Timelines, isOwn); i >= 0 && !slices.ContainsFunc(all, isOwn) {

@@ -223,7 +223,7 @@ func TestAStandbyFollowsATakeoverWhileThePrimaryRenewsItsEndRecord(t *testing.T)
 func TestAStandbyAnnouncesTheOutageThatItsArchiverStillMakesUpFor(t *testing.T) {
 	s := newStandbyTest(t)
 	outage := s.primary.Flush().Time
-	s.primary.Now, s.primary.Late = outage.Add(5*time.Minute), true
+	s.primary.Now, s.primary.Delayed = outage.Add(5*time.Minute), true
 	s.primary.Put("written during the outage", "")
 	segment, data, err := s.primary.Writer.Seal(time.Time{}, s.primary.Key)
 	s.must(err)

@@ -13,21 +13,22 @@ import (
 // because versions may be different snapshots: an EtcdSnapshot may reuse a name, and a retry overwrites a damaged upload.
 func (a *Agent) downloadSaved(ctx context.Context, t task.Task, object source, file string) (verified, error) {
 	facts, failure := a.downloadVerified(ctx, t, object, file)
-	if t.Expect.Checksum == "" || !mayBeOtherVersion(ctx, failure) {
+	if t.Expect.Checksum == "" || !shouldTryOtherVersion(ctx, failure) {
 		return facts, failure
 	}
 	for _, version := range a.hiddenVersions(ctx, t, object) {
 		a.Log.Info("trying a hidden version of the snapshot", "uri", object.URI(), "version", version.object.HiddenVersion)
 		facts, err := a.downloadVerified(ctx, t, version, file)
-		if !mayBeOtherVersion(ctx, err) && reasonOf(ctx, err) != task.StoreAccessDenied { // versions need a permission of their own
+		if !shouldTryOtherVersion(ctx, err) && reasonOf(ctx, err) != task.StoreAccessDenied { // versions need a permission of their own
 			return facts, err
 		}
 	}
 	return facts, failure
 }
 
-// mayBeOtherVersion reports whether err could be caused by an overwritten or deleted object. The new content may have any format or key.
-func mayBeOtherVersion(ctx context.Context, err error) bool {
+// shouldTryOtherVersion reports whether err could be caused by an overwritten or deleted object. The new content may have any format or
+// key.
+func shouldTryOtherVersion(ctx context.Context, err error) bool {
 	reasons := []task.Reason{task.SnapshotDamaged, task.SnapshotMissing, task.KeyMissing, task.BadTask}
 	return err != nil && slices.Contains(reasons, reasonOf(ctx, err))
 }

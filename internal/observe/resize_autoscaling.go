@@ -51,7 +51,7 @@ func (s *State) buildAutoscaling(now time.Time) *plan.Autoscaling {
 		a.Taken = amountsOf(st.Current.Requests)
 		a.SinceChange = timeSince(st.Time.Time, now)
 		a.NewPolicy = st.PolicyHash != s.Autoscaler.PolicyHash
-		a.Untried = !resource.HasProvenResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
+		a.Untried = !resource.HasRunWithResources(c) && !equality.Semantic.DeepEqual(st.Current, st.Previous)
 		if f := resource.FailedRollout(c); f != nil {
 			a.AfterFailure = !f.Time.After(st.Time.Time)
 		}

@@ -87,7 +87,7 @@ func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout
 	}
 	if t.recorded != nil {
 		r.ChangesPlacement = resource.ChangesPlacement(t.desired, *t.recorded)
-		r.MayExhaustMemory = resource.MayExhaustMemory(*t.recorded, t.desired)
+		r.MayExhaustMemory = resource.MightExhaustMemory(*t.recorded, t.desired)
 	}
 	if f := resource.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
 		r.Failed = describeFailure(f)

@@ -181,7 +181,7 @@ func (s *State) wrongOwners() (differing []plan.Ownership) {
 	for _, pvc := range pvcs {
 		retain := resource.Retains(s.Cluster, pvc)
 		ours := pvc.DeletionTimestamp == nil && !resource.IsCopy(pvc) &&
-			(resource.OwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
+			(resource.IsOwnedPVC(pvc, s.Cluster.UID) || s.inheritedOwner(pvc) != nil)
 		if ours && retain != resource.IsRetained(pvc) {
 			differing = append(differing, plan.Ownership{Volume: pvc.Name, Retain: retain})
 		}

@@ -21,9 +21,9 @@ func ownOrigin(s *v1alpha2.EtcdSnapshotSchedule) scheduleOrigin {
 	return scheduleOrigin{Namespace: s.Namespace, URI: task.URI(task.FolderOf(s.Spec.Destination))}
 }
 
-// PrefixOfOriginal returns a message if s was copied from another namespace and still points to the original's prefix. Nothing may be
+// PrefixConflictMessage returns a message if s was copied from another namespace and still points to the original's prefix. Nothing may be
 // written there. Otherwise the result is empty.
-func PrefixOfOriginal(s *v1alpha2.EtcdSnapshotSchedule) string {
+func PrefixConflictMessage(s *v1alpha2.EtcdSnapshotSchedule) string {
 	var origin scheduleOrigin
 	if !task.InBucket(s.Spec.Destination) || json.Unmarshal([]byte(s.Annotations[v1alpha2.AnnotationOrigin]), &origin) != nil {
 		return ""
@@ -39,7 +39,7 @@ func PrefixOfOriginal(s *v1alpha2.EtcdSnapshotSchedule) string {
 // RecordScheduleOrigin updates AnnotationOrigin, unless s still points to the original's prefix. A PVC destination needs no annotation,
 // because other namespaces cannot write to it.
 func RecordScheduleOrigin(s *v1alpha2.EtcdSnapshotSchedule) {
-	if task.InBucket(s.Spec.Destination) && PrefixOfOriginal(s) == "" {
+	if task.InBucket(s.Spec.Destination) && PrefixConflictMessage(s) == "" {
 		metav1.SetMetaDataAnnotation(&s.ObjectMeta, v1alpha2.AnnotationOrigin, encodeJSON(ownOrigin(s)))
 	}
 }

@@ -63,9 +63,9 @@ func addedFields(current, desired v1alpha2.Customization) (fields []string) {
 	return fields
 }
 
-// HasUnprovenCustomization reports whether a member's Pod differs in its custom image, flags or variables from what all members of c
+// HasUntestedCustomization reports whether a member's Pod differs in its custom image, flags or variables from what all members of c
 // have run well with.
-func HasUnprovenCustomization(c *v1alpha2.EtcdCluster, pod *corev1.Pod) bool {
+func HasUntestedCustomization(c *v1alpha2.EtcdCluster, pod *corev1.Pod) bool {
 	proven := cmp.Or(c.Status.Template, &v1alpha2.MemberTemplate{})
 	return pod.Annotations[annotationCustomization] != customizationHash(proven.Version, proven.Customization)
 }

@@ -249,7 +249,7 @@ func inheritedPVC() *corev1.PersistentVolumeClaim {
 // Version 0.5 made the EtcdMember the only owner of its PVC. SharePVC adds the cluster, so that the PVC outlives the EtcdMember.
 func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	c, pvc := plainCluster(), inheritedPVC()
-	if resource.IsPVCShared(c, pvc) || resource.OwnedPVC(pvc, c.UID) {
+	if resource.IsPVCShared(c, pvc) || resource.IsOwnedPVC(pvc, c.UID) {
 		t.Error("the claim belongs to the cluster before it is shared")
 	}
 	resource.SharePVC(c, pvc)
@@ -259,7 +259,7 @@ func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	if diff := cmp.Diff(shared, pvc); diff != "" {
 		t.Errorf("a second ShareClaim or ApplyRetention changes the owners:\n%s", diff)
 	}
-	if !resource.IsPVCShared(c, pvc) || !resource.OwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) || resource.IsCopy(pvc) {
+	if !resource.IsPVCShared(c, pvc) || !resource.IsOwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) || resource.IsCopy(pvc) {
 		t.Errorf("the claim does not count as one of the cluster: %v", pvc.OwnerReferences)
 	}
 	if !resource.ControlledBy(pvc, "member-uid") || len(pvc.OwnerReferences) != 2 || pvc.OwnerReferences[1].Controller != nil {
@@ -267,7 +267,7 @@ func TestAnInheritedPVCBelongsToTheCluster(t *testing.T) {
 	}
 
 	pvc.OwnerReferences = pvc.OwnerReferences[1:] // the EtcdMember was deleted
-	if !resource.OwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) {
+	if !resource.IsOwnedPVC(pvc, c.UID) || resource.IsRetained(pvc) {
 		t.Error("the claim does not belong to the cluster without its EtcdMember")
 	}
 }
@@ -301,7 +301,7 @@ func TestAnInheritedPVCCanOutliveTheCluster(t *testing.T) {
 	resource.MarkPVC(inheritedMember(c), pvc)
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain}
 	resource.ApplyRetention(c, pvc)
-	if len(pvc.OwnerReferences) > 0 || !resource.IsRetained(pvc) || !resource.OwnedPVC(pvc, c.UID) {
+	if len(pvc.OwnerReferences) > 0 || !resource.IsRetained(pvc) || !resource.IsOwnedPVC(pvc, c.UID) {
 		t.Errorf("the claim does not count as retained for the cluster; its owners are %v", pvc.OwnerReferences)
 	}
 	c.Spec.Storage.PersistentVolumeClaimRetentionPolicy = nil

@@ -91,8 +91,8 @@ func IsAutoscaled(c *v1alpha2.EtcdCluster) bool {
 	return c.Spec.VerticalAutoscaling && a != nil && a.ResourcesHash == ResourcesHash(c.Spec.Resources)
 }
 
-// HasProvenResources reports whether all members have run with the resources that they should have.
-func HasProvenResources(c *v1alpha2.EtcdCluster) bool {
+// HasRunWithResources reports whether all members have run with the resources that they should have.
+func HasRunWithResources(c *v1alpha2.EtcdCluster) bool {
 	return c.Status.Template != nil && ResourcesHash(c.Status.Template.Resources) == ResourcesHash(ResourcesOf(c))
 }
 

@@ -92,8 +92,8 @@ func TargetFor(target *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember) *v1alpha2.E
 	return c
 }
 
-// MayExhaustMemory reports whether a template change can have caused an OOM kill.
-func MayExhaustMemory(from, to v1alpha2.MemberTemplate) bool {
+// MightExhaustMemory reports whether a template change can have caused an OOM kill.
+func MightExhaustMemory(from, to v1alpha2.MemberTemplate) bool {
 	return HasMoreMemory(from.Resources, to.Resources) || from.Version != to.Version || from.Storage.Medium != to.Storage.Medium ||
 		!equality.Semantic.DeepEqual(from.Options, to.Options) || !equality.Semantic.DeepEqual(from.Customization, to.Customization)
 }

@@ -39,8 +39,8 @@ func RequestContainerRestart(pod *corev1.Pod, deadline time.Time) {
 	pod.Annotations[v1alpha2.AnnotationRestartRequests] = strconv.Itoa(int(restartRequests(pod)) + 1)
 }
 
-// WithdrawContainerRestart cancels the request. The launcher may already have read it.
-func WithdrawContainerRestart(pod *corev1.Pod) {
+// CancelContainerRestart cancels the request. The launcher may already have read it.
+func CancelContainerRestart(pod *corev1.Pod) {
 	pod.Annotations[v1alpha2.AnnotationRestartBefore] = withdrawnPrefix + pod.Annotations[v1alpha2.AnnotationRestartBefore]
 }
 

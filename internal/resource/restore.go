@@ -147,7 +147,7 @@ func RestoreDependencies(m *v1alpha2.EtcdMember) (all []Object) {
 // MissingStoreKeys returns the keys that are missing in a Secret from RestoreDependencies.
 func MissingStoreKeys(m *v1alpha2.EtcdMember, s *corev1.Secret) (keys []string) {
 	for _, need := range task.NeedsOf(m.Spec.Restore.Source) {
-		if key := need.Lacks(s.Data); need.Secret == s.Name && key != "" {
+		if key := need.MissingKey(s.Data); need.Secret == s.Name && key != "" {
 			keys = append(keys, key)
 		}
 	}

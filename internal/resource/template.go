@@ -28,8 +28,8 @@ func (f MemberField) ClassFor(m *v1alpha2.EtcdMember, expands bool) Class {
 // CannotRestart reports whether m keeps its data in memory, and etcd may have started. Only an unused grant, the permission for the
 // first start, proves that it has not.
 func CannotRestart(m *v1alpha2.EtcdMember) bool {
-	mayHaveStarted := m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
-	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory && mayHaveStarted
+	mightHaveStarted := m.Status.Incarnation != nil || m.Status.Grant == nil || m.Status.Grant.State != v1alpha2.GrantOpen
+	return m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory && mightHaveStarted
 }
 
 // applySize never shrinks a volume, not even when members are rolled back to a template with a smaller size.

@@ -99,9 +99,9 @@ func SharePVC(c *v1alpha2.EtcdCluster, pvc metav1.Object) {
 // IsPVCShared reports whether c is an owner of a PVC.
 func IsPVCShared(c *v1alpha2.EtcdCluster, pvc metav1.Object) bool { return HasOwner(pvc, c.UID) }
 
-// OwnedPVC reports whether a PVC belongs to the cluster with this UID. A retained PVC has no owner, so its label
+// IsOwnedPVC reports whether a PVC belongs to the cluster with this UID. A retained PVC has no owner, so its label
 // decides.
-func OwnedPVC(pvc *corev1.PersistentVolumeClaim, cluster types.UID) bool {
+func IsOwnedPVC(pvc *corev1.PersistentVolumeClaim, cluster types.UID) bool {
 	if HasOwner(pvc, cluster) || metav1.GetControllerOf(pvc) != nil {
 		return HasOwner(pvc, cluster)
 	}

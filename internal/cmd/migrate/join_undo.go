@@ -23,8 +23,8 @@ func (j *joiner) runUndo(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mayVote := len(j.progress().Members) > 0 && (j.isAt(v1alpha2.JoinVote) || j.isAt(v1alpha2.JoinOwn))
-	if running == 0 && mayVote {
+	mightVote := len(j.progress().Members) > 0 && (j.isAt(v1alpha2.JoinVote) || j.isAt(v1alpha2.JoinOwn))
+	if running == 0 && mightVote {
 		return fmt.Errorf("cannot undo: no old member is serving: continue with %s", j.commandWith("--finish"))
 	}
 	var steps []step

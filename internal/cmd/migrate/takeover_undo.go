@@ -110,7 +110,7 @@ func (m *migration) checkSamePods(ctx context.Context) error {
 
 // checkSameMembers returns an error if a member has joined or left since the migration.
 func (m *migration) checkSameMembers(ctx context.Context) error {
-	mayHaveLeft, err := m.mayHaveLeft(ctx)
+	mightHaveLeft, err := m.mightHaveRemovedMembers(ctx)
 	if err != nil {
 		return err
 	}
@@ -129,16 +129,16 @@ func (m *migration) checkSameMembers(ctx context.Context) error {
 		}
 		remaining++
 	}
-	if mayHaveLeft && remaining < len(m.source.Pods) {
+	if mightHaveLeft && remaining < len(m.source.Pods) {
 		return fmt.Errorf("only %d of %d members are left, and the earlier StatefulSet would start the removed ones again: %s",
 			remaining, len(m.source.Pods), cannotUndoAdvice)
 	}
 	return nil
 }
 
-// mayHaveLeft reports whether the operator has had the chance to remove members. If not, a missing EtcdMember is
+// mightHaveLeft reports whether the operator has had the chance to remove members. If not, a missing EtcdMember is
 // harmless: the migration has not created it yet, or --undo has deleted it.
-func (m *migration) mayHaveLeft(ctx context.Context) (bool, error) {
+func (m *migration) mightHaveRemovedMembers(ctx context.Context) (bool, error) {
 	state, err := m.state(ctx)
 	if err != nil {
 		return false, fmt.Errorf("read the state of the migration: %w", err)

@@ -108,7 +108,7 @@ func TestAnOutdatedMemberInMemoryWaitsForItsReplacement(t *testing.T) {
 	for _, strategy := range []v1alpha2.UpdateStrategyType{"", v1alpha2.UpdateOnDelete} {
 		o := observationOf(demoState(3))
 		o.Cluster.Spec.UpdateStrategy.Type = strategy
-		o.Planned.Members[1].PodOutdated, o.Planned.Members[1].CannotRestart = true, true
+		o.PlannerInput.Members[1].PodOutdated, o.PlannerInput.Members[1].CannotRestart = true, true
 		if got := status.Of(o).Members[1].Update; got != status.UpdateNext {
 			t.Errorf("strategy %q: the turn is %q, want %q", strategy, got, status.UpdateNext)
 		}

@@ -173,7 +173,9 @@ func publishStatus(s *observe.State, ago time.Duration) {
 // observationOf returns the observation that the plugin would make of a cluster in this state.
 func observationOf(s *observe.State) *remote.Observation {
 	seen := observe.BuildCluster(s, now)
-	return &remote.Observation{At: now, Cluster: s.Cluster, State: s, Planned: seen, Decision: plan.Next(seen), Failures: map[string]error{}}
+	return &remote.Observation{
+		At: now, Cluster: s.Cluster, State: s, PlannerInput: seen, Decision: plan.Next(seen), Failures: map[string]error{},
+	}
 }
 
 // objectsOf returns copies of the Kubernetes objects of a cluster.

@@ -16,7 +16,7 @@ import (
 )
 
 // lenientReader lets users observe a cluster without permission to read its Services, PDB or PVCs. It reconstructs the PVCs from the
-// EtcdMember status. It reports the other objects as not found, and AssumeCorrect later marks them as up to date.
+// EtcdMember status. It reports the other objects as not found, and AssumeUnreadableValid later marks them as up to date.
 type lenientReader struct {
 	client.Reader
 	unreadable []string // kinds that the user may not read
@@ -71,8 +71,8 @@ func (r *lenientReader) noteUnreadable(kind string) {
 	}
 }
 
-// AssumeCorrect marks the objects that could not be read as existing and correct.
-func (o *Observation) AssumeCorrect(observed *plan.Cluster) {
+// AssumeUnreadableValid marks the objects that could not be read as existing and correct.
+func (o *Observation) AssumeUnreadableValid(observed *plan.Cluster) {
 	if slices.Contains(o.Unreadable, "PersistentVolumeClaim") {
 		observed.WrongOwners = nil
 	}

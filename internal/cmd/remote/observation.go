@@ -27,10 +27,10 @@ type Observation struct {
 
 	OperatorAbsentFor time.Duration // time since the operator was last active; 0 if it runs, or if this is unknown
 
-	Planned    plan.Cluster     // the input of the operator's rules; its Members have the same order as State.Members
-	Decision   plan.Decision    // the result of these rules
-	Unreadable []string         // kinds that the user may not read; they are assumed to be correct
-	Failures   map[string]error // by member: why it could not be reached through the API server
+	PlannerInput plan.Cluster     // the input of the operator's rules; its Members have the same order as State.Members
+	Decision     plan.Decision    // the result of these rules
+	Unreadable   []string         // kinds that the user may not read; they are assumed to be correct
+	Failures     map[string]error // by member: why it could not be reached through the API server
 }
 
 // MemberNames returns the names of all members.
@@ -66,7 +66,7 @@ func (o *Observation) UsableVoters() (all []*observe.Member) {
 	}
 	for i, m := range o.State.Members {
 		status := m.Probe.Status
-		if o.Planned.Members[i].Healthy() && status != nil && !status.Learner && status.Leader != 0 &&
+		if o.PlannerInput.Members[i].Healthy() && status != nil && !status.Learner && status.Leader != 0 &&
 			!slices.Contains(status.Alarms, etcd.Alarm{MemberID: status.MemberID, Type: etcd.AlarmCorrupt}) {
 			all = append(all, m)
 		}
@@ -98,7 +98,7 @@ func ForEachMember[T any](
 	var failed error
 	all := map[string]T{}
 	for i, m := range o.State.Members {
-		if !o.Planned.Members[i].Responded() {
+		if !o.PlannerInput.Members[i].Responded() {
 			continue
 		}
 		each.Go(func() {

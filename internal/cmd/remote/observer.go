@@ -72,7 +72,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	}
 	obs.last = state
 	o.Unreadable = lenient.unreadable
-	o.AssumeCorrect(&observed)
+	o.AssumeUnreadableValid(&observed)
 	assumeStillStuck(observed.Members)
 	observed.NoSlot = queuedSlots(c)
 	o.State = state
@@ -80,7 +80,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 		return nil, err
 	}
 	o.Cluster = state.Cluster
-	o.Planned = observed
+	o.PlannerInput = observed
 	o.Decision = plan.Next(observed)
 	o.Unreachable = obs.unreachableReason(o)
 	return o, nil
@@ -98,7 +98,7 @@ func assumeStillStuck(members []plan.Member) {
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one
 // was reached, regardless of etcd's response.
 func (obs *Observer) unreachableReason(o *Observation) error {
-	if o.Planned.Join != nil && !o.Planned.Listed {
+	if o.PlannerInput.Join != nil && !o.PlannerInput.Listed {
 		return errors.New("the cluster is joining an external etcd, and none of its own members is serving yet")
 	}
 	blocked := o.State.TLSError()
@@ -111,11 +111,11 @@ func (obs *Observer) unreachableReason(o *Observation) error {
 			continue
 		}
 		err := obs.Failure(m.Object.Name)
-		if loginErr := o.State.LoginError(); loginErr != nil && o.Planned.Members[i].AccessDenied() {
+		if loginErr := o.State.LoginError(); loginErr != nil && o.PlannerInput.Members[i].AccessDenied() {
 			blocked = fmt.Errorf("authentication is enabled, and the root password cannot be read: %w", loginErr)
 			continue
 		}
-		if o.Planned.Members[i].Responded() || err == nil {
+		if o.PlannerInput.Members[i].Responded() || err == nil {
 			reached = true
 			continue
 		}

@@ -16,8 +16,8 @@ import (
 
 // This file lets a new cluster start with authentication already enabled, so that it is never open to anonymous clients.
 
-// mayStartWithAuth reports whether the spec of a new cluster enables authentication, or did so earlier.
-func mayStartWithAuth(c *v1alpha2.EtcdCluster) bool {
+// mightStartWithAuth reports whether the spec of a new cluster enables authentication, or did so earlier.
+func mightStartWithAuth(c *v1alpha2.EtcdCluster) bool {
 	return resource.IsFirstBootstrap(c) && (resource.RootLoginOf(c) != "" || c.Status.Auth != nil)
 }
 
@@ -31,7 +31,7 @@ func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) 
 	if c.Status.ClusterID != "" || hasOtherPassword {
 		return true, false
 	}
-	isBeforeFirstMember := mayStartWithAuth(c) && len(observed.Members) == 0
+	isBeforeFirstMember := mightStartWithAuth(c) && len(observed.Members) == 0
 	isStandbyWithAuth := observed.IsUnstartedStandby() && (c.Spec.Auth != nil || c.Status.Auth != nil)
 	return false, hasInitialAuth || isBeforeFirstMember || isStandbyWithAuth
 }

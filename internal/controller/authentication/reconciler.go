@@ -63,7 +63,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if isIdle(cluster) {
-		if mayHideAuthEnabled(cluster) {
+		if mightHideAuthEnabled(cluster) {
 			return r.detectAuthEnabled(ctx, cluster)
 		}
 		r.idle.forget(req.NamespacedName)
@@ -89,7 +89,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // isIdle reports whether there is nothing to do: the cluster has not formed, is stopped, or has no spec.auth and nothing to clean up.
 func isIdle(c *v1alpha2.EtcdCluster) bool {
-	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mayStartWithAuth(c)
+	unformed := c.Status.ClusterID == "" && !resource.StartsWithData(c) && !mightStartWithAuth(c)
 	isUnmanaged := isUndeclared(c) && isCleanedUp(c)
 	return unformed || isStopped(c) || isUnmanaged
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// mayHideAuthEnabled reports whether a user could enable authentication without the operator noticing. With mutual TLS, the operator's
+// mightHideAuthEnabled reports whether a user could enable authentication without the operator noticing. With mutual TLS, the operator's
 // certificate authenticates it as root, so its requests would keep working.
-func mayHideAuthEnabled(c *v1alpha2.EtcdCluster) bool {
+func mightHideAuthEnabled(c *v1alpha2.EtcdCluster) bool {
 	return !isStopped(c) && c.Status.ClusterID != "" && resource.StageOf(c, resource.ClientPlane) == v1alpha2.TLSMutual
 }
 

@@ -21,9 +21,9 @@ import (
 // application is a client that requests its certificate with a Secret. The Secret names the cluster in a label and belongs to the user: the
 // operator only writes the certificate into it and never deletes it.
 type application struct {
-	secret *corev1.Secret
-	name   string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
-	failed error  // why the Secret could not be written in this reconcile
+	secret   *corev1.Secret
+	name     string // the common name for the certificate: from an annotation, which may be empty, otherwise the name of the Secret
+	writeErr error  // why the Secret could not be written in this reconcile
 }
 
 // maxCommonNameLength is the limit of X.509.
@@ -142,7 +142,7 @@ func (p *plane) updateApplicationTrust() *step {
 		return nil
 	}
 	for _, a := range p.clientApplications() {
-		if a.isImmutable() || a.failed != nil {
+		if a.isImmutable() || a.writeErr != nil {
 			continue
 		}
 		if step := p.updateSecretTrust(p.certificates[a.key()], p.clientBundle()); step != nil {
@@ -155,14 +155,14 @@ func (p *plane) updateApplicationTrust() *step {
 
 // deliverApplicationCertificate returns the step that writes the next decided certificate for an application into its Secret.
 func (p *plane) deliverApplicationCertificate() *step {
-	return p.deliverFirst(func(a *application) bool { return a != nil && a.failed == nil })
+	return p.deliverFirst(func(a *application) bool { return a != nil && a.writeErr == nil })
 }
 
 // applicationProblems returns a problem for each Secret of an application that could not be written in this reconcile.
 func (s *clusterState) applicationProblems() (problems []problem) {
 	for _, a := range s.applications {
-		if a.failed != nil {
-			problems = append(problems, problem{v1alpha2.ReasonCertificatePending, a.failed.Error()})
+		if a.writeErr != nil {
+			problems = append(problems, problem{v1alpha2.ReasonCertificatePending, a.writeErr.Error()})
 		}
 	}
 	return problems
@@ -176,7 +176,7 @@ func (p *plane) recordRefusals() *step {
 	}
 	for _, a := range p.applications {
 		why := p.refusalReason(a)
-		if a.secret.Annotations[v1alpha2.AnnotationCertificateRefused] == why || a.failed != nil {
+		if a.secret.Annotations[v1alpha2.AnnotationCertificateRefused] == why || a.writeErr != nil {
 			continue
 		}
 		secret := a.secret.DeepCopy()

@@ -157,7 +157,7 @@ func (r *Reconciler) takeStep(ctx context.Context, s *clusterState, planes []*pl
 		if err == nil || taken.application == nil || kube.IsConflict(err) || apierrors.IsNotFound(err) {
 			return taken, err
 		}
-		taken.application.failed = err
+		taken.application.writeErr = err
 	}
 	return taken, nil
 }

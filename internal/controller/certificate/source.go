@@ -17,11 +17,11 @@ type certificateSource struct {
 	desiredCAs   pki.Bundle // the CAs to trust once all changes are complete; empty while they are unknown
 	issues       bool       // true if every holder gets a certificate of its own, false if all members share one
 	memberOffers []offer    // certificates for a member, the best first
-	// coversExisting is the certificate of memberOffers[0], set only for clusters that version 0.5 of the operator created. It has the DNS
-	// names of the existing members. A new member whose name it lacks does not get this certificate.
-	coversExisting *x509.Certificate
-	clientOffers   []offer   // certificates for the operator and for applications, the best first
-	problems       []problem // why certificates or CAs are missing or invalid
+	// existingMembersCert is the certificate of memberOffers[0], set only for clusters that version 0.5 of the operator created. It has the
+	// DNS names of the existing members. A new member whose name it lacks does not get this certificate.
+	existingMembersCert *x509.Certificate
+	clientOffers        []offer   // certificates for the operator and for applications, the best first
+	problems            []problem // why certificates or CAs are missing or invalid
 
 	firstStep *step                // is taken before all other steps of the plane; nil if none is due
 	maintain  func(p *plane) *step // keeps the Secrets of the source up to date; nil if there is nothing to maintain
@@ -130,7 +130,7 @@ func (p *plane) offerCopy(m pki.Material, from string, usages usages) offer {
 // While the source has no valid certificate, a member's own is its best offer, so nothing is replaced.
 func (p *plane) offersForMember(m *member) []offer {
 	offers := slices.Clone(p.source.memberOffers)
-	if p.source.coversExisting != nil && p.source.coversExisting.VerifyHostname(p.hostOf(m.name)) != nil {
+	if p.source.existingMembersCert != nil && p.source.existingMembersCert.VerifyHostname(p.hostOf(m.name)) != nil {
 		offers = offers[1:]
 	}
 	own := p.certificates[m.name]

@@ -76,7 +76,7 @@ func secretSource(p *plane) (s certificateSource) {
 		p.knownCAs = p.knownCAs.With(m.Bundle)
 		s.memberOffers = []offer{p.offerCopy(m, n.String(), p.verifiedUsages())}
 		if p.isInherited() && !p.isPreparingAdoption() {
-			s.coversExisting = m.Leaf()
+			s.existingMembersCert = m.Leaf()
 			s.problems = append(s.problems, p.checkNewMembers(n, m.Leaf())...)
 		}
 	}

@@ -110,7 +110,7 @@ func autoscalingStatus(s *observe.State, now time.Time) *v1alpha2.AutoscalingSta
 	if !resource.IsAutoscaled(s.Cluster) {
 		a.ResourcesHash = ""
 	}
-	if resource.HasProvenResources(s.Cluster) && a.Failure == "" {
+	if resource.HasRunWithResources(s.Cluster) && a.Failure == "" {
 		a.Previous = *a.Current.DeepCopy()
 		a.Failures = 0
 	}

@@ -196,7 +196,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.RequestRestart:
 		return r.annotatePod(ctx, s.Find(step.Name).Pod, func(pod *corev1.Pod) { resource.RequestContainerRestart(pod, s.RestartDeadline()) })
 	case plan.WithdrawRestart:
-		return r.annotatePod(ctx, s.Find(step.Name).Pod, resource.WithdrawContainerRestart)
+		return r.annotatePod(ctx, s.Find(step.Name).Pod, resource.CancelContainerRestart)
 	case plan.EndRestart:
 		return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) { st.ContainerRestart = nil })
 

@@ -71,8 +71,8 @@ func disputedGroups(outcome consistency.Result, before *v1alpha2.ConsistencyChec
 func (r *Reconciler) postpone(ctx context.Context, c *v1alpha2.EtcdCluster, delay time.Duration) (reconcile.Result, error) {
 	last := c.Status.Consistency
 	agrees := last != nil && last.Verdict == v1alpha2.ConsistencyAgreed
-	mayBeLarge := isPaged(c) || observe.BytesInUse(c) == 0
-	if !agrees || !consistency.HasExpired(r.Now().Sub(last.CheckedAt.Time), consistency.Period(r.Period, mayBeLarge)) {
+	mightBeLarge := isPaged(c) || observe.BytesInUse(c) == 0
+	if !agrees || !consistency.HasExpired(r.Now().Sub(last.CheckedAt.Time), consistency.Period(r.Period, mightBeLarge)) {
 		return reconcile.Result{RequeueAfter: delay}, nil
 	}
 	expired := c.DeepCopy()

@@ -33,7 +33,7 @@ func (s *memberState) blameCustomization(f *finding) *finding {
 		return f
 	}
 	isFromLauncher := launcherExitCodes[*f.ExitCode] == f.Reason
-	if isFromLauncher || !slices.Contains(ambiguousFailures, f.Reason) || !resource.HasUnprovenCustomization(s.cluster, s.pod) {
+	if isFromLauncher || !slices.Contains(ambiguousFailures, f.Reason) || !resource.HasUntestedCustomization(s.cluster, s.pod) {
 		return f
 	}
 	f.Reason = v1alpha2.FailureConfigurationRefused

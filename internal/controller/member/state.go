@@ -305,7 +305,7 @@ func (s *memberState) previousOwnsPod() bool {
 }
 
 func (s *memberState) ownsPVC() bool {
-	return s.pvc != nil && resource.OwnedPVC(s.pvc, resource.ClusterUID(s.member))
+	return s.pvc != nil && resource.IsOwnedPVC(s.pvc, resource.ClusterUID(s.member))
 }
 
 func (s *memberState) stopsForRecovery() bool {

@@ -33,7 +33,7 @@ func (r *Reconciler) createSnapshot(
 		d.Message = fmt.Sprintf("EtcdSnapshot %s already exists, so this run of the schedule takes no snapshot", snapshot.Name)
 		return d, nil
 	case kube.IsBlocked(err):
-		s.plan.Refused = fmt.Sprintf("EtcdSnapshot %s cannot be created: %s", snapshot.Name, err)
+		s.plan.CreateRefusal = fmt.Sprintf("EtcdSnapshot %s cannot be created: %s", snapshot.Name, err)
 		return r.applyStep(ctx, s, backup.NextSchedule(s.plan)) // retention may delete a snapshot and so free up the ResourceQuota
 	case err != nil:
 		return d, fmt.Errorf("create EtcdSnapshot %s: %w", snapshot.Name, err)

@@ -104,12 +104,12 @@ func (r *ArchiveReconciler) readSource(ctx context.Context, from client.Reader, 
 	a.Sync = resource.SyncRequest(c)
 	a.Downgrading = !s.reader.SupportsVersion(c.Status.Version)
 	if available := meta.FindStatusCondition(c.Status.Conditions, v1alpha2.ConditionAvailable); available != nil {
-		a.Serves = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
+		a.HasQuorum = available.Status == metav1.ConditionTrue || available.Reason == v1alpha2.ReasonNoSpaceAlarm
 		a.Stopped = a.ClusterPaused && available.Reason == v1alpha2.ReasonPaused && available.ObservedGeneration == c.Generation
 	}
 	in := r.Agent
-	in.Source, a.Access, err = prerequisite.FindSource(ctx, from, c, 0)
-	if err == nil && a.Access.Reason == "" {
+	in.Source, a.AccessObstacle, err = prerequisite.FindSource(ctx, from, c, 0)
+	if err == nil && a.AccessObstacle.Reason == "" {
 		s.desired = resource.Archiver(s.schedule, c, in)
 		s.endpoints = in.Source.Endpoints
 	}
@@ -202,7 +202,8 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backu
 			Stored: state.Stored, Lag: state.Lag + p.UnreachableFor, CaughtUp: state.CaughtUp, Spooling: state.SpooledBytes > 0,
 			NeedsSnapshot: state.NeedsSnapshot, Gaps: readGaps(state.Gaps), Synced: state.Synced, Ended: state.Ended,
 			Obstacle:    backup.Obstacle{Reason: string(state.Reason), Message: state.Message},
-			StoreListed: state.Surveyed, Since: state.Since, Unlisted: state.Unlisted, Keys: readKeyUses(state.Keys), OtherWriter: state.OtherWriter,
+			StoreListed: state.Surveyed, Since: state.Since, UnlistedBase: state.Unlisted,
+			Keys: readKeyUses(state.Keys), OtherWriter: state.OtherWriter,
 			AheadUntil: state.AheadUntil, SafeUntil: observed.At.Add(-state.Lag),
 		}
 	}

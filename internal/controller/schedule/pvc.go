@@ -36,7 +36,7 @@ func (r *Reconciler) createPVC(ctx context.Context, s *scheduleState, d backup.S
 	err := r.Client.Create(ctx, pvc)
 	switch {
 	case kube.IsBlocked(err):
-		s.plan.Refused = fmt.Sprintf("PersistentVolumeClaim %s cannot be created: %s", pvc.Name, err)
+		s.plan.CreateRefusal = fmt.Sprintf("PersistentVolumeClaim %s cannot be created: %s", pvc.Name, err)
 		return r.applyStep(ctx, s, backup.NextSchedule(s.plan))
 	case err != nil && !apierrors.IsAlreadyExists(err):
 		return d, fmt.Errorf("create PersistentVolumeClaim %s: %w", pvc.Name, err)
@@ -75,11 +75,11 @@ type pvcCheck struct {
 	isMissing   bool
 }
 
-// checkPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. isUrgent bypasses the cached result.
-func (r *Reconciler) checkPVC(ctx context.Context, s *scheduleState, isUrgent bool) pvcCheck {
+// checkPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. bypassCache bypasses the cached result.
+func (r *Reconciler) checkPVC(ctx context.Context, s *scheduleState, bypassCache bool) pvcCheck {
 	key := client.ObjectKeyFromObject(s.schedule)
 	stored, _ := r.pvcs.Load(key)
-	if last, _ := stored.(pvcCheck); !isUrgent && !last.isMissing && s.plan.Now.Sub(last.at).Abs() < pvcInterval {
+	if last, _ := stored.(pvcCheck); !bypassCache && !last.isMissing && s.plan.Now.Sub(last.at).Abs() < pvcInterval {
 		return last
 	}
 	pvc := &corev1.PersistentVolumeClaim{}

@@ -106,7 +106,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *scheduleState, d backup.S
 		err = r.setFinalizer(ctx, s.schedule, step == backup.ScheduleStep(backup.AddFinalizer{}))
 	}
 	if kube.IsBlocked(err) { // no error, so that the status is still updated and reports the rejection
-		s.plan.ChangeRefused = fmt.Sprintf("%s cannot be changed or deleted: %s (rejected step: %s)", object.GetName(), err, d.Message)
+		s.plan.ChangeRefusal = fmt.Sprintf("%s cannot be changed or deleted: %s (rejected step: %s)", object.GetName(), err, d.Message)
 		return backup.ScheduleDecision{Step: backup.Nothing{}, RequeueAfter: requeue.MaxDelay}, nil
 	}
 	if err != nil {

@@ -67,7 +67,7 @@ func specSchedule(schedule *v1alpha2.EtcdSnapshotSchedule) backup.Schedule {
 		Created:         schedule.CreationTimestamp.Time,
 		LastRecorded:    timeOf(schedule.Status.LastScheduleTime),
 		Suspended:       spec.Suspend,
-		PrefixConflict:  resource.PrefixOfOriginal(schedule),
+		PrefixConflict:  resource.PrefixConflictMessage(schedule),
 		Overlap:         backup.Overlap(spec.ConcurrencyPolicy),
 		Deleting:        !schedule.DeletionTimestamp.IsZero(),
 		HasFinalizer:    controllerutil.ContainsFinalizer(schedule, v1alpha2.FinalizerSchedule),
@@ -125,7 +125,7 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		return fmt.Errorf("list EtcdSnapshots: %w", err)
 	}
 	var clusters v1alpha2.EtcdClusterList
-	if err := from.List(ctx, &clusters, within, prerequisite.MayRestore()); err != nil {
+	if err := from.List(ctx, &clusters, within, prerequisite.RestoreCandidates()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
 	destination, _ := task.DestinationOf(s.schedule)
@@ -139,7 +139,9 @@ func (s *scheduleState) readSnapshots(ctx context.Context, from client.Reader) e
 		planned.InStore = task.SameLocation(snapshot.Spec.Destination, destination)
 		planned.Base = prerequisite.IsBaseAt(snapshot, s.schedule.Spec.Destination)
 		s.checkRestorable(snapshot, &planned)
-		planned.Needed = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool { return prerequisite.RestoresFrom(&c, snapshot) })
+		planned.UsedByRestore = slices.ContainsFunc(clusters.Items, func(c v1alpha2.EtcdCluster) bool {
+			return prerequisite.RestoresFrom(&c, snapshot)
+		})
 		s.plan.Snapshots = append(s.plan.Snapshots, planned)
 	}
 	return nil

@@ -27,7 +27,7 @@ func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Re
 	}
 	for i := range all.Items {
 		schedule := &all.Items[i]
-		if why := resource.PrefixOfOriginal(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
+		if why := resource.PrefixConflictMessage(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
 			// The failure is final: a waiting snapshot would be written to this prefix as soon as the schedule is corrected.
 			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Final: true}
 		}

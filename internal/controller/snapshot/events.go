@@ -22,7 +22,7 @@ func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup
 	switch {
 	case d.Failed != nil:
 		r.Metrics.CountAttempt(clusterKey(after), d.Failed.Reason)
-	case over && d.Basis != nil:
+	case over && d.DecidingAttempt != nil:
 		r.Metrics.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
 	case began, d.Reason == reasons.AwaitingTurn:
@@ -91,18 +91,18 @@ func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, 
 	r.Recorder.Eventf(s, nil, kind, verificationReasons[d.Outcome], "Drill", "%s", s.Status.Verification.Message)
 }
 
-// recordDeletionEvent records an Event that says whether the stored data was deleted with its EtcdSnapshot. d.Basis is the attempt to
-// delete the data, nil if there was none.
+// recordDeletionEvent records an Event that says whether the stored data was deleted with its EtcdSnapshot. d.DecidingAttempt is the
+// attempt to delete the data, nil if there was none.
 func (r *Reconciler) recordDeletionEvent(s *snapshotState, d backup.SnapshotDecision) {
 	switch {
-	case !s.input.Deleting || d.Basis == nil:
-	case d.Basis.Foreign:
+	case !s.input.Deleting || d.DecidingAttempt == nil:
+	case d.DecidingAttempt.Foreign:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, string(task.ForeignObject), "Delete",
-			"the stored data is not deleted with the EtcdSnapshot: %s", d.Basis.Message)
-	case d.Basis.State == backup.AttemptFailed:
+			"the stored data is not deleted with the EtcdSnapshot: %s", d.DecidingAttempt.Message)
+	case d.DecidingAttempt.State == backup.AttemptFailed:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, reasons.SnapshotLeftBehind, "Delete",
 			"data of this snapshot may remain at %s, because it could not be deleted: %s",
-			task.URI(task.Exact(s.snapshot)), d.Basis.Message)
+			task.URI(task.Exact(s.snapshot)), d.DecidingAttempt.Message)
 	default:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, reasons.SnapshotDeleted, "Delete", "deleted the stored snapshot %s",
 			task.URI(task.Exact(s.snapshot)))

@@ -83,7 +83,7 @@ func (r *Reconciler) readNextAttempt(
 	}
 	last := lastAttempt(*attempts)
 	running := last != nil && last.State == backup.AttemptRunning
-	if running && !last.Late {
+	if running && !last.SlowToStart {
 		if kind == task.Verify {
 			last.Message = "" // every Pod takes a moment to start
 		}
@@ -104,7 +104,7 @@ func (r *Reconciler) readNextAttempt(
 // readRestoringCluster finds a cluster that is being restored from the stored data, in all namespaces of the operator.
 func (r *Reconciler) readRestoringCluster(ctx context.Context, s *snapshotState) error {
 	var clusters v1alpha2.EtcdClusterList
-	if err := r.Client.List(ctx, &clusters, prerequisite.MayRestore()); err != nil {
+	if err := r.Client.List(ctx, &clusters, prerequisite.RestoreCandidates()); err != nil {
 		return fmt.Errorf("list EtcdClusters: %w", err)
 	}
 	for i := range clusters.Items {
@@ -151,10 +151,10 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 		k.Problem = backup.Problem{Job: st.LastProblem.Job, Message: st.LastProblem.Message}
 	}
 	if ready := readyCondition(s); ready.Reason == v1alpha2.ReasonJobRefused || ready.Reason == v1alpha2.ReasonNameTaken {
-		k.Refused = ready.Message
+		k.Refusal = ready.Message
 	}
 	if st.Verification != nil {
-		k.Record.AnsweredRequest = st.Verification.Request
+		k.Record.CompletedRequest = st.Verification.Request
 	}
 	return k
 }
@@ -195,7 +195,7 @@ func (s *snapshotState) currentTask() (task.Kind, *[]backup.Attempt) {
 		return task.Delete, &k.Deletes
 	case !k.Record.IsFinished():
 		return task.Save, &k.Saves
-	case k.Record.Phase == backup.SnapshotComplete && k.Request != "" && k.Request != k.Record.AnsweredRequest:
+	case k.Record.Phase == backup.SnapshotComplete && k.Request != "" && k.Request != k.Record.CompletedRequest:
 		return task.Verify, &k.Verifications
 	}
 	return "", nil
@@ -223,7 +223,7 @@ func (r *Reconciler) readLastPod(ctx context.Context, s *snapshotState, attempts
 	if t.State == backup.AttemptRunning {
 		t.Message = r.explainWaiting(ctx, job, pod, t.Message)
 	}
-	t.Late = t.State == backup.AttemptRunning && s.isSlow(t)
+	t.SlowToStart = t.State == backup.AttemptRunning && s.isSlow(t)
 	t.AgentRunning = isWorking(pod)
 	if t.AgentRunning && s.input.Saves != nil && t == lastAttempt(s.input.Saves) {
 		s.agentAddress = pod.Status.PodIP
@@ -310,5 +310,5 @@ func (r *Reconciler) compareDependencies(s *snapshotState, t *backup.Attempt, ki
 // alreadyRecorded reports whether the decision brings no new result of an attempt or a verification. The status can then be written
 // without reading the state again from the API server.
 func (s *snapshotState) alreadyRecorded(d backup.SnapshotDecision) bool {
-	return d.Failed == nil && d.Basis == nil && d.Outcome == ""
+	return d.Failed == nil && d.DecidingAttempt == nil && d.Outcome == ""
 }

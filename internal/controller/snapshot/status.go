@@ -49,8 +49,8 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 	if st.Phase == v1alpha2.SnapshotStarted && d.Record.Ended.IsZero() {
 		st.Progress = s.progress
 	}
-	if st.Phase == v1alpha2.SnapshotComplete && st.Artifact == nil && d.Basis != nil {
-		st.Artifact = s.artifactOf(d.Basis)
+	if st.Phase == v1alpha2.SnapshotComplete && st.Artifact == nil && d.DecidingAttempt != nil {
+		st.Artifact = s.artifactOf(d.DecidingAttempt)
 		st.PrefixKeys = s.prefixKeys
 		d.Message = artifactSummary(st.Artifact)
 		if !s.storedAt.IsZero() {
@@ -123,10 +123,11 @@ const restoredMessage = "the snapshot was restored into a temporary etcd member,
 
 func (s *snapshotState) buildVerification(d backup.SnapshotDecision, now *metav1.Time) *v1alpha2.SnapshotVerification {
 	v := &v1alpha2.SnapshotVerification{
-		Request: d.Record.AnsweredRequest, StartedAt: now, CompletedAt: now,
-		Outcome: v1alpha2.VerificationOutcome(d.Outcome), Message: d.Basis.Message, Proof: proofStatus(s.proofs[d.Basis.Job], *now),
+		Request: d.Record.CompletedRequest, StartedAt: now, CompletedAt: now,
+		Outcome: v1alpha2.VerificationOutcome(d.Outcome), Message: d.DecidingAttempt.Message,
+		Proof: proofStatus(s.proofs[d.DecidingAttempt.Job], *now),
 	}
-	if job := s.jobs[d.Basis.Job]; job != nil {
+	if job := s.jobs[d.DecidingAttempt.Job]; job != nil {
 		v.StartedAt = job.CreationTimestamp.DeepCopy()
 	}
 	if v.Message == "" {
@@ -141,7 +142,9 @@ func setVerified(conditions condition.Writer, s *snapshotState, d backup.Snapsho
 	if d.Outcome == backup.VerificationInconclusive && known != nil && known.Status != metav1.ConditionUnknown {
 		return
 	}
-	c := metav1.Condition{Type: v1alpha2.ConditionVerified, Status: metav1.ConditionUnknown, Reason: d.Basis.Reason, Message: d.Basis.Message}
+	c := metav1.Condition{
+		Type: v1alpha2.ConditionVerified, Status: metav1.ConditionUnknown, Reason: d.DecidingAttempt.Reason, Message: d.DecidingAttempt.Message,
+	}
 	switch d.Outcome {
 	case backup.VerificationPassed:
 		c.Status = metav1.ConditionTrue

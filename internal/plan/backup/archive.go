@@ -27,11 +27,11 @@ const (
 // a snapshot on which a restore replays the archived changes.
 type Archive struct {
 	Schedule
-	Period  time.Duration // between two uploads of an archiver
-	Serves  bool          // the cluster has a quorum
-	Stopped bool          // the cluster is paused, and no member runs
-	Sync    string        // identifies a request to flush all changes to the store; empty if there is none
-	Access  Obstacle      // why a new archiver could not connect to the members
+	Period         time.Duration // between two uploads of an archiver
+	HasQuorum      bool          // the cluster has a quorum
+	Stopped        bool          // the cluster is paused, and no member runs
+	Sync           string        // identifies a request to flush all changes to the store; empty if there is none
+	AccessObstacle Obstacle      // why a new archiver could not connect to the members
 	// Downgrading means that the members still run a newer minor than the spec asks for, so no new snapshot would be readable.
 	Downgrading bool
 	NoBucket    bool // the destination is no longer a bucket, so nothing can be pruned
@@ -80,12 +80,12 @@ type ArchiverReport struct {
 	Obstacle      Obstacle
 
 	// StoreListed means that Gaps and the following fields come from the store.
-	StoreListed bool
-	Since       time.Time // the earliest restorable time
-	Unlisted    string    // the newest base snapshot, if the store does not list it
-	Keys        []KeyUse
-	OtherWriter string    // another cluster that writes to the prefix
-	AheadUntil  time.Time // the time of the last segment, if that is in the future
+	StoreListed  bool
+	Since        time.Time // the earliest restorable time
+	UnlistedBase string    // the newest base snapshot, if the store does not list it
+	Keys         []KeyUse
+	OtherWriter  string    // another cluster that writes to the prefix
+	AheadUntil   time.Time // the time of the last segment, if that is in the future
 }
 
 // Orders are the operator's instructions to an archiver (Sync, EndAt), and its notes on the Pod for the cluster controller.
@@ -103,8 +103,8 @@ func (p Archiver) isSealed() bool      { return p.responds() && p.Ended && p.Obs
 // isUnknown reports whether a running archiver has not reported yet, as after a restart of the operator.
 func (p Archiver) isUnknown() bool { return p.Running && !p.Reported && !p.isUnreachable() }
 
-// mayHoldChanges reports whether changes could be lost with the Pod.
-func (p Archiver) mayHoldChanges() bool { return p.isUnknown() || (p.responds() && p.Spooling) }
+// mightHoldChanges reports whether changes could be lost with the Pod.
+func (p Archiver) mightHoldChanges() bool { return p.isUnknown() || (p.responds() && p.Spooling) }
 
 // isKeepingUp reports whether an archiver keeps the archive up to date.
 func (a Archive) isKeepingUp(p Archiver) bool {
@@ -124,8 +124,8 @@ func (a Archive) activeArchivers() []Archiver {
 	})
 }
 
-// best returns the active archiver whose report is the most reliable. Its name is empty if there is none.
-func (a Archive) best() Archiver {
+// bestArchiver returns the active archiver whose report is the most reliable. Its name is empty if there is none.
+func (a Archive) bestArchiver() Archiver {
 	all := a.activeArchivers()
 	preferences := []func(Archiver) bool{
 		func(p Archiver) bool { return a.isKeepingUp(p) && !p.Outdated },
@@ -200,10 +200,10 @@ func NextArchive(a Archive) ArchiveDecision {
 
 // requeueDelay returns the time until the next reconcile. A changed archiver report triggers one too.
 func (a Archive) requeueDelay() time.Duration {
-	switch all, best := a.activeArchivers(), a.best(); {
+	switch all, best := a.activeArchivers(), a.bestArchiver(); {
 	case slices.ContainsFunc(all, a.expectsReport):
 		return progress.RetryDelay
-	case a.isEnabled() && a.Serves && (len(a.Archivers) != 1 || !a.isKeepingUp(best) || best.NeedsSnapshot != 0):
+	case a.isEnabled() && a.HasQuorum && (len(a.Archivers) != 1 || !a.isKeepingUp(best) || best.NeedsSnapshot != 0):
 		return unreachableTimeout
 	}
 	return progress.IdleDelay
@@ -212,7 +212,7 @@ func (a Archive) requeueDelay() time.Duration {
 // expectsReport reports whether a decision waits for the next report of p.
 func (a Archive) expectsReport(p Archiver) bool {
 	missedQuery := !p.isUnreachable() && p.UnreachableFor > 0
-	isFlushing := a.Serves && p.Orders.Synced != a.Sync
+	isFlushing := a.HasQuorum && p.Orders.Synced != a.Sync
 	isUnsealing := p.Orders.Sealed && !a.Stopped
 	return missedQuery || (p.responds() && (isFlushing || isUnsealing))
 }
@@ -222,8 +222,8 @@ func (a Archive) ordersFor(p Archiver) Orders {
 	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
 		orders.Synced = a.Sync
 	}
-	mayStillBeSealed := p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal)
-	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || mayStillBeSealed
+	mightStillBeSealed := p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal)
+	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || mightStillBeSealed
 	return orders
 }
 
@@ -237,7 +237,7 @@ func giveOrders(a Archive) ArchiveDecision {
 }
 
 func startArchiver(a Archive) ArchiveDecision {
-	if !a.isEnabled() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.Access.Reason != "" {
+	if !a.isEnabled() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.AccessObstacle.Reason != "" {
 		return ArchiveDecision{}
 	}
 	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: reasons.ArchiverStarted}
@@ -274,7 +274,7 @@ func (a Archive) whyStop(p Archiver) string {
 		return cmp.Or(p.Problem, "the Pod has terminated")
 	case a.hasTimeline() && p.Timeline == a.ClusterID:
 		return a.whyReplaced(p)
-	case p.mayHoldChanges(): // it has the only copy
+	case p.mightHoldChanges(): // it has the only copy
 		return ""
 	}
 	return "its timeline has ended"
@@ -286,14 +286,14 @@ func (a Archive) mustRecordEnd() bool {
 	return !a.Deleting && a.Recorded.End.Revision == 0 && a.NextRecord().End.Revision != 0
 }
 
-// mayFillGap reports whether p holds changes that another archiver has missed.
-func (p Archiver) mayFillGap(of Archiver) bool {
-	return p.mayHoldChanges() && slices.ContainsFunc(of.Gaps, func(g Gap) bool { return g.ResumedAt > p.Stored })
+// mightFillGap reports whether p holds changes that another archiver has missed.
+func (p Archiver) mightFillGap(of Archiver) bool {
+	return p.mightHoldChanges() && slices.ContainsFunc(of.Gaps, func(g Gap) bool { return g.ResumedAt > p.Stored })
 }
 
 func (a Archive) whyReplaced(p Archiver) string {
-	best := a.best()
-	isSuperseded := best.Name != p.Name && !best.Outdated && a.isKeepingUp(best) && !p.mayFillGap(best)
+	best := a.bestArchiver()
+	isSuperseded := best.Name != p.Name && !best.Outdated && a.isKeepingUp(best) && !p.mightFillGap(best)
 	switch {
 	case isSuperseded:
 		return best.Name + " has caught up"
@@ -301,7 +301,7 @@ func (a Archive) whyReplaced(p Archiver) string {
 		return ""
 	case len(a.activeArchivers()) > maxArchivers:
 		return "too many archivers have an outdated configuration"
-	case a.isKeepingUp(p), p.mayHoldChanges():
+	case a.isKeepingUp(p), p.mightHoldChanges():
 		return ""
 	case p.isUnreachable() && !a.hasReplacement(): // perhaps only the operator cannot reach it
 		return ""
@@ -317,7 +317,7 @@ func (a Archive) hasReplacement() bool {
 // does not help, because the changes between that snapshot and the start are not archived.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
-	canTake := a.Serves && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
+	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
 	if needed == 0 || !canTake || len(a.activeSnapshots()) > 0 {
 		return ArchiveDecision{}
 	}
@@ -337,7 +337,7 @@ func takeBase(a Archive) ArchiveDecision {
 
 // neededBase returns the minimum revision of the base snapshot that the archive lacks, or 0.
 func (a Archive) neededBase() int64 {
-	best := a.best()
+	best := a.bestArchiver()
 	if !best.responds() {
 		return 0
 	}

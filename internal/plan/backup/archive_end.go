@@ -40,7 +40,7 @@ func (a Archive) endRevision() int64 {
 		return ordered
 	}
 	end := provenEnd(a.Volumes)
-	if end > a.best().Stored && slices.ContainsFunc(a.Volumes, func(v Volume) bool { return !v.Inspected }) {
+	if end > a.bestArchiver().Stored && slices.ContainsFunc(a.Volumes, func(v Volume) bool { return !v.Inspected }) {
 		return 0 // another volume may show that the last entries were never acknowledged
 	}
 	return end
@@ -94,13 +94,15 @@ func deleteInspectionPods(a Archive) ArchiveDecision {
 }
 
 // isSealed reports whether the archive has the end record of the current pause.
-func (a Archive) isSealed() bool { return a.Stopped && a.orderedEnd() != 0 && a.best().isSealed() }
+func (a Archive) isSealed() bool {
+	return a.Stopped && a.orderedEnd() != 0 && a.bestArchiver().isSealed()
+}
 
 // pausedCondition describes the archive of a paused cluster.
 func (a Archive) pausedCondition() progress.Condition {
 	const unsealed = "the cluster is paused, and the archive has no end record"
 	expected := []string{"", reasons.NoHealthyMember, reasons.Interrupted} // while no member runs
-	switch obstacle := a.best().Obstacle; {
+	switch obstacle := a.bestArchiver().Obstacle; {
 	case a.isSealed():
 		return progress.Ready.Because(reasons.Sealed, "the cluster is paused, and the archive has all its changes")
 	case a.orderedEnd() != 0 && !slices.Contains(expected, obstacle.Reason):

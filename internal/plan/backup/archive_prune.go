@@ -94,9 +94,9 @@ func pruneArchive(a Archive) ArchiveDecision {
 // blocksPruning reports whether pruning must wait for o. An unreadable base snapshot needs its segments again when its key or etcd version
 // returns.
 func (a Archive) blocksPruning(o ScheduledSnapshot) bool {
-	mayReturn := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
+	mightBecomeReadable := o.Base && o.Unreadable && o.ClusterID == a.ClusterID
 	isLeaving := o.Complete && o.isDeleting() && !a.isDeletionOverdue(o)
-	return o.Needed || mayReturn || isLeaving
+	return o.UsedByRestore || mightBecomeReadable || isLeaving
 }
 
 func (a Archive) deletePruner(p Pruner) ArchiveDecision {

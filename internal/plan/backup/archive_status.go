@@ -78,16 +78,16 @@ func (a Archive) NextRecord() ArchiveRecord {
 		r.Gaps = nil
 		r.End = Point{}
 	}
-	r.Since, r.Gaps = a.restorable(r)
-	r.Sealed = a.isSealed() || (r.Sealed && a.Stopped && !a.best().responds())
+	r.Since, r.Gaps = a.restorableRange(r)
+	r.Sealed = a.isSealed() || (r.Sealed && a.Stopped && !a.bestArchiver().responds())
 	r.End = a.restorableEnd(r)
 	return r
 }
 
-// restorable returns the earliest restorable time of the timeline, and its gaps. The archiver reads both from the store. Without its
+// restorableRange returns the earliest restorable time of the timeline, and its gaps. The archiver reads both from the store. Without its
 // report, the recorded values apply, corrected by the snapshots that still exist.
-func (a Archive) restorable(last ArchiveRecord) (since time.Time, gaps []Gap) {
-	best := a.best()
+func (a Archive) restorableRange(last ArchiveRecord) (since time.Time, gaps []Gap) {
+	best := a.bestArchiver()
 	oldest, hasBase := a.firstBase(0)
 	if a.isNewestBaseUnreadable() { // only a store listing shows whether segments connect an older base to the end
 		oldest = ScheduledSnapshot{}
@@ -118,7 +118,7 @@ func (a Archive) isNewestBaseUnreadable() bool {
 
 // hasStoreListing reports whether an archiver has listed the current destination.
 func (a Archive) hasStoreListing() bool {
-	best := a.best()
+	best := a.bestArchiver()
 	return best.responds() && best.StoreListed && !best.Outdated
 }
 
@@ -130,7 +130,7 @@ func (a Archive) endReporter() Archiver {
 			return p
 		}
 	}
-	return a.best()
+	return a.bestArchiver()
 }
 
 func (a Archive) prunedFor() string {
@@ -146,7 +146,7 @@ func (a Archive) prunedFor() string {
 
 // mergeGaps adds the gaps that the archiver reports to the recorded ones, and leaves out those before the revision of the oldest base.
 func (a Archive) mergeGaps(recorded []Gap, oldest int64) (gaps []Gap) {
-	best := a.best()
+	best := a.bestArchiver()
 	isGapless := a.isKeepingUp(best) && best.NeedsSnapshot == 0
 	for _, g := range slices.Concat(recorded, best.Gaps) {
 		if base, exists := a.firstBase(g.ResumedAt); exists && g.ClosedAt.IsZero() {
@@ -174,7 +174,7 @@ func (a Archive) restorableEnd(r ArchiveRecord) Point {
 		return gap.After
 	case best.NeedsSnapshot != 0:
 		return r.End
-	case a.isEnabled() && a.Serves && a.isKeepingUp(best):
+	case a.isEnabled() && a.HasQuorum && a.isKeepingUp(best):
 		return Point{}
 	case best.Stored > r.End.Revision:
 		return Point{best.Stored, best.SafeUntil}
@@ -190,7 +190,7 @@ func (a Archive) usedKeys() (keys []KeyUse) {
 			keys = append(keys, use)
 		}
 	}
-	for _, use := range slices.Concat(a.Recorded.Keys, a.best().Keys) {
+	for _, use := range slices.Concat(a.Recorded.Keys, a.bestArchiver().Keys) {
 		if slices.ContainsFunc(keys, use.isSame) {
 			continue
 		}
@@ -211,7 +211,7 @@ func (use KeyUse) isSame(other KeyUse) bool {
 // EtcdSnapshots, so their keys are kept until a store listing shows that they are gone.
 func (a Archive) storeNeeds(use KeyUse) bool {
 	if a.hasStoreListing() {
-		return slices.ContainsFunc(a.best().Keys, use.isSame)
+		return slices.ContainsFunc(a.bestArchiver().Keys, use.isSame)
 	}
 	hasSnapshots := slices.ContainsFunc(a.Snapshots, func(o ScheduledSnapshot) bool { return o.ClusterID == use.Timeline })
 	return use.Timeline != a.ClusterID && !hasSnapshots
@@ -243,7 +243,7 @@ func (a Archive) Lag(failingSince time.Time) (time.Duration, bool) {
 	if !a.isEnabled() || !a.hasTimeline() || a.isAtRest() {
 		return 0, false
 	}
-	best := a.best()
+	best := a.bestArchiver()
 	if best.CaughtUp || failingSince.IsZero() {
 		return best.Lag, true
 	}
@@ -251,12 +251,12 @@ func (a Archive) Lag(failingSince time.Time) (time.Duration, bool) {
 }
 
 // isAtRest reports whether the cluster is paused, and no changes wait for the store.
-func (a Archive) isAtRest() bool { return a.Stopped && !a.best().Spooling }
+func (a Archive) isAtRest() bool { return a.Stopped && !a.bestArchiver().Spooling }
 
 // Archiving returns whether the newest changes can be restored, and otherwise the most important problem. The reason is empty while that
 // is unknown. Messages contain no ages or counters, which would rewrite the status in each reconcile.
 func (a Archive) Archiving(r ArchiveRecord) progress.Condition {
-	switch best := a.best(); {
+	switch best := a.bestArchiver(); {
 	case !a.isEnabled() || !a.hasTimeline():
 		return a.disabledCondition()
 	case best.isUnknown():
@@ -294,7 +294,7 @@ func (a Archive) startObstacle() Obstacle {
 	if why := a.RefusedSteps[StartArchiver{a.ordersFor(Archiver{})}]; why != "" {
 		return Obstacle{Reason: reasons.ArchiverRefused, Message: "the archiver Pod cannot be created: " + why}
 	}
-	return cmp.Or(a.Obstacle, a.Access)
+	return cmp.Or(a.Obstacle, a.AccessObstacle)
 }
 
 func (a Archive) noArchiverCondition(p Archiver) progress.Condition {
@@ -331,10 +331,10 @@ func (a Archive) unrestorableCondition(r ArchiveRecord) progress.Condition {
 	switch gap, isOpen := r.OpenGap(); {
 	case a.LacksBase() && a.Obstacle.Reason != "":
 		return progress.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
-	case a.LacksBase() && a.best().Unlisted != "":
+	case a.LacksBase() && a.bestArchiver().UnlistedBase != "":
 		return progress.Waiting.Because(reasons.SnapshotNotListed,
 			fmt.Sprintf("the store does not list the complete snapshot %s, so changes cannot be "+
-				"restored: check for a lifecycle rule that deletes objects, and for // or ./ in the destination's key", a.best().Unlisted))
+				"restored: check for a lifecycle rule that deletes objects, and for // or ./ in the destination's key", a.bestArchiver().UnlistedBase))
 	case isOpen && !r.Since.IsZero():
 		return progress.Waiting.Because(reasons.GapOpen,
 			fmt.Sprintf("the archive lacks changes between the revisions %d and %d: later ones cannot be "+
@@ -358,11 +358,11 @@ func (a Archive) followingCondition() progress.Condition {
 		return progress.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
 	}
 	for _, p := range a.activeArchivers() {
-		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.best().Outdated {
+		if why := cmp.Or(p.Problem, p.Obstacle.Message); why != "" && !p.Outdated && a.bestArchiver().Outdated {
 			return progress.Ready.Because(reasons.ArchiverFailing, following+" with the previous configuration, because "+p.Name+" fails: "+why)
 		}
 	}
-	switch best, why := a.best(), a.pruneProblem(); {
+	switch best, why := a.bestArchiver(), a.pruneProblem(); {
 	case best.OtherWriter != "":
 		return progress.Ready.Because(reasons.PrefixShared, following+", but another cluster writes to the same prefix: "+best.OtherWriter+
 			"; give one of the schedules another prefix")

@@ -36,7 +36,7 @@ func TestProvenEndIsNeverBeforeAnAcknowledgedWrite(t *testing.T) {
 
 // archiveWithBases returns an archive at minute 100 with a window of 30 minutes, and bases from these minutes.
 func archiveWithBases(minutes ...float64) Archive {
-	a := Archive{Schedule: scheduleAt(100, nil), Serves: true}
+	a := Archive{Schedule: scheduleAt(100, nil), HasQuorum: true}
 	a.Continuous, a.HasArchive, a.ClusterID, a.Retention.KeepFor = true, true, "c1", 30*time.Minute
 	for _, m := range minutes {
 		a.Snapshots = append(a.Snapshots, ScheduledSnapshot{
@@ -77,7 +77,7 @@ func TestPruningKeepsWhatCanStillBeRestored(t *testing.T) {
 		}, at(60).Add(time.Second)},
 		"all without retention":                      {func(a *Archive) { a.Retention = Retention{} }, time.Time{}},
 		"all while the operator is disabled":         {func(a *Archive) { a.Disabled = true }, time.Time{}},
-		"all during a restore":                       {func(a *Archive) { a.Snapshots[1].Needed = true }, time.Time{}},
+		"all during a restore":                       {func(a *Archive) { a.Snapshots[1].UsedByRestore = true }, time.Time{}},
 		"all while a snapshot is being deleted":      {func(a *Archive) { a.Snapshots[0].DeletingSince = a.Now }, time.Time{}},
 		"all when a schedule with Retain is deleted": {func(a *Archive) { a.Snapshots, a.Deleting = nil, true }, time.Time{}},
 	} {

@@ -101,11 +101,11 @@ func (s Schedule) Expired() (expired []ScheduledSnapshot) {
 	surplus := surplusBases(complete)
 	for _, snapshot := range slices.Backward(complete) {
 		switch {
-		case always[snapshot.Name], kept < s.Retention.KeepLast && !surplus[snapshot.Name], s.isYoung(snapshot):
+		case always[snapshot.Name], kept < s.Retention.KeepLast && !surplus[snapshot.Name], s.isWithinKeepFor(snapshot):
 			if snapshot.countsForKeepLast() {
 				kept++
 			}
-		case !snapshot.Needed && !snapshot.Verification.Pending:
+		case !snapshot.UsedByRestore && !snapshot.Verification.Pending:
 			expired = append(expired, snapshot)
 		}
 	}
@@ -151,7 +151,7 @@ func newestRestorable(complete []ScheduledSnapshot) string {
 // it.
 func (s Schedule) windowBase(complete []ScheduledSnapshot, matches func(ScheduledSnapshot) bool) string {
 	for _, snapshot := range slices.Backward(complete) {
-		if s.Continuous && s.Retention.KeepFor > 0 && matches(snapshot) && !s.isYoung(snapshot) {
+		if s.Continuous && s.Retention.KeepFor > 0 && matches(snapshot) && !s.isWithinKeepFor(snapshot) {
 			return snapshot.Name
 		}
 	}
@@ -187,10 +187,10 @@ func (s Schedule) countFormerClusters() int64 {
 	return int64(max(len(clusters)-1, 0))
 }
 
-// isYoung reports whether keepFor keeps a snapshot. A clock may be ahead, so a snapshot expires only if it is too old by two clocks: the
-// operator's and the API server's. The creation time of the newest snapshot stands in for the API server's clock. A suspended schedule
-// creates no newer snapshots, so there the operator's clock decides alone.
-func (s Schedule) isYoung(snapshot ScheduledSnapshot) bool {
+// isWithinKeepFor reports whether keepFor keeps a snapshot. A clock may be ahead, so a snapshot expires only if it is too old by two
+// clocks: the operator's and the API server's. The creation time of the newest snapshot stands in for the API server's clock. A suspended
+// schedule creates no newer snapshots, so there the operator's clock decides alone.
+func (s Schedule) isWithinKeepFor(snapshot ScheduledSnapshot) bool {
 	if s.Retention.KeepFor == 0 {
 		return false
 	}

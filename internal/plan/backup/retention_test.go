@@ -46,7 +46,7 @@ func parseSnapshots(t *testing.T, text string) (snapshots []ScheduledSnapshot) {
 			case '~':
 				s.Verification.Pending = true
 			case '*':
-				s.Needed = true
+				s.UsedByRestore = true
 			case 'r':
 				s.Revision = int64(parseNumber(t, mark[1:]))
 			case 'c':

@@ -41,10 +41,10 @@ type Schedule struct {
 	// LacksPVC means that the operator has to provide a PersistentVolumeClaim for the snapshots, and it does not exist yet.
 	LacksPVC bool
 	// StoreCreated is when the PVC for the snapshots was created, by the clock of the API server. It is zero for a bucket.
-	StoreCreated time.Time
-	Refused      string // why Kubernetes rejected a new EtcdSnapshot in this reconcile
-	// ChangeRefused is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this reconcile.
-	ChangeRefused string
+	StoreCreated  time.Time
+	CreateRefusal string // why Kubernetes rejected a new EtcdSnapshot in this reconcile
+	// ChangeRefusal is why Kubernetes rejected a change of the schedule or of a snapshot, or a deletion, in this reconcile.
+	ChangeRefusal string
 
 	SnapshotTimeout    time.Duration // time that a snapshot may take
 	Retention          Retention
@@ -84,7 +84,7 @@ type ScheduledSnapshot struct {
 
 	DeletesData   bool      // deleting it also deletes its data
 	DeletingSince time.Time // since when it is being deleted, zero if it is not
-	Needed        bool      // a cluster is being restored from it
+	UsedByRestore bool      // a cluster is being restored from it
 	Verification  Verification
 	// Finding is what verifications have shown so far: VerificationPassed, VerificationFailed, or nothing. An inconclusive one does
 	// not change it.
@@ -204,7 +204,7 @@ func deleteScheduleSnapshots(s Schedule) (ScheduleDecision, bool) {
 	}
 	if s.Cascades {
 		for _, snapshot := range s.Snapshots {
-			if !snapshot.isDeleting() && !snapshot.Needed { // one that is being deleted already may keep its data, if the user decided so
+			if !snapshot.isDeleting() && !snapshot.UsedByRestore { // one that is being deleted already may keep its data, if the user decided so
 				return deleteWithData(snapshot, "the EtcdSnapshotSchedule is being deleted, and its deletionPolicy is Delete"), true
 			}
 		}
@@ -236,7 +236,7 @@ func syncScheduleFinalizer(s Schedule) (ScheduleDecision, bool) {
 
 // ensurePVC creates the PersistentVolumeClaim as soon as the cluster exists, so that manual snapshots can use it before the first run.
 func ensurePVC(s Schedule) (ScheduleDecision, bool) {
-	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.Refused != "" {
+	if !s.LacksPVC || s.ClusterMissing || s.Suspended || s.CreateRefusal != "" {
 		return ScheduleDecision{}, false
 	}
 	return ScheduleDecision{Step: ProvidePVC{}, Reason: reasons.ClaimCreated,
@@ -256,7 +256,7 @@ func updateAccess(s Schedule) (ScheduleDecision, bool) {
 
 // runSchedule takes a snapshot for the latest run that is due, and skips the runs before it.
 func runSchedule(s Schedule) (ScheduleDecision, bool) {
-	if !s.takesRuns() || s.Refused != "" {
+	if !s.takesRuns() || s.CreateRefusal != "" {
 		return ScheduleDecision{}, false
 	}
 	from, known := s.runsSince()

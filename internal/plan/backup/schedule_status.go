@@ -76,8 +76,8 @@ func (s Schedule) obstacleCondition() (progress.Condition, bool) {
 	case s.ClusterMissing:
 		return progress.Waiting.Because(reasons.ClusterMissing,
 			"no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
-	case s.Refused != "":
-		return progress.Waiting.Because(reasons.SnapshotRefused, s.Refused), true
+	case s.CreateRefusal != "":
+		return progress.Waiting.Because(reasons.SnapshotRefused, s.CreateRefusal), true
 	case !s.Suspended && s.Obstacle.Reason != "":
 		return progress.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
 	}
@@ -114,7 +114,7 @@ func (s Schedule) damageCondition() (progress.Condition, bool) {
 
 // refusalCondition reports that Kubernetes rejects the step that is due, for example because a policy denies deletions.
 func (s Schedule) refusalCondition() (progress.Condition, bool) {
-	return progress.Waiting.Because(reasons.SnapshotRefused, s.ChangeRefused), s.ChangeRefused != ""
+	return progress.Waiting.Because(reasons.SnapshotRefused, s.ChangeRefusal), s.ChangeRefusal != ""
 }
 
 // stuckDeletionCondition reports the first snapshot whose deletion is overdue. Incomplete snapshots do not count: their deletion ends

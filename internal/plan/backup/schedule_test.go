@@ -264,7 +264,7 @@ func TestStatusThatAScheduleReports(t *testing.T) {
 		"inconclusive verification that the schedule did not request": {func(s *Schedule) {
 			s.Snapshots = []ScheduledSnapshot{verifiedAt("b", 1, VerificationInconclusive)}
 		}, ScheduleRecord{Success: Milestone{Snapshot: "b"}}, progress.Ready.Because("SnapshotComplete", "the last snapshot is complete: b")},
-		"Kubernetes refuses a new EtcdSnapshot": {func(s *Schedule) { s.Refused = "exceeded quota" },
+		"Kubernetes refuses a new EtcdSnapshot": {func(s *Schedule) { s.CreateRefusal = "exceeded quota" },
 			ScheduleRecord{Success: Milestone{Snapshot: "a"}},
 			progress.Waiting.Because("SnapshotRefused", "exceeded quota")},
 		"missing Secret": {func(s *Schedule) {

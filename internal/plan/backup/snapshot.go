@@ -66,7 +66,7 @@ type Attempt struct {
 	JobDeletingSince        time.Time
 	// Outdated means that its Pod waits, and that a new Job would refer to other objects, such as another CA bundle, so this Job is deleted.
 	// SlowToStart means that its Pod takes too long to start.
-	Outdated, Late bool
+	Outdated, SlowToStart bool
 	// TimedOut means that Kubernetes stopped it at its deadline.
 	TimedOut bool
 	// OnlySidecars means that its agent has exited, but other containers of its Pod still run.
@@ -93,10 +93,10 @@ type Obstacle struct {
 
 // SnapshotRecord is what status remembers of a snapshot.
 type SnapshotRecord struct {
-	Phase           SnapshotPhase
-	Attempts        int       // attempts that have begun
-	Ended           time.Time // when the last attempt failed; zero while one runs
-	AnsweredRequest string    // the last value of Snapshot.Request whose verification has an outcome
+	Phase            SnapshotPhase
+	Attempts         int       // attempts that have begun
+	Ended            time.Time // when the last attempt failed; zero while one runs
+	CompletedRequest string    // the last value of Snapshot.Request whose verification has an outcome
 }
 
 // IsFinished reports whether the snapshot is complete or has failed permanently.
@@ -123,7 +123,7 @@ type Snapshot struct {
 	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent is running.
 	Inherited      []Attempt
 	Cluster, Store Obstacle // why the cluster cannot be read, and why the store cannot be used
-	Refused        string   // why Kubernetes rejected the last Job
+	Refusal        string   // why Kubernetes rejected the last Job
 	Problem        Problem
 	Request        string // identifies the requested verification; empty if there is none
 }
@@ -168,7 +168,7 @@ type SnapshotDecision struct {
 	// Reason and Message go into the conditions. Without a reason the previous ones stay.
 	Reason, Message string
 	Failed          *Attempt // the attempt that was found to have failed in this reconcile
-	Basis           *Attempt // the attempt that the decision is based on
+	DecidingAttempt *Attempt // the attempt that the decision is based on
 	Outcome         VerificationOutcome
 	Verifying       Verifying
 	Problem         Problem
@@ -200,14 +200,14 @@ var snapshotRules = []snapshotRule{
 	{"delete-old-attempts", deleteOldSaves},
 	{"release-claim", releasePVC},
 	{"report-result", reportEnd},
-	{"running", saveRunning},
-	{"succeeded", saveSucceeded},
-	{"failed", saveFailed},
-	{"replaced", saveReplaced},
-	{"too-late", saveTooLate},
+	{"running", reportRunningSave},
+	{"succeeded", recordSaveSuccess},
+	{"failed", recordSaveFailure},
+	{"replaced", failIfClusterReplaced},
+	{"too-late", failAtDeadline},
 	{"inherited", awaitInherited},
 	{"await-retry", awaitRetry},
-	{"obstacle", saveObstacle},
+	{"obstacle", awaitClusterAndStore},
 }
 
 // NextSnapshot returns the next step for an EtcdSnapshot: to save, verify or delete its data.
@@ -229,7 +229,7 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 	d.Rule = "begin"
 	d.Reason = reasons.Saving
 	d.Message = fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, AnsweredRequest: s.Record.AnsweredRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, CompletedRequest: s.Record.CompletedRequest}
 	return d
 }
 

@@ -91,7 +91,7 @@ func (s Snapshot) canGiveUpDeletion(t *Attempt) bool {
 // removeFinalizer lets Kubernetes delete the EtcdSnapshot. last is the attempt to delete the data that this decision is based on.
 func (s Snapshot) removeFinalizer(last *Attempt) SnapshotDecision {
 	d := s.take(RemoveSnapshotFinalizer{})
-	d.Basis = last
+	d.DecidingAttempt = last
 	return d
 }
 

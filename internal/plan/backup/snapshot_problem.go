@@ -9,14 +9,14 @@ import (
 // problem when the Job reaches its deadline.
 type Problem struct{ Job, Message string }
 
-// lastTask returns the attempts of the current task (delete, save or verify), or an empty list if there is no task.
-func (s *Snapshot) lastTask() *[]Attempt {
+// currentAttempts returns the attempts of the current task (delete, save or verify), or an empty list if there is no task.
+func (s *Snapshot) currentAttempts() *[]Attempt {
 	switch {
 	case s.Deleting:
 		return &s.Deletes
 	case !s.Record.IsFinished():
 		return &s.Saves
-	case s.Request != s.Record.AnsweredRequest: // a verification is pending
+	case s.Request != s.Record.CompletedRequest: // a verification is pending
 		return &s.Verifications
 	}
 	return new([]Attempt)
@@ -25,7 +25,7 @@ func (s *Snapshot) lastTask() *[]Attempt {
 // explainTimeout puts the remembered problem into the message of an attempt that was stopped at its deadline. The problem replaces the
 // message if it is of the same Job, and is appended otherwise.
 func (s Snapshot) explainTimeout() Snapshot {
-	attempts := s.lastTask()
+	attempts := s.currentAttempts()
 	t := lastAttempt(*attempts)
 	if t == nil || !t.TimedOut || s.Problem.Message == "" {
 		return s
@@ -43,7 +43,7 @@ func (s Snapshot) explainTimeout() Snapshot {
 // nextProblem returns the problem to remember. Every new Pod is Pending for a moment, so the previous attempt's error is kept
 // until the new Pod has been Pending for too long.
 func (s Snapshot) nextProblem() Problem {
-	t := lastAttempt(*s.lastTask())
+	t := lastAttempt(*s.currentAttempts())
 	switch {
 	case t == nil || t.TimedOut:
 		return s.Problem
@@ -53,7 +53,7 @@ func (s Snapshot) nextProblem() Problem {
 		return Problem{}
 	case t.Message == "" && s.Problem.Job == t.Job: // no waiting message, so the Pod has started
 		return Problem{}
-	case t.Message != "" && (t.Late || s.Problem.Message == "" || s.Problem.Job == t.Job):
+	case t.Message != "" && (t.SlowToStart || s.Problem.Message == "" || s.Problem.Job == t.Job):
 		return Problem{t.Job, t.Message}
 	}
 	return s.Problem
@@ -82,7 +82,7 @@ func stopSidecars(s Snapshot) (SnapshotDecision, bool) {
 		}
 	}
 	for _, t := range s.Verifications {
-		if t.OnlySidecars && !t.JobDeleting && t.Request == s.Record.AnsweredRequest {
+		if t.OnlySidecars && !t.JobDeleting && t.Request == s.Record.CompletedRequest {
 			return s.take(DeleteJob{t.Job}), true
 		}
 	}

@@ -67,14 +67,14 @@ func (s Snapshot) activity() string {
 	return "saving the snapshot"
 }
 
-func saveRunning(s Snapshot) (SnapshotDecision, bool) {
+func reportRunningSave(s Snapshot) (SnapshotDecision, bool) {
 	t := s.currentSave()
 	if t == nil || t.State != AttemptRunning {
 		return SnapshotDecision{}, false
 	}
 	d := s.report(progress.Progressing, reasons.Saving, fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job),
 		AgentRequeue)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, CompletedRequest: s.Record.CompletedRequest}
 	if t.Message != "" {
 		d.Message = fmt.Sprintf("%s: attempt %d is pending in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
 	}
@@ -84,19 +84,19 @@ func saveRunning(s Snapshot) (SnapshotDecision, bool) {
 	return d, true
 }
 
-func saveSucceeded(s Snapshot) (SnapshotDecision, bool) {
+func recordSaveSuccess(s Snapshot) (SnapshotDecision, bool) {
 	t := s.currentSave()
 	if t == nil || t.State != AttemptSucceeded {
 		return SnapshotDecision{}, false
 	}
 	d := s.report(progress.Ready, reasons.Complete, t.Message, 0)
-	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, AnsweredRequest: s.Record.AnsweredRequest}
-	d.Basis = t
+	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, CompletedRequest: s.Record.CompletedRequest}
+	d.DecidingAttempt = t
 	return d, true
 }
 
-// saveFailed records that an attempt has failed. An attempt without a Job has failed too.
-func saveFailed(s Snapshot) (SnapshotDecision, bool) {
+// recordSaveFailure records that an attempt has failed. An attempt without a Job has failed too.
+func recordSaveFailure(s Snapshot) (SnapshotDecision, bool) {
 	if s.countAttempts() == 0 || (!s.Record.Ended.IsZero() && s.Record.Attempts == s.countAttempts()) {
 		return SnapshotDecision{}, false
 	}
@@ -105,7 +105,7 @@ func saveFailed(s Snapshot) (SnapshotDecision, bool) {
 		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: reasons.Interrupted, Message: "its Job was deleted", Ended: s.Now}
 	}
 	d := s.report(progress.Waiting, t.Reason, "", AgentRequeue)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, AnsweredRequest: s.Record.AnsweredRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, CompletedRequest: s.Record.CompletedRequest}
 	if t.Ended.IsZero() || t.Ended.After(s.Now) {
 		d.Record.Ended = s.Now
 	}
@@ -146,15 +146,15 @@ func (s Snapshot) nextAttemptAt() time.Time {
 	return s.Record.Ended.Add(retryDelayAfter(s.countAttempts()))
 }
 
-// saveReplaced gives up if the cluster to save is gone. The cluster that now has its name holds other data.
-func saveReplaced(s Snapshot) (SnapshotDecision, bool) {
+// failIfClusterReplaced gives up if the cluster to save is gone. The cluster that now has its name holds other data.
+func failIfClusterReplaced(s Snapshot) (SnapshotDecision, bool) {
 	d := s.report(progress.Stalled, s.Cluster.Reason, s.Cluster.Message, 0)
 	d.Record.Phase = SnapshotFailed
 	return d, s.Replaced
 }
 
-// saveTooLate gives up once there is no time left for another attempt.
-func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
+// failAtDeadline gives up once there is no time left for another attempt.
+func failAtDeadline(s Snapshot) (SnapshotDecision, bool) {
 	if s.nextAttemptAt().Before(s.deadline()) {
 		return SnapshotDecision{}, false
 	}
@@ -172,8 +172,8 @@ func saveTooLate(s Snapshot) (SnapshotDecision, bool) {
 		why = s.Cluster.Message
 	case s.Store.Reason != "":
 		why = s.Store.Message
-	case s.Refused != "":
-		why = s.Refused
+	case s.Refusal != "":
+		why = s.Refusal
 	}
 	return s.giveUp(why), true
 }
@@ -184,8 +184,8 @@ func awaitRetry(s Snapshot) (SnapshotDecision, bool) {
 	return s.report(progress.Waiting, "", "", wait), wait > 0
 }
 
-// saveObstacle waits while the cluster cannot be read or the store cannot be used. If waiting does not help, the snapshot fails.
-func saveObstacle(s Snapshot) (SnapshotDecision, bool) {
+// awaitClusterAndStore waits while the cluster cannot be read or the store cannot be used. If waiting does not help, the snapshot fails.
+func awaitClusterAndStore(s Snapshot) (SnapshotDecision, bool) {
 	missing := s.Cluster
 	if missing.Reason == "" {
 		missing = s.Store

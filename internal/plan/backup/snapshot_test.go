@@ -264,7 +264,7 @@ func TestVerificationReportsItsProgress(t *testing.T) {
 func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 	given := Snapshot{
 		Now: after(60), Created: noon, Deadline: time.Hour, Request: "r2",
-		Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1, AnsweredRequest: "r1"},
+		Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1, CompletedRequest: "r1"},
 	}
 	verification := func(number int, state AttemptState, damaged bool) func(*Snapshot) {
 		return func(s *Snapshot) {
@@ -308,8 +308,8 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 			if d.Step != tc.step || d.Outcome != tc.outcome {
 				t.Errorf("got %T %+v, want %T %+v and %q", d.Step, d, tc.step, tc.step, tc.outcome)
 			}
-			if answered := d.Record.AnsweredRequest == "r2"; answered != (tc.outcome != "") {
-				t.Errorf("answered is %q with the outcome %q", d.Record.AnsweredRequest, tc.outcome)
+			if answered := d.Record.CompletedRequest == "r2"; answered != (tc.outcome != "") {
+				t.Errorf("answered is %q with the outcome %q", d.Record.CompletedRequest, tc.outcome)
 			}
 		})
 	}

@@ -12,7 +12,7 @@ const verifyingFormat = "verifying the snapshot by restoring it into a temporary
 // verifySnapshot runs a requested verification. If the stored data is damaged, the first attempt decides. Other failures, such as
 // an unreachable store, are retried.
 func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
-	if s.Record.Phase != SnapshotComplete || s.Request == "" || s.Request == s.Record.AnsweredRequest {
+	if s.Record.Phase != SnapshotComplete || s.Request == "" || s.Request == s.Record.CompletedRequest {
 		return SnapshotDecision{}, false
 	}
 	var attempts []Attempt
@@ -78,9 +78,9 @@ func (s Snapshot) runVerification(number int) SnapshotDecision {
 
 func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) SnapshotDecision {
 	d := s.report(progress.Ready, "", "", AgentRequeue)
-	d.Record.AnsweredRequest = s.Request
+	d.Record.CompletedRequest = s.Request
 	d.Outcome = outcome
-	d.Basis = t
+	d.DecidingAttempt = t
 	return d
 }
 

@@ -24,8 +24,8 @@ func readsArchiveOf(c *v1alpha2.EtcdCluster, spec *v1alpha2.RestoreSpec, s *v1al
 	}
 	if spec.Source != nil {
 		directory := func(at v1alpha2.SnapshotLocation) string { return task.URI(task.FolderOf(task.Source(at))) } // ignores the endpoint
-		mayBeRead := resource.IsBaseSnapshot(s) || spec.Until != nil
-		return mayBeRead && task.InBucket(*spec.Source) && directory(s.Spec.Destination) == directory(*spec.Source)
+		mightBeRead := resource.IsBaseSnapshot(s) || spec.Until != nil
+		return mightBeRead && task.InBucket(*spec.Source) && directory(s.Spec.Destination) == directory(*spec.Source)
 	}
 	r := resource.ActiveRecovery(c)
 	return r != nil && r.Data != nil && r.Data.Kind == v1alpha2.DataInArchive && r.Data.ClusterID == clusterIDOf(s)

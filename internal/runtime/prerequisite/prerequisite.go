@@ -59,7 +59,7 @@ func findMissing(ctx context.Context, apiReader client.Reader, namespace string,
 
 // problemOf returns why a Secret does not meet a need, or "".
 func problemOf(need task.Need, secret *corev1.Secret) string {
-	if key := need.Lacks(secret.Data); key != "" {
+	if key := need.MissingKey(secret.Data); key != "" {
 		return "has no value for the key " + key
 	}
 	if slices.Contains(need.AnyOf, task.KeysFile) {
@@ -159,7 +159,7 @@ func restoreOf(c *v1alpha2.EtcdCluster) *v1alpha2.RestoreSpec {
 	return resource.RestoreOf(c)
 }
 
-// MayRestore looks up the clusters for which RestoresFrom can be true.
-func MayRestore() kube.Lookup {
+// RestoreCandidates looks up the clusters for which RestoresFrom can be true.
+func RestoreCandidates() kube.Lookup {
 	return kube.Where("mayRestore", func(c *v1alpha2.EtcdCluster) bool { return resource.RestoreOf(c) != nil || c.Status.Recovery != nil })
 }

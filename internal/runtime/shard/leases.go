@@ -55,8 +55,8 @@ func (r *Reconciler) readLease(ctx context.Context, shard string, maxAge time.Du
 		return s, fmt.Errorf("get the Lease of shard %s: %w", shard, err)
 	}
 	// A missing Lease has no resourceVersion. After a long gap between two reads, it may have existed in the meantime.
-	mayHaveExisted := s.version == "" && readAt.Sub(s.last) > minLeaseDuration
-	if !known || s.version != lease.ResourceVersion || mayHaveExisted {
+	mightHaveExisted := s.version == "" && readAt.Sub(s.last) > minLeaseDuration
+	if !known || s.version != lease.ResourceVersion || mightHaveExisted {
 		s = leaseObservation{version: lease.ResourceVersion, first: r.Now(), duration: r.LeaseDuration}
 	}
 	if seconds := lease.Spec.LeaseDurationSeconds; seconds != nil {

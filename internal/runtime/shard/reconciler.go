@@ -201,8 +201,8 @@ func (r *Reconciler) takeStep(
 	}
 }
 
-// confirm decides again without caches. It returns a nil cluster if the step has changed.
-func (r *Reconciler) confirm(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
+// recheckLive decides again without caches. It returns a nil cluster if the step has changed.
+func (r *Reconciler) recheckLive(ctx context.Context, key types.NamespacedName, step ownership.Step) (*v1alpha2.EtcdCluster, error) {
 	if err := r.checkNamespace(ctx); err != nil {
 		return nil, err
 	}
@@ -232,7 +232,7 @@ func (r *Reconciler) openGate(
 	} else if meta.IsStatusConditionTrue(cached.Status.Conditions, v1alpha2.ConditionDegraded) {
 		priority = requeue.Healing
 	}
-	if c, err := r.confirm(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
+	if c, err := r.recheckLive(ctx, key, ownership.Open); c == nil || c.UID != cached.UID {
 		return progress.CacheDelay, err
 	}
 	state.foreign = ""
@@ -246,7 +246,7 @@ func (r *Reconciler) openGate(
 
 // recordOwner takes the steps Release, Claim and Take.
 func (r *Reconciler) recordOwner(ctx context.Context, key types.NamespacedName, step ownership.Step) error {
-	before, err := r.confirm(ctx, key, step)
+	before, err := r.recheckLive(ctx, key, step)
 	if before == nil {
 		return err
 	}

@@ -15,9 +15,9 @@ import (
 
 // Listings are held in memory, so their size is limited.
 const (
-	maxTimelines = 10_000
-	maxListed    = 1_000_000  // of one folder: a base for each minute of almost two years
-	maxSegments  = 10_000_000 // of one request: more than seven months at the default period
+	maxTimelines     = 10_000
+	maxFolderObjects = 1_000_000  // of one folder: a base for each minute of almost two years
+	maxSegments      = 10_000_000 // of one request: more than seven months at the default period
 )
 
 // list returns the objects that parse accepts. It includes deleted objects that still have a version, so that an archive under Object
@@ -36,8 +36,8 @@ func listVisible[T any](ctx context.Context, in store.Folder, l store.Listing, p
 		if item, valid := parse(o); valid {
 			all = append(all, item)
 		}
-		if len(all) > maxListed {
-			return nil, targetErrorf(ErrOverLimit, "%s/%s has more than %d objects", in.URI(), l.Prefix, maxListed)
+		if len(all) > maxFolderObjects {
+			return nil, targetErrorf(ErrOverLimit, "%s/%s has more than %d objects", in.URI(), l.Prefix, maxFolderObjects)
 		}
 	}
 	return all, nil
@@ -207,7 +207,7 @@ func (a Archive) TimelinesFor(ctx context.Context, named string) ([]TimelineSumm
 	}
 	all, err := inParallel(ctx, ids, func(ctx context.Context, id string) (TimelineSummary, error) {
 		timeline, err := a.readTimeline(ctx, id)
-		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !mayBeOtherVersion(err)) {
+		if isOther := named != "" && !isSameID(id, named); err != nil && (!isOther || !shouldTryOtherVersion(err)) {
 			return TimelineSummary{}, err
 		}
 		return a.summarizeTimeline(ctx, timeline)

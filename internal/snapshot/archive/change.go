@@ -74,9 +74,9 @@ func (r Row) Decode() (kv KeyValue, err error) {
 type Change struct {
 	Revision int64
 	// Time is when the archiver saw the change. If Delayed is set, the archiver was catching up, so the change may be much older.
-	Time time.Time
-	Late bool
-	Rows []Row
+	Time    time.Time
+	Delayed bool
+	Rows    []Row
 }
 
 // check rejects a change that etcd could not have produced.
@@ -118,7 +118,7 @@ func ReadChanges(file string, after int64, visit func(Change) error) (revision i
 		}
 		rows := db.After(after)
 		for more := rows.Scan(); more; {
-			c := Change{Revision: rows.Row.Revision, Late: true}
+			c := Change{Revision: rows.Row.Revision, Delayed: true}
 			for ; more && rows.Row.Revision == c.Revision; more = rows.Scan() {
 				if len(c.Rows) == maxEvents {
 					return fmt.Errorf("%w: revision %d has more than %d events", ErrTooLarge, c.Revision, maxEvents)

@@ -28,12 +28,12 @@ func (a Archive) DownloadFile(ctx context.Context, p Plan, name string) error {
 	}
 	listed := p.Base.Snapshot
 	failure := download(listed)
-	if !listed.Overwritten || !mayBeOtherVersion(failure) {
+	if !listed.Overwritten || !shouldTryOtherVersion(failure) {
 		return failure
 	}
 	versions, err := store.Versions(ctx, a.Folder, listed.Name, p.Record.Artifact.StoredBytes)
 	for _, version := range versions {
-		if err := download(version); !mayBeOtherVersion(err) {
+		if err := download(version); !shouldTryOtherVersion(err) {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ func (a Archive) explainEmpty(ctx context.Context) error {
 		switch {
 		case err != nil:
 			return err
-		case !printableName.MatchString(o.Name), o.Name == rootFolder, len(objects)+len(folders) == maxListed:
+		case !printableName.MatchString(o.Name), o.Name == rootFolder, len(objects)+len(folders) == maxFolderObjects:
 		case strings.HasSuffix(o.Name, "/"):
 			folders = append(folders, o)
 		default:

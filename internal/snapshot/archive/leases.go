@@ -71,10 +71,10 @@ const maxExpiredLeases = 100_000
 
 // leaseTracker reconstructs the leases at the restore target. Samples must be added newest first.
 type leaseTracker struct {
-	used    map[int64]bool        // by the keys at the target
-	sampled map[int64]leaseSample // between the base and the target
-	outside map[int64]int64       // TTLs from before the base and after the target
-	listed  time.Time             // time of the newest full list; leases last seen earlier have expired
+	used     map[int64]bool        // by the keys at the target
+	sampled  map[int64]leaseSample // between the base and the target
+	outside  map[int64]int64       // TTLs from before the base and after the target
+	listedAt time.Time             // time of the newest full list; leases last seen earlier have expired
 }
 
 type leaseSample struct {
@@ -87,10 +87,10 @@ func newLeaseTracker() *leaseTracker {
 }
 
 func (b *leaseTracker) add(s sample) {
-	if s.isList && s.time.After(b.listed) {
-		b.listed = s.time
+	if s.isList && s.time.After(b.listedAt) {
+		b.listedAt = s.time
 	}
-	hasEnded := s.time.Before(b.listed)
+	hasEnded := s.time.Before(b.listedAt)
 	for _, l := range s.leases {
 		matters := !hasEnded || b.used[l.ID] || len(b.sampled) < maxExpiredLeases
 		if matters && l.TTL > 0 && s.time.After(b.sampled[l.ID].at) {
@@ -111,12 +111,12 @@ func (b *leaseTracker) addOutside(s sample) {
 func (b *leaseTracker) result(ofBase []Lease) (all []Lease) {
 	ttls := map[int64]int64{}
 	for _, l := range ofBase {
-		if b.listed.IsZero() || b.used[l.ID] {
+		if b.listedAt.IsZero() || b.used[l.ID] {
 			ttls[l.ID] = l.TTL
 		}
 	}
 	for id, seen := range b.sampled {
-		if !seen.at.Before(b.listed) || b.used[id] {
+		if !seen.at.Before(b.listedAt) || b.used[id] {
 			ttls[id] = seen.ttl
 		}
 	}

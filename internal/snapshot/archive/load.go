@@ -63,16 +63,16 @@ func readOriginal[T any](ctx context.Context, in store.Folder, o store.Object, r
 		return read(o)
 	}
 	for _, version := range versions {
-		if got, err = read(version); !mayBeOtherVersion(err) {
+		if got, err = read(version); !shouldTryOtherVersion(err) {
 			break
 		}
 	}
 	return got, err
 }
 
-// mayBeOtherVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because noncurrent
-// versions need a separate permission.
-func mayBeOtherVersion(err error) bool {
+// shouldTryOtherVersion reports whether another version of the object is worth trying after err. That includes ErrDenied, because
+// noncurrent versions need a separate permission.
+func shouldTryOtherVersion(err error) bool {
 	return errors.As(err, new(*TargetError)) || errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrDenied)
 }
 

@@ -295,7 +295,7 @@ func TestASnapshotGivesOnlyTheChangesAfterItsCompaction(t *testing.T) {
 	w.Compact()
 	want := append(w.writeUpTo(8), w.Delete(""))
 	visit := func(c archive.Change) error {
-		equal(t, c, archive.Change{Revision: want[0].Revision, Late: true, Rows: want[0].Rows})
+		equal(t, c, archive.Change{Revision: want[0].Revision, Delayed: true, Rows: want[0].Rows})
 		want = want[1:]
 		return nil
 	}

@@ -267,7 +267,7 @@ func (a Archive) advance(ctx context.Context, p *Point, segments []Segment, at t
 		}
 		first := l.changes[from-l.After]
 		next.foundAt = first.Time
-		next.wasWatched = next.wasWatched || !first.Late
+		next.wasWatched = next.wasWatched || !first.Delayed
 		next.isAhead = next.isAhead || l.isAhead()
 		for _, c := range l.changes {
 			if c.Revision > p.Revision && !c.Time.After(at) {
@@ -302,8 +302,8 @@ func (p *Plan) selectSegments(sorted []Segment) {
 		addsNothing := s.Last == p.Base.Revision && !s.Time.After(p.Base.Time) && !s.HasAuth
 		isInBase := s.Last < p.Base.Revision || addsNothing
 		isNeeded := !isInBase && s.After <= p.Revision
-		mayHaveLeases := !isInBase && wantsNext[s.Writer]
-		if isNeeded || mayHaveLeases {
+		mightHaveLeases := !isInBase && wantsNext[s.Writer]
+		if isNeeded || mightHaveLeases {
 			p.Segments = append(p.Segments, s)
 		}
 		wantsNext[s.Writer] = isNeeded && s.has(p.Revision)

@@ -68,7 +68,7 @@ func TestATimeInACatchUpGivesTheRevisionBeforeAndSaysSo(t *testing.T) {
 	w.storeUpTo(5)
 	w.Now = second(30)
 	w.Flush()
-	w.Now, w.Tick, w.Late = second(20_000), 0, true
+	w.Now, w.Tick, w.Delayed = second(20_000), 0, true
 	w.storeUpTo(10)
 	for at, until := range map[int]time.Time{20: {}, 31: second(20_000)} {
 		p := w.resolve(archive.Target{Time: second(at)})

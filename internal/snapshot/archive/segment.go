@@ -26,7 +26,7 @@ const (
 // The kinds of records.
 const (
 	recordChange protowire.Number = iota + 1
-	recordLateChange
+	recordDelayedChange
 	recordLease
 	recordLeaseList
 	recordAuth
@@ -132,7 +132,7 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 		return errors.New("a record has no time")
 	case kind > recordAuth:
 		return fmt.Errorf("a record has the unknown kind %d", kind)
-	case kind != recordChange && kind != recordLateChange:
+	case kind != recordChange && kind != recordDelayedChange:
 		s.revision = d.revision
 		s.isList = kind == recordLeaseList
 		d.samples = append(d.samples, s)
@@ -142,7 +142,7 @@ func (d *recordDecoder) addRecord(kind protowire.Number, record []byte) error {
 	}
 	d.revision++
 	d.time = s.time
-	c := Change{Revision: d.revision, Time: s.time, Late: kind == recordLateChange, Rows: rows}
+	c := Change{Revision: d.revision, Time: s.time, Delayed: kind == recordDelayedChange, Rows: rows}
 	d.changes = append(d.changes, c)
 	return c.check()
 }

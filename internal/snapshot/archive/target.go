@@ -108,7 +108,7 @@ func (t Target) candidates(all []TimelineSummary) []TimelineSummary {
 	if own := t.namedClusterCandidates(all); len(own) == 1 {
 		return own
 	}
-	matching := slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !t.mayBeIn(o, newest) })
+	matching := slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !t.mightBeIn(o, newest) })
 	if len(matching) != 1 || len(matching[0].Bases) == 0 {
 		return matching
 	}
@@ -131,15 +131,15 @@ func (t Target) namedClusterCandidates(all []TimelineSummary) []TimelineSummary 
 		return nil
 	}
 	own := all[i]
-	if t.mayBeIn(own, own) {
+	if t.mightBeIn(own, own) {
 		return []TimelineSummary{own}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !o.isSameCluster(own.Timeline) || !t.mayBeIn(o, own) })
+	return slices.DeleteFunc(slices.Clone(all), func(o TimelineSummary) bool { return !o.isSameCluster(own.Timeline) || !t.mightBeIn(o, own) })
 }
 
-// mayBeIn reports whether the target lies in the range of timeline o, ignoring gaps. The end of the archive is in the newest timeline,
+// mightBeIn reports whether the target lies in the range of timeline o, ignoring gaps. The end of the archive is in the newest timeline,
 // or in any timeline that was still written after the newest one began.
-func (t Target) mayBeIn(o, newest TimelineSummary) bool {
+func (t Target) mightBeIn(o, newest TimelineSummary) bool {
 	switch {
 	case t.IsEnd():
 		return o.ID == newest.ID || o.End.Time.After(newest.Start.Add(overlapTolerance))

@@ -24,7 +24,7 @@ var (
 // Writer builds the consecutive segments of one archiver. Their timestamps never decrease. It is not safe for concurrent use.
 type Writer struct {
 	open          Segment   // the segment being built; its Time is the timestamp of the last change or sealed segment
-	sealed        time.Time // of the previous segment
+	sealedTime    time.Time // of the previous segment
 	completeUntil time.Time // no write from before this time is missing
 	records       []byte
 	items         int
@@ -34,7 +34,7 @@ type Writer struct {
 // NewWriter returns a Writer that continues after a point. name must be alphanumeric, and unique among writers.
 func NewWriter(from Point, name string) *Writer {
 	return &Writer{open: Segment{Timeline: from.Timeline, After: from.Revision, Last: from.Revision, Time: from.Time, Writer: name},
-		sealed: from.Time, completeUntil: from.CompleteUntil()}
+		sealedTime: from.Time, completeUntil: from.CompleteUntil()}
 }
 
 // Last returns the last revision.
@@ -78,15 +78,15 @@ func (w *Writer) Add(c Change) error {
 		return err
 	}
 	at, kind := later(c.Time, w.open.Time), recordChange
-	if c.Late {
-		kind = recordLateChange
+	if c.Delayed {
+		kind = recordDelayedChange
 	}
 	if err := w.addChange(kind, at, c.Rows); err != nil {
 		return fmt.Errorf("add revision %d: %w", c.Revision, err)
 	}
 	w.open.Last = c.Revision
 	w.open.Time = at
-	if !c.Late {
+	if !c.Delayed {
 		w.completeUntil = at
 	}
 	return nil
@@ -169,7 +169,7 @@ func (w *Writer) Seal(at time.Time, key encryption.PublicKey) (Segment, []byte, 
 	s := w.open
 	s.Key = key.Name()
 	s.Time = later(at, s.Time)
-	s.Time = later(s.Time, w.sealed.Add(time.Nanosecond)) // strictly after the previous segment
+	s.Time = later(s.Time, w.sealedTime.Add(time.Nanosecond)) // strictly after the previous segment
 	s.Time = roundUp(s.Time, time.Millisecond)
 	if behind := s.Time.Sub(later(at, w.completeUntil)); behind > time.Second {
 		s.Behind = behind.Truncate(time.Second) + time.Second

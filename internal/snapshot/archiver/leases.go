@@ -20,10 +20,10 @@ const (
 
 // leases tracks the archived leases. A restored key whose lease is missing would never expire.
 type leases struct {
-	mu       sync.Mutex
-	known    map[int64]int64 // the TTL of each ID; 0 if the lease had expired
-	failed   []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
-	isListed bool            // the last archived list is still current
+	mu                    sync.Mutex
+	known                 map[int64]int64 // the TTL of each ID; 0 if the lease had expired
+	failed                []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
+	isArchivedListCurrent bool            // the last archived list is still current
 }
 
 // beginLookup marks an unknown lease as pending, and returns true. The caller must then look up its TTL.
@@ -41,14 +41,14 @@ func (l *leases) forget(id int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.known, id)
-	l.isListed = false
+	l.isArchivedListCurrent = false
 }
 
 func (l *leases) postpone(id int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.known, id)
-	if len(l.failed) < 4*maxLookups { // sampleLeases finds the rest
+	if len(l.failed) < 4*maxLookups { // syncLeases finds the rest
 		l.failed = append(l.failed, id)
 	}
 }
@@ -89,7 +89,7 @@ func (f *watcher) addLease(l archive.Lease) error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
 	f.leases.known[l.ID] = l.TTL
-	f.leases.isListed = false
+	f.leases.isArchivedListCurrent = false
 	return f.recorder.addSample(func(w *archive.Writer) error { return w.AddLease(f.Now(), l) })
 }
 
@@ -101,8 +101,8 @@ func (f *watcher) addLeasesOf(file string) error {
 	return err
 }
 
-// sampleLeases lists all leases, to find those without keys and those that expired. It also waits until the watch has caught up.
-func (s *session) sampleLeases(ctx context.Context) error {
+// syncLeases lists all leases, to find those without keys and those that expired. It also waits until the watch has caught up.
+func (s *session) syncLeases(ctx context.Context) error {
 	gone := s.leases.active()
 	if _, err := s.readRevision(ctx, s.Limits.ReadTimeout); err != nil { // a member lists only what it has applied
 		return err
@@ -122,7 +122,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 	if err := lookups.Wait(); err != nil {
 		return err
 	}
-	if err := s.confirm(ctx); err != nil { // record the key deletions of expired leases before the list that omits them
+	if err := s.awaitWatchCaughtUp(ctx); err != nil { // record the key deletions of expired leases before the list that omits them
 		return err
 	}
 	for id := range gone {
@@ -134,7 +134,7 @@ func (s *session) sampleLeases(ctx context.Context) error {
 func (f *watcher) addLeaseList() error {
 	f.leases.mu.Lock()
 	defer f.leases.mu.Unlock()
-	if f.leases.isListed {
+	if f.leases.isArchivedListCurrent {
 		return nil
 	}
 	var all []archive.Lease
@@ -144,6 +144,6 @@ func (f *watcher) addLeaseList() error {
 		}
 	}
 	err := f.recorder.addSample(func(w *archive.Writer) error { return w.AddLeaseList(f.Now(), all) })
-	f.leases.isListed = err == nil
+	f.leases.isArchivedListCurrent = err == nil
 	return err
 }

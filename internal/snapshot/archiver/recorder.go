@@ -18,14 +18,14 @@ const renewalLimit = 24 * time.Hour
 type recorder struct {
 	*Archiver
 
-	mu        sync.Mutex
-	writer    *archive.Writer // nil until the first revision of the timeline is known
-	confirmed time.Time       // writer has all writes acknowledged before this time; zero until the first linearizable read
-	sealed    time.Time       // the time of the last segment
-	sealedAt  time.Time       // when the last segment was sealed
-	ended     bool            // the last segment is an end record
-	endedAt   time.Time       // when this archiver first wrote or found the end record
-	advanced  chan struct{}   // closed by the next revision; nil if nobody waits
+	mu            sync.Mutex
+	writer        *archive.Writer // nil until the first revision of the timeline is known
+	completeUntil time.Time       // writer has all writes acknowledged before this time; zero until the first linearizable read
+	sealedTime    time.Time       // the time of the last segment
+	sealedAt      time.Time       // when the last segment was sealed
+	ended         bool            // the last segment is an end record
+	endedAt       time.Time       // when this archiver first wrote or found the end record
+	advanced      chan struct{}   // closed by the next revision; nil if nobody waits
 }
 
 // beginAt continues after a point of the archive. The open segment is dropped, so flush first.
@@ -34,7 +34,7 @@ func (r *recorder) beginAt(p archive.Point) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.writer = archive.NewWriter(p, strings.ToLower(rand.Text()[:nameLength]))
-	r.sealed = p.Time
+	r.sealedTime = p.Time
 }
 
 // last returns the last recorded revision, or 0.
@@ -56,7 +56,7 @@ func (r *recorder) add(c archive.Change) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c.Time = r.Now()
-	c.Late = c.Late || c.Time.Sub(r.confirmed) > r.Limits.Probe+r.Limits.ReadTimeout
+	c.Delayed = c.Delayed || c.Time.Sub(r.completeUntil) > r.Limits.Probe+r.Limits.ReadTimeout
 	if err := r.writer.Add(c); err != nil {
 		return err
 	}
@@ -77,9 +77,9 @@ func (r *recorder) addSample(add func(*archive.Writer) error) error {
 	return r.sealIfFull()
 }
 
-// confirm takes the result of a linearizable read, and returns nil if that revision is recorded. Otherwise it returns a channel that is
-// closed when the next revision arrives.
-func (r *recorder) confirm(now archive.Point) <-chan struct{} {
+// markCaughtUp takes the result of a linearizable read, and returns nil if that revision is recorded. Otherwise it returns a channel that
+// is closed when the next revision arrives.
+func (r *recorder) markCaughtUp(now archive.Point) <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.writer.Last() < now.Revision {
@@ -88,7 +88,7 @@ func (r *recorder) confirm(now archive.Point) <-chan struct{} {
 		}
 		return r.advanced
 	}
-	r.confirmed = later(r.confirmed, now.Time)
+	r.completeUntil = later(r.completeUntil, now.Time)
 	r.status.update(func(f *status) {
 		if f.Stored >= now.Revision {
 			f.safeUntil = later(f.safeUntil, now.Time)
@@ -107,8 +107,8 @@ func (r *recorder) skipTo(now archive.Point) error {
 	if err := r.writer.SkipTo(now.Revision); err != nil {
 		return err
 	}
-	r.confirmed = now.Time
-	return r.seal(r.confirmed, "")
+	r.completeUntil = now.Time
+	return r.seal(r.completeUntil, "")
 }
 
 // closePeriod runs once per Period, and seals a segment if there are changes and no upload is pending. While the cluster is idle, or
@@ -141,24 +141,24 @@ func (r *recorder) flush() error {
 func (r *recorder) completeSync(order string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.seal(r.confirmed, order)
+	return r.seal(r.completeUntil, order)
 }
 
 func (r *recorder) sealIfChanged() error {
 	if r.writer == nil {
 		return nil
 	}
-	if r.writer.IsEmpty() && !r.confirmed.After(r.sealed) {
+	if r.writer.IsEmpty() && !r.completeUntil.After(r.sealedTime) {
 		return nil
 	}
-	return r.seal(r.confirmed, "")
+	return r.seal(r.completeUntil, "")
 }
 
 func (r *recorder) sealIfFull() error {
 	if !r.writer.IsFull() {
 		return nil
 	}
-	return r.seal(r.confirmed, "")
+	return r.seal(r.completeUntil, "")
 }
 
 // seal spools the open segment. Its timestamp is always after the previous one, so it withdraws an end record even with a wrong clock.
@@ -167,10 +167,10 @@ func (r *recorder) seal(at time.Time, order string) error {
 	if err != nil {
 		return fmt.Errorf("close a segment: %w", err)
 	}
-	r.sealed = segment.Time
+	r.sealedTime = segment.Time
 	r.sealedAt = r.Now()
 	r.ended = segment.End
-	r.spool.add(entry{Segment: segment, confirmed: r.confirmed, sync: order}, data)
+	r.spool.add(entry{Segment: segment, completeUntil: r.completeUntil, sync: order}, data)
 	r.status.update(func(f *status) { f.SpooledBytes = r.spool.bytes() })
 	return nil
 }
@@ -184,7 +184,7 @@ func (r *recorder) reconcileEndRecord() error {
 	isComplete := f.isStopped() && last >= f.orders.EndAt
 	switch {
 	case r.ended && !isComplete:
-		return r.seal(r.confirmed, "")
+		return r.seal(r.completeUntil, "")
 	case r.ended:
 		r.status.update(func(f *status) { f.safeUntil = r.Now() }) // the pause does not count as lag afterwards
 		return r.renewEnd()

@@ -43,7 +43,7 @@ func (s *session) watch(ctx context.Context, present int64) error {
 	case <-ctx.Done():
 		limited, stop := context.WithTimeout(watching, s.Limits.Flush/4)
 		defer stop()
-		_ = s.sampleLeases(limited) // if this fails, the next archiver samples the leases
+		_ = s.syncLeases(limited) // if this fails, the next archiver samples the leases
 		return ctx.Err()
 	}
 }
@@ -74,7 +74,7 @@ func (s *session) receive(ctx context.Context, fail func(error), present int64) 
 	}()
 	for next := range queue { // drain even after a failure: the cluster may be gone permanently
 		next.leases.Wait()
-		next.Late = next.Revision <= present
+		next.Delayed = next.Revision <= present
 		if err := s.recorder.add(next.Change); err != nil {
 			fail(err)
 		}
@@ -117,19 +117,19 @@ func rowOf(e etcd.Event) archive.Row {
 
 // probe periodically confirms that the watch is up to date. A watch alone cannot tell a partitioned member from an idle cluster.
 func (s *session) probe(ctx context.Context) error {
-	err := s.confirm(ctx)
+	err := s.awaitWatchCaughtUp(ctx)
 	if err == nil {
 		s.report(componentMember, nil)
 		err = s.recorder.completeSync("")
 	}
 	for err == nil && wait(ctx, s.Limits.Probe) {
-		err = s.confirm(ctx)
+		err = s.awaitWatchCaughtUp(ctx)
 	}
 	return err
 }
 
-// confirm returns once the recorder has all writes that were acknowledged before the call.
-func (s *session) confirm(ctx context.Context) error {
+// awaitWatchCaughtUp returns once the recorder has all writes that were acknowledged before the call.
+func (s *session) awaitWatchCaughtUp(ctx context.Context) error {
 	now, err := s.readRevision(ctx, s.Limits.ReadTimeout)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (s *session) confirm(ctx context.Context) error {
 	if now.Revision-s.recorder.last() > s.maxBacklog {
 		return errBacklog
 	}
-	for next := s.recorder.confirm(now); next != nil; next = s.recorder.confirm(now) {
+	for next := s.recorder.markCaughtUp(now); next != nil; next = s.recorder.markCaughtUp(now) {
 		select {
 		case <-next:
 		case <-ctx.Done():
@@ -165,19 +165,19 @@ func (s *session) sample(ctx context.Context) {
 	var sampledAt time.Time
 	for tried, again := s.synced, true; again; again = wait(ctx, s.Limits.Probe) {
 		order := s.status.read().orders.Sync
-		isUrgent := order != "" && order != tried
-		if !isUrgent && s.Now().Sub(sampledAt) < s.Limits.Sample {
+		isSyncRequested := order != "" && order != tried
+		if !isSyncRequested && s.Now().Sub(sampledAt) < s.Limits.Sample {
 			continue
 		}
 		sampledAt = s.Now()
 		tried = order
-		s.sampleOnce(ctx, order, isUrgent)
+		s.sampleOnce(ctx, order, isSyncRequested)
 	}
 }
 
-func (s *session) sampleOnce(ctx context.Context, order string, isUrgent bool) {
-	leasesErr := s.sampleLeases(ctx)
-	hasUsers, usersErr := s.sampleUsers(ctx, isUrgent)
+func (s *session) sampleOnce(ctx context.Context, order string, isSyncRequested bool) {
+	leasesErr := s.syncLeases(ctx)
+	hasUsers, usersErr := s.syncUsers(ctx, isSyncRequested)
 	if ctx.Err() != nil {
 		return
 	}

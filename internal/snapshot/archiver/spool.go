@@ -36,10 +36,10 @@ type spool struct {
 // entry is a segment queued for upload.
 type entry struct {
 	archive.Segment
-	confirmed time.Time // with this segment, the archive has all writes acknowledged before this time
-	sync      string    // the Orders.Sync token that this segment acknowledges
-	file      string
-	data      []byte // set only if the file could not be written
+	completeUntil time.Time // with this segment, the archive has all writes acknowledged before this time
+	sync          string    // the Orders.Sync token that this segment acknowledges
+	file          string
+	data          []byte // set only if the file could not be written
 }
 
 // openSpool recovers the segments of the previous container, up to the first damaged one. Later revisions are read from etcd again.

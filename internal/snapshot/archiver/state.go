@@ -55,8 +55,8 @@ func (f *status) noteStored(e entry) {
 	f.endStored = e.End
 	f.endPending = false
 	f.storedAt = e.Time
-	f.CaughtUp = f.CaughtUp || !e.confirmed.IsZero()
-	f.safeUntil = later(f.safeUntil, e.confirmed)
+	f.CaughtUp = f.CaughtUp || !e.completeUntil.IsZero()
+	f.safeUntil = later(f.safeUntil, e.completeUntil)
 }
 
 // lag also counts the time in which leases and users cannot reach the store. They change without a new revision.

@@ -19,17 +19,17 @@ type users struct {
 	readAt     time.Time // when the last snapshot for reading users and roles began
 }
 
-// sampleUsers archives users and roles if they have changed, and reports whether the archive has the current ones.
-func (s *session) sampleUsers(ctx context.Context, isUrgent bool) (bool, error) {
+// syncUsers archives users and roles if they have changed, and reports whether the archive has the current ones.
+func (s *session) syncUsers(ctx context.Context, isSyncRequested bool) (bool, error) {
 	if isSame, err := s.hasSameUsers(ctx); isSame || err != nil {
 		return isSame, err
 	}
-	if !isUrgent && s.Now().Sub(s.users.readAt) < s.Limits.SnapshotPause {
+	if !isSyncRequested && s.Now().Sub(s.users.readAt) < s.Limits.SnapshotPause {
 		return false, nil
 	}
 	s.users.readAt = s.Now()
 	err := s.withSnapshot(ctx, func(file string) error {
-		if err := s.confirm(ctx); err != nil {
+		if err := s.awaitWatchCaughtUp(ctx); err != nil {
 			return err
 		}
 		return s.addUsersOf(file, s.users.readAt)

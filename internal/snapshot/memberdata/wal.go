@@ -137,7 +137,7 @@ func (e *walSummary) add(decoder wal.Decoder, record *walpb.Record) error {
 		// An entry overwrites all entries from its index on: after 5, 6, 7, a new entry 6 discards the old 6 and 7.
 		firstOverwritten, _ := slices.BinarySearch(e.keyless, e.index)
 		e.keyless = e.keyless[:firstOverwritten]
-		if !mayChangeKeys(entry) {
+		if !mightChangeKeys(entry) {
 			e.keyless = append(e.keyless, e.index)
 		}
 	case wal.StateType:
@@ -173,9 +173,9 @@ func (e *walSummary) addSnapshot(record []byte) error {
 	return nil
 }
 
-// mayChangeKeys reports whether an entry can create a revision. Other entries, such as alarm queries, must not count as pending
+// mightChangeKeys reports whether an entry can create a revision. Other entries, such as alarm queries, must not count as pending
 // revisions: the database of a killed member does not record them as applied.
-func mayChangeKeys(entry *raftpb.Entry) bool {
+func mightChangeKeys(entry *raftpb.Entry) bool {
 	if entry.GetType() != raftpb.EntryNormal {
 		return false
 	}

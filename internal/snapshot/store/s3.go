@@ -99,7 +99,7 @@ func (b *S3Object) explainReadError(ctx context.Context, err error) error {
 func (b *S3Object) confirmMissing(ctx context.Context) error {
 	listed, err := b.list(ctx)
 	if listed {
-		return fmt.Errorf("read the metadata of %s: %w", b.URI(), errListed)
+		return fmt.Errorf("read the metadata of %s: %w", b.URI(), errListedButNotFound)
 	}
 	return err
 }
@@ -112,7 +112,7 @@ func (b *S3Object) list(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-var errListed = errors.New("the store lists the object, but returns \"not found\" for it: check for a proxy in front of it")
+var errListedButNotFound = errors.New("the store lists the object, but returns \"not found\" for it: check for a proxy in front of it")
 
 // Delete implements ObjectHandle.
 func (b *S3Object) Delete(ctx context.Context, stored *ObjectInfo) error {
@@ -183,14 +183,14 @@ func (b *S3Object) putObject(ctx context.Context, owner OwnerMetadata, data []by
 // support that, withCRC repeats the request without it. Some stores ignore the checksum silently.
 func withCRC(write func(crc bool) error) error {
 	err := write(true)
-	if mayRefuseCRC(err) {
+	if mightBeCRCRefusal(err) {
 		return write(false)
 	}
 	return err
 }
 
-// mayRefuseCRC reports whether a store may have refused a request for having a checksum. Stores use many codes for that.
-func mayRefuseCRC(err error) bool {
+// mightBeCRCRefusal reports whether a store may have refused a request for having a checksum. Stores use many codes for that.
+func mightBeCRCRefusal(err error) bool {
 	response := minio.ToErrorResponse(err)
 	isBadRequest := response.StatusCode == http.StatusBadRequest && response.Code != "BadDigest"
 	return response.Code == "NotImplemented" || isBadRequest

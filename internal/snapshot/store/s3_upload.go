@@ -151,7 +151,7 @@ func (u *upload) putPart(ctx context.Context, number int, part []byte, crc bool)
 func (u *upload) send(ctx context.Context, number int, part []byte) error {
 	crc := u.checked.Load()
 	sent, err := u.putPart(ctx, number, part, crc)
-	if crc && mayRefuseCRC(err) { // the store may have ignored the announcement of checksums
+	if crc && mightBeCRCRefusal(err) { // the store may have ignored the announcement of checksums
 		u.checked.Store(false)
 		sent, err = u.putPart(ctx, number, part, false)
 	}

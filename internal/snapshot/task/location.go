@@ -97,8 +97,8 @@ func NeedsOf(at v1alpha2.SnapshotLocation) (needs []Need) {
 	return needs
 }
 
-// Lacks returns the key that is missing in the data of the Secret, or "".
-func (n Need) Lacks(data map[string][]byte) string {
+// MissingKey returns the key that is missing in the data of the Secret, or "".
+func (n Need) MissingKey(data map[string][]byte) string {
 	if slices.ContainsFunc(n.AnyOf, func(key string) bool { return len(bytes.TrimSpace(data[key])) > 0 }) {
 		return ""
 	}

@@ -71,7 +71,7 @@ Stdin is forwarded only if etcdctl reads it: for txn, put without a value, passw
 // healthyPod returns the Pod of the member in --pod, or of any healthy one.
 func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 	for i, member := range o.State.Members {
-		if o.Planned.Members[i].Healthy() && member.Pod != nil && (r.Pod == "" || r.Pod == member.Object.Name) {
+		if o.PlannerInput.Members[i].Healthy() && member.Pod != nil && (r.Pod == "" || r.Pod == member.Object.Name) {
 			return member.Pod, nil
 		}
 	}

@@ -135,7 +135,7 @@ func (q *search) read(ctx context.Context, a archive.Archive, segments []archive
 }
 
 func (q *search) add(timeline string, c archive.Change) {
-	found := change{Point: archive.Point{Timeline: timeline, Revision: c.Revision, Time: c.Time}, Late: c.Late}
+	found := change{Point: archive.Point{Timeline: timeline, Revision: c.Revision, Time: c.Time}, Late: c.Delayed}
 	for _, row := range c.Rows {
 		kv, _ := row.Decode() // cannot fail: the row was validated when the segment was read
 		switch {

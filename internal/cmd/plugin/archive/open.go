@@ -105,7 +105,7 @@ func (o opener) secret(ctx context.Context, name string) (map[string][]byte, err
 		return nil, fmt.Errorf("read Secret %s in namespace %s: %w", name, o.namespace, err)
 	}
 	for _, need := range task.NeedsOf(o.at) {
-		if key := need.Lacks(secret.Data); need.Secret == name && key != "" {
+		if key := need.MissingKey(secret.Data); need.Secret == name && key != "" {
 			return nil, fmt.Errorf("read %s: Secret %s has no key %s", need.Content, name, key)
 		}
 	}

@@ -36,7 +36,7 @@ func TestEveryStoreAcceptsLocalCredentials(t *testing.T) {
 			t.Fatalf("the variables in the help and in opener.variables are not enough for %s: %v", s.Field, err)
 		}
 		for _, alternatives := range task.StoreOf(s.At).RequiredKeys {
-			if key := (task.Need{AnyOf: alternatives}).Lacks(credentials); key != "" {
+			if key := (task.Need{AnyOf: alternatives}).MissingKey(credentials); key != "" {
 				t.Errorf("%s is not read from the environment, or the help or opener.variables omits its variable", key)
 			}
 		}

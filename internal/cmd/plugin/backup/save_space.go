@@ -41,7 +41,7 @@ func watchFreeSpace(ctx context.Context, s *cli.Session, m *observe.Member, quot
 
 // quotaOf returns the quota of a member's database, or the default if it is unknown.
 func quotaOf(o *remote.Observation, member string) int64 {
-	for _, m := range o.Planned.Members {
+	for _, m := range o.PlannerInput.Members {
 		if m.Name == member && m.Quota > 0 {
 			return m.Quota
 		}

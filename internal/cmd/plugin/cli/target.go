@@ -58,7 +58,7 @@ func (m *Target) Find(ctx context.Context, args []string) (*remote.Observation, 
 	if remote.DesiredMembers(o.Cluster) == 0 {
 		return nil, fmt.Errorf("%s is paused: set spec.replicas above 0 to resume it", key.Name)
 	}
-	if o.Planned.Standby.Wanted {
+	if o.PlannerInput.Standby.Wanted {
 		return nil, fmt.Errorf("%s is a standby: etcd does not run until it is promoted", key.Name)
 	}
 	if o.Unreachable != nil {

@@ -61,7 +61,7 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 	if err != nil {
 		return d, err
 	}
-	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, Planned: o.Planned}
+	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, Planned: o.PlannerInput}
 	subject.Planned.Want = remote.DesiredMembers(o.Cluster)
 	d.noteError("reach the members", o.Unreachable)
 	d.unreachable = o.Unreachable != nil

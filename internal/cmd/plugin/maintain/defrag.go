@@ -49,10 +49,10 @@ defragmentation is running. Each volume needs free space for a copy of the data.
 }
 
 func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) error {
-	if err := m.mayDefragment(ctx, o); err != nil {
+	if err := m.checkDefragSafe(ctx, o); err != nil {
 		return err
 	}
-	stopsServing := o.Planned.Voters() < 3
+	stopsServing := o.PlannerInput.Voters() < 3
 	if stopsServing {
 		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
 	}
@@ -85,7 +85,7 @@ func (m *defragOptions) defragmentDirectly(ctx context.Context, o *remote.Observ
 		if i > 0 { // observe again: a member may have failed, or the leader may have changed
 			var err error
 			if o, err = m.Find(ctx, []string{o.Cluster.Name}); err == nil {
-				err = m.mayDefragment(ctx, o)
+				err = m.checkDefragSafe(ctx, o)
 			}
 			if err != nil {
 				return fmt.Errorf("stopped before defragmenting %s: %w", name, err)
@@ -98,15 +98,15 @@ func (m *defragOptions) defragmentDirectly(ctx context.Context, o *remote.Observ
 	return nil
 }
 
-// mayDefragment returns an error if it is unsafe to defragment now. A member serves no requests while it is defragmented.
-func (m *defragOptions) mayDefragment(ctx context.Context, o *remote.Observation) error {
+// checkDefragSafe returns an error if it is unsafe to defragment now. A member serves no requests while it is defragmented.
+func (m *defragOptions) checkDefragSafe(ctx context.Context, o *remote.Observation) error {
 	activities, err := observe.ReadActivities(ctx, m.Observer.Reader, o.Cluster)
 	if err != nil {
 		return fmt.Errorf("look for running snapshots: %w", err)
 	}
-	o.Planned.Activities = activities
-	for _, member := range o.Planned.Members {
-		if refusal := plan.MayInterrupt(o.Planned, member, plan.ManualDefrag); !refusal.Allowed() {
+	o.PlannerInput.Activities = activities
+	for _, member := range o.PlannerInput.Members {
+		if refusal := plan.MayInterrupt(o.PlannerInput, member, plan.ManualDefrag); !refusal.Allowed() {
 			return fmt.Errorf("cannot defragment now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
 		}
 	}
@@ -115,7 +115,7 @@ func (m *defragOptions) mayDefragment(ctx context.Context, o *remote.Observation
 
 // defragObstacle returns an error if one of the chosen members cannot be defragmented.
 func (m *defragOptions) defragObstacle(o *remote.Observation) error {
-	targets, blocked := plan.SelectDefragTargets(o.Planned, plan.DefragRule{All: true})
+	targets, blocked := plan.SelectDefragTargets(o.PlannerInput, plan.DefragRule{All: true})
 	if blocked.Reason != "" {
 		return errors.New(blocked.Message)
 	}

@@ -31,7 +31,7 @@ const (
 
 // prepareEtcdDefrag builds an EtcdDefrag and validates it with a dry run. It returns an error if the operator cannot do the work.
 func (m *defragOptions) prepareEtcdDefrag(ctx context.Context, kube client.Client, o *remote.Observation) (*v1alpha2.EtcdDefrag, error) {
-	if o.OperatorAbsentFor > 0 || o.Planned.Disabled {
+	if o.OperatorAbsentFor > 0 || o.PlannerInput.Disabled {
 		return nil, errors.New("no operator is reconciling this cluster")
 	}
 	defrag := &v1alpha2.EtcdDefrag{ObjectMeta: metav1.ObjectMeta{Namespace: o.Cluster.Namespace, GenerateName: o.Cluster.Name + "-"}}

@@ -25,7 +25,7 @@ func membersCommand(s *cli.Session) *cobra.Command {
 			t := ui.Table{Columns: []ui.Column{{Head: "ID"}, {Head: "NAME"}, {Head: "ROLE"}, {Head: "PEER URL"}, {Head: "CLIENT URL", Priority: 1}}}
 			for _, entry := range o.State.MemberList.Members {
 				role := "voter"
-				if spare, ok := o.Planned.Spare.Current(); ok && spare.ID == entry.ID {
+				if spare, ok := o.PlannerInput.Spare.Current(); ok && spare.ID == entry.ID {
 					role = "spare"
 				} else if entry.Learner {
 					role = "learner"

@@ -51,7 +51,7 @@ const (
 )
 
 func moveLeaderAway(ctx context.Context, s *cli.Session, o *remote.Observation) error {
-	if o.Planned.Voters() < 2 {
+	if o.PlannerInput.Voters() < 2 {
 		return errors.New("the leader is the only voter, so leadership cannot be transferred")
 	}
 	leader := o.State.Leader()
@@ -105,8 +105,8 @@ func whyUnfitToLead(o *remote.Observation, m *observe.Member) string {
 	if i < 0 {
 		return "is the spare, which has no vote"
 	}
-	leader := o.Planned.Members[slices.Index(o.State.Members, o.State.Leader())]
-	switch planned := o.Planned.Members[i]; {
+	leader := o.PlannerInput.Members[slices.Index(o.State.Members, o.State.Leader())]
+	switch planned := o.PlannerInput.Members[i]; {
 	case planned.Role == plan.Learner:
 		return "is a learner, which has no vote yet"
 	case planned.Leaving():
@@ -135,7 +135,7 @@ func transferToNextLeader(ctx context.Context, o *remote.Observation, from *obse
 }
 
 func nextLeader(o *remote.Observation, from *observe.Member) (plan.Member, bool) {
-	return plan.NextLeader(o.Planned, o.Planned.Members[slices.Index(o.State.Members, from)])
+	return plan.NextLeader(o.PlannerInput, o.PlannerInput.Members[slices.Index(o.State.Members, from)])
 }
 
 func transfer(ctx context.Context, from, to *observe.Member) error {

@@ -211,7 +211,7 @@ func loadOf(o *remote.Observation, before, now map[string]etcd.Counters) Cluster
 			continue
 		}
 		i := slices.IndexFunc(o.State.Members, func(m *observe.Member) bool { return m.Object.Name == name })
-		m, l := o.Planned.Members[i], now[name].Since(earlier)
+		m, l := o.PlannerInput.Members[i], now[name].Since(earlier)
 		settings := o.State.Members[i].FitnessSettings()
 		load.Members = append(load.Members, MemberLoad{
 			Name: name, Leader: m.Leader(), Role: status.MemberRole(m, o), Lag: int64(m.Lag),

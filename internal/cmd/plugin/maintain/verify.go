@@ -26,11 +26,11 @@ Exit codes:
   1  error, some members could not be compared, or no majority has the same data
   2  a member's data differs from the majority's. "kubectl etcd explain" says what the operator does about it`,
 		"  kubectl etcd verify demo", func(ctx context.Context, o *remote.Observation) error {
-			if refusal := plan.MayInterrupt(o.Planned, plan.Member{}, plan.Comparison); !refusal.Allowed() {
+			if refusal := plan.MayInterrupt(o.PlannerInput, plan.Member{}, plan.Comparison); !refusal.Allowed() {
 				return fmt.Errorf("cannot compare the data now: %s; see kubectl etcd status %s", refusal.Why, o.Cluster.Name)
 			}
 			if o.State.NeedsPages() {
-				_, _ = fmt.Fprintf(s.ErrOut, "Reading up to %s from each voter.\n", bytesize.Format(o.Planned.MostInUse()))
+				_, _ = fmt.Fprintf(s.ErrOut, "Reading up to %s from each voter.\n", bytesize.Format(o.PlannerInput.MostInUse()))
 			}
 			return compareData(ctx, o, s.Out)
 		})
@@ -41,14 +41,14 @@ Exit codes:
 }
 
 func compareData(ctx context.Context, o *remote.Observation, out io.Writer) error {
-	outcome := o.State.CompareData(ctx, o.Planned)
+	outcome := o.State.CompareData(ctx, o.PlannerInput)
 	if _, err := fmt.Fprintln(out, describeComparison(o, outcome)); err != nil {
 		return err
 	}
 	switch {
 	case outcome.Agreement == consistency.Diverged:
 		return cli.Exit(cli.ExitDegraded)
-	case outcome.Agreement != consistency.Agreed || len(outcome.Compared) < o.Planned.Voters():
+	case outcome.Agreement != consistency.Agreed || len(outcome.Compared) < o.PlannerInput.Voters():
 		return cli.Exit(cli.ExitError)
 	}
 	return nil
@@ -60,7 +60,7 @@ func describeComparison(o *remote.Observation, outcome consistency.Result) strin
 		return outcome.Message
 	}
 	text := outcome.Message
-	for _, m := range o.Planned.Members {
+	for _, m := range o.PlannerInput.Members {
 		text += fmt.Sprintf("\n  %x is %s", m.ID, m.Name)
 	}
 	return text + "\nThe operator acts after its own next comparison. To start that now, request the replacement of a member that differs:" +

@@ -200,7 +200,7 @@ func (r *restoreOptions) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 	name := r.namedCluster().Name
 	known, err := archivesOf(ctx, r.kube, r.namedCluster())
 	switch {
-	case r.isListed != nil:
+	case r.matchesArchive != nil:
 		return r.listedLocation(ctx, known)
 	case r.from != "":
 		return r.namedArchive(known)
@@ -218,7 +218,7 @@ func (r *restoreOptions) archiveLocation(ctx context.Context) (at v1alpha2.Snaps
 // listedLocation returns the location of an archive in status.quorumLoss. If the schedule was deleted, the location comes from the
 // EtcdSnapshots that are the archive's base snapshots.
 func (r *restoreOptions) listedLocation(ctx context.Context, known []v1alpha2.SnapshotLocation) (at v1alpha2.SnapshotLocation, err error) {
-	if i := slices.IndexFunc(known, r.isListed); i >= 0 {
+	if i := slices.IndexFunc(known, r.matchesArchive); i >= 0 {
 		return known[i], nil
 	}
 	var list v1alpha2.EtcdSnapshotList
@@ -228,7 +228,8 @@ func (r *restoreOptions) listedLocation(ctx context.Context, known []v1alpha2.Sn
 	slices.SortStableFunc(list.Items, func(a, b v1alpha2.EtcdSnapshot) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	for i := range list.Items {
 		s := &list.Items[i]
-		if dir := task.FolderOf(s.Spec.Destination); s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBaseSnapshot(s) && r.isListed(dir) {
+		dir := task.FolderOf(s.Spec.Destination)
+		if s.Spec.ClusterRef.Name == r.cluster.Name && resource.IsBaseSnapshot(s) && r.matchesArchive(dir) {
 			return dir, nil
 		}
 	}

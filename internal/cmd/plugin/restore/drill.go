@@ -43,7 +43,7 @@ func (r *recoverOptions) drill(ctx context.Context) (err error) {
 	}
 	restore := r.restoreOfCopy(original.Name)
 	defer func() {
-		if restore.mayHaveCreated { // otherwise, a cluster of that name belongs to someone else
+		if restore.mightHaveCreated { // otherwise, a cluster of that name belongs to someone else
 			err = r.deleteCopy(context.WithoutCancel(ctx), err) // also after Ctrl-C
 		}
 	}()

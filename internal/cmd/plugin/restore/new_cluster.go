@@ -53,10 +53,10 @@ type restoreOptions struct {
 
 	archived          *archivedPoint   // nil unless an archive was read
 	passwords         []*corev1.Secret // to create with the cluster
-	mayHaveCreated    bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
+	mightHaveCreated  bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
 	isSpecFromArchive bool             // the spec comes from the archive, so it is untrusted
 
-	isListed func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
+	matchesArchive func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
 }
 
 func (r *restoreOptions) run(ctx context.Context) error {
@@ -130,7 +130,7 @@ func (r *restoreOptions) dryRunCreate(ctx context.Context) error {
 func (r *restoreOptions) createCluster(ctx context.Context) error {
 	created := r.cluster.DeepCopy()
 	err := r.Writer(r.kube).Create(ctx, created)
-	r.mayHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the response to a successful request can get lost
+	r.mightHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the response to a successful request can get lost
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("EtcdCluster %s already exists: %s", r.cluster.Name, r.adviseForExisting())

@@ -125,7 +125,7 @@ func (r *recoverOptions) chooseSource(ctx context.Context, preview *recoveryPrev
 	case listed.Kind != v1alpha2.DataInMember:
 		restore := &restoreOptions{Session: r.Session, kube: r.kube, from: r.from, cluster: preview.cluster}
 		if listed.Kind == v1alpha2.DataInArchive {
-			restore.from, restore.isListed = preview.listedArchive(listed.Name)
+			restore.from, restore.matchesArchive = preview.listedArchive(listed.Name)
 		}
 		if restore.usesArchive() {
 			restore.point.timeline = listed.ClusterID

@@ -46,16 +46,16 @@ func Of(o *remote.Observation) Cluster {
 	}
 	s.Source = Live
 	s.Alarms = listAlarms(o)
-	s.Spare = liveSpare(o.Planned)
+	s.Spare = liveSpare(o.PlannerInput)
 	s.Health = clusterHealth(healthInputs{
-		available: plan.Available(o.Planned), degraded: plan.Degraded(o.Planned).Holds || len(s.Alarms) > 0,
-		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.Planned.Want == 0, unknown: o.Planned.IsQuorumUnknown(),
+		available: plan.Available(o.PlannerInput), degraded: plan.Degraded(o.PlannerInput).Holds || len(s.Alarms) > 0,
+		status: o.Decision.Status, reason: o.Decision.Reason, paused: o.PlannerInput.Want == 0, unknown: o.PlannerInput.IsQuorumUnknown(),
 	})
 	s.Health = degradedIfUnfit(stalledIfSecretMissing(s.Health, o.Cluster), o.Cluster)
-	s.Quorum = quorumOf(o.Planned.Voters(), o.Planned.HealthyVoters())
+	s.Quorum = quorumOf(o.PlannerInput.Voters(), o.PlannerInput.HealthyVoters())
 	s.adjustHealthForJoin()
 	s.MembersReady = 0
-	for _, m := range o.Planned.Members {
+	for _, m := range o.PlannerInput.Members {
 		if m.Role == plan.Voter && m.Healthy() && m.Ready {
 			s.MembersReady++
 		}
@@ -223,7 +223,7 @@ func (s *Cluster) aggregateMembers(o *remote.Observation) {
 // newestRevision returns the newest revision that a member has reported.
 func newestRevision(o *remote.Observation) (newest int64) {
 	for i, m := range o.State.Members {
-		if o.Planned.Members[i].Responded() {
+		if o.PlannerInput.Members[i].Responded() {
 			newest = max(newest, m.Probe.Status.Revision)
 		}
 	}
@@ -234,7 +234,7 @@ func newestRevision(o *remote.Observation) (newest int64) {
 func listAlarms(o *remote.Observation) []string {
 	var out []string
 	for i, m := range o.State.Members {
-		if !o.Planned.Members[i].Responded() {
+		if !o.PlannerInput.Members[i].Responded() {
 			continue
 		}
 		for _, a := range m.Probe.Status.Alarms {
@@ -253,7 +253,7 @@ func listAlarms(o *remote.Observation) []string {
 
 // memberName returns the name of the member with this ID, or the ID.
 func memberName(o *remote.Observation, id uint64) string {
-	for _, m := range o.Planned.Members {
+	for _, m := range o.PlannerInput.Members {
 		if m.ID == id {
 			return m.Name
 		}
@@ -268,7 +268,7 @@ func buildNotes(o *remote.Observation, statusAgeSeconds *int64) []string {
 		if err := o.Failures[m.Object.Name]; err != nil {
 			out = append(out, fmt.Sprintf("%s cannot be reached from here: %s", m.Object.Name, remote.ShortError(err)))
 		}
-		p := o.Planned.Members[i]
+		p := o.PlannerInput.Members[i]
 		if !p.Responded() && memberSummary(o.Cluster, p.Name) != nil && memberSummary(o.Cluster, p.Name).DBSize != nil {
 			old = append(old, p.Name)
 		}

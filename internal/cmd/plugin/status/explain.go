@@ -33,9 +33,9 @@ func Explain(o *remote.Observation) Explanation {
 		e.Notes = append(e.Notes, "cannot reach the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return e
 	}
-	e.Notes = append(measurementNotes(o.Planned), buildNotes(o, e.OperatorAgeSeconds)...)
+	e.Notes = append(measurementNotes(o.PlannerInput), buildNotes(o, e.OperatorAgeSeconds)...)
 	e.Decision = DecisionOf(o.Decision)
-	e.Verdicts = buildVerdicts(o.Planned)
+	e.Verdicts = buildVerdicts(o.PlannerInput)
 	computed := summaryOf(o.Decision)
 	e.Agrees = e.Operator.Behind == "" && computed.Outlook == e.Operator.Outlook && computed.Reason == e.Operator.Reason
 	if !e.Agrees {

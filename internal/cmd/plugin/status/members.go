@@ -21,7 +21,7 @@ func buildMembers(o *remote.Observation) []Member {
 	}
 	out := make([]Member, len(o.State.Members))
 	for i, m := range o.State.Members {
-		p := o.Planned.Members[i]
+		p := o.PlannerInput.Members[i]
 		if recorded := memberSummary(o.Cluster, p.Name); recorded != nil {
 			out[i] = recordedMember(recorded, o.Cluster.Status.Leader)
 		} else {
@@ -86,7 +86,7 @@ func recordedMember(summary *v1alpha2.MemberSummary, leader string) Member {
 func setLiveValues(m *Member, o *remote.Observation, from *observe.Member, p plan.Member) {
 	m.Healthy = p.Healthy()
 	m.Problem = p.Problem
-	m.State = memberState(p, from, o.Planned.HealthyVoters() > 0)
+	m.State = memberState(p, from, o.PlannerInput.HealthyVoters() > 0)
 	m.Role = MemberRole(p, o)
 	if p.ID != 0 {
 		m.ID = observe.FormatID(p.ID)

@@ -76,7 +76,7 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Update
 		changes := PendingChanges(o.Cluster, m)
 		r.Changes = MergeChanges(r.Changes, changes)
 		states[i] = updateStateOf(o, i, len(changes) > 0)
-		outdated = outdated || o.Planned.Members[i].PodOutdated || o.Planned.Members[i].Resize.IsActive()
+		outdated = outdated || o.PlannerInput.Members[i].PodOutdated || o.PlannerInput.Members[i].Resize.IsActive()
 		if states[i] == UpdateDone {
 			r.Updated++
 		}
@@ -91,9 +91,9 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Update
 	}
 	switch r.Phase {
 	case RolloutRolling, RolloutAwaiting:
-		markNext(o.Planned.Members, states)
+		markNext(o.PlannerInput.Members, states)
 	default:
-		r.keepOnlyFailed(o.Planned.Members, states)
+		r.keepOnlyFailed(o.PlannerInput.Members, states)
 	}
 	return r, states
 }
@@ -101,7 +101,7 @@ func buildRollout(o *remote.Observation, published Operator) (*Rollout, []Update
 // updateStateOf returns the update state of member i. differs is true if its EtcdMember lacks the desired configuration.
 // Such members and outdated in-memory members get UpdateLater here; markNext then picks the next one.
 func updateStateOf(o *remote.Observation, i int, differs bool) UpdateState {
-	switch p := o.Planned.Members[i]; {
+	switch p := o.PlannerInput.Members[i]; {
 	case differs, p.PodOutdated && p.CannotRestart:
 		return UpdateLater
 	case p.PodOutdated && o.Cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete:

@@ -99,7 +99,7 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 	state := *o.State
 	state.Cluster = desired
 	observed := observe.BuildCluster(&state, o.At)
-	o.AssumeCorrect(&observed)
+	o.AssumeUnreadableValid(&observed)
 	p.orderMembers(&state, observed)
 	kind := p.checkVersions(&state)
 	p.Refused = cmp.Or(p.Refused, observed.Versions.KnownCrash())

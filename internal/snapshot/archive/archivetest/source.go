@@ -35,8 +35,8 @@ type Source struct {
 	Spec     *v1alpha2.EtcdClusterSpec
 	Revision int64
 	Writer   *archive.Writer
-	// Late marks new changes as found in a catch-up.
-	Late bool
+	// Delayed marks new changes as found in a catch-up.
+	Delayed bool
 
 	t         testing.TB
 	archive   archive.Archive
@@ -96,7 +96,7 @@ func (s *Source) StartAt(revision int64) {
 func (s *Source) Txn(ops ...Op) archive.Change {
 	s.Revision++
 	s.Now = s.Now.Add(s.Tick)
-	c := archive.Change{Revision: s.Revision, Time: s.Now, Late: s.Late}
+	c := archive.Change{Revision: s.Revision, Time: s.Now, Delayed: s.Delayed}
 	for i, op := range ops {
 		old := s.keys[op.Key]
 		row := archive.Delete([]byte(op.Key))
