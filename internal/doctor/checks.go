@@ -52,8 +52,8 @@ var Checks = []Check{
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
 	{"SmallVolume", Warning, "Enlarge `storage.size`.", smallVolume},
 	{"VolumeGrowthBlocked", Warning, "See the condition `VolumeGrowthBlocked`.", volumeGrowthBlocked},
-	{"LogNearVolume", Warning, "Set `options.snapshotCount`, or enlarge `storage.size`. A restart adapts the default to the volume size.",
-		logNearVolume},
+	{"LogNearVolume", Warning, "Set a lower `options.snapshotCount`, or increase `storage.size`. " +
+		"If `snapshotCount` is unset, it is recalculated from the volume size when members restart.", logNearVolume},
 	{"LogNearMemory", Warning, "Raise the memory limit, or set `options.snapshotCatchUpEntries` (to etcd's 5000 if your writes are smaller).",
 		logNearMemory},
 	{"DataNearMemory", Warning, "Raise `resources.limits.memory` above `storage.size`.", dataNearMemory},

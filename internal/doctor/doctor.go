@@ -22,9 +22,9 @@ type Subject struct {
 	Planned plan.Cluster   // the observed state that package plan decides on
 
 	OperatorAbsentFor time.Duration
-	Schedules         []v1alpha2.EtcdSnapshotSchedule // those of the cluster
+	Schedules         []v1alpha2.EtcdSnapshotSchedule // the cluster's schedules
 	SchedulesKnown    bool
-	Quotas            []corev1.ResourceQuota // those of its namespace
+	Quotas            []corev1.ResourceQuota // the quotas in the cluster's namespace
 	Zones             map[string]string      // by node
 	Measurements      map[string]etcd.Measurements
 	Autoscaler        autoscaler.Found

@@ -83,7 +83,7 @@ func buildDefragmentation(m *Member, now time.Time) plan.Defragmentation {
 }
 
 // needsLongerProbe reports whether m needs a new Pod before its requested defragmentation: the liveness probe of its current Pod would
-// restart it meanwhile, and that of a new Pod would wait longer.
+// restart etcd during the defragmentation, and a new Pod's probe would wait longer.
 func needsLongerProbe(m *Member) bool { return m.defragRequested && isProbeTooShort(m) }
 
 func isProbeTooShort(m *Member) bool {

@@ -63,7 +63,7 @@ func (h *Histories) historyOf(c *v1alpha2.EtcdCluster) *sharedHistory {
 
 func (o *Observer) canMeasure() bool { return o.Histories != nil && o.Peers != nil }
 
-// earlierHistory returns what is known before the members are queried. Without Histories, the verdicts are those of the status.
+// earlierHistory returns what is known before the members are queried. Without Histories, the verdicts are read from the status.
 func (o *Observer) earlierHistory(c *v1alpha2.EtcdCluster) fitness.History {
 	if !o.canMeasure() {
 		return recordedHistory(c)

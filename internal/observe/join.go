@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// JoinObserver observes the external members: those of the running etcd that the operator's members join.
-// It writes only to joinState. The other fields are its inputs, as in State.
+// JoinObserver observes the members of the external etcd cluster that the operator's members join.
+// It writes only to joinState. The other fields are inputs, copied from State.
 type JoinObserver struct {
 	*joinState
 

@@ -37,7 +37,7 @@ type recoveryState struct {
 }
 
 // RecoveryObserver finds the data sources of a recovery, and follows its successor: the member that bootstraps the new cluster.
-// It writes only to recoveryState. The other fields are its inputs, as in State.
+// It writes only to recoveryState. The other fields are inputs, copied from State.
 type RecoveryObserver struct {
 	*recoveryState
 

@@ -209,7 +209,7 @@ func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	}
 }
 
-// addVolume adds a data directory on a volume of a current or previous member. Without a directory, it is that of the volume's last member.
+// addVolume adds a data directory on a volume of a current or previous member. The default is the directory of the volume's last member.
 func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	pvc := findNamed(ro.pvcs, pvcName)
 	if pvc == nil {
@@ -227,7 +227,7 @@ func (ro *RecoveryObserver) addVolume(name, pvcName, directory string) {
 	case ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, directory)) != nil:
 		source.reject("it is being deleted")
 	}
-	// The last inspection Pod keeps a terminating PVC alive until the successor has its data.
+	// The last inspection Pod keeps a terminating PVC alive until the successor has copied the data.
 	if pvc.DeletionTimestamp != nil && ro.findPod(resource.InspectionPodName(ro.cluster, name, false)) == nil {
 		source.reject("it is being deleted")
 	}

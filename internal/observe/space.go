@@ -103,8 +103,8 @@ func (ro *RolloutObserver) quotaTooSmall() plan.Condition {
 	return plan.QuotaBelowDatabase(quota, databaseSize(ro.cluster, ro.members))
 }
 
-// lowersQuota reports whether quota is below that of a member. A promoted spare has a slightly higher quota, which is ignored if another
-// member already has exactly this one.
+// lowersQuota reports whether quota is below a member's current quota. A promoted spare has a slightly higher quota, which is ignored if
+// another member already has exactly this one.
 func (ro *RolloutObserver) lowersQuota(quota int64) bool {
 	if slices.ContainsFunc(ro.members, func(m *Member) bool { return m.Object.Spec.Removal == nil && quotaOf(m) == quota }) {
 		quota = resource.SpareQuota(quota)

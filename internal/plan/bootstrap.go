@@ -65,7 +65,7 @@ func awaitObjects(c Cluster) (Decision, bool) {
 		return waitFor(reasons.ObjectRefused, "Kubernetes rejected a request: "+c.firstRefusal(false), progress.RepairDelay)
 	case c.Lacks(ClientService):
 		return waitFor(reasons.RecordingMember,
-			"the client Service is created once the member IDs and volumes of a majority of the voters are recorded", etcdDelay)
+			"waiting to create the client Service until the operator has recorded the member IDs and volumes of a quorum", etcdDelay)
 	}
 	return noDecision()
 }

@@ -122,7 +122,7 @@ type SettingsDrift struct {
 
 // PeerURLs are the addresses of a member. They differ while TLS among the members is turned on or off.
 type PeerURLs struct {
-	NextPeerURL   string // peer URL with which it starts next time
+	NextPeerURL   string // peer URL in its EtcdMember, with which it starts next time
 	ListedPeerURL string // peer URL in etcd's member list; empty if it is not a voter
 	WantedPeerURL string // peer URL that the spec asks for
 	OldPeerURL    bool   // its Pod still listens on another one

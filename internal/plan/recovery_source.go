@@ -44,7 +44,7 @@ const (
 	NoSender
 	SenderStarting
 	SenderReady
-	SenderKnown // the successor has its address
+	SenderKnown // the successor knows the sender's address
 )
 
 // DataSource is a copy of the data that a recovery could use.

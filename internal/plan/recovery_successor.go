@@ -61,7 +61,7 @@ const (
 	placementTimeout = 2 * time.Minute
 )
 
-// ContainerFailure is the failure of a container that prepares a successor. Reason is that of the launcher or of an agent.
+// ContainerFailure is the failure of a container that prepares a successor. Reason is reported by the launcher or an agent.
 type ContainerFailure struct {
 	Reason, Message string
 	Restarts        int

@@ -9,10 +9,10 @@ import (
 // The status keeps the last attempt of each kind for the whole cluster, because a fault may move between members. For example, a client
 // slows down whichever member serves it:
 //
-//	slow in the Service   outcome
-//	b                     Pending    b leaves the Service, and restarts.
-//	c                     NoEffect   b returns. c is left alone, and the status says what was tried.
-//	c                     -          A user raises the CPU limit. The record is deleted, so the operator may try again.
+//  1. Member b is slow. The operator removes it from the client Service and restarts it. The outcome is Pending.
+//  2. The client moves to member c, which becomes slow. The outcome is NoEffect: b returns to the Service, c is left alone, and the
+//     status says what was tried.
+//  3. A user raises the CPU limit. The record is deleted, so the operator may try again.
 
 // Attempt is the last use of a remediation.
 type Attempt struct {
@@ -40,7 +40,7 @@ const (
 	OOMKilled      Outcome = "OOMKilled"
 )
 
-// changedShare is by how much the data has to change for another attempt, in percent of the quota.
+// changedShare is the change in data size, in percent of the quota, above which a failed remediation is retried.
 const changedShare = 5
 
 // HasFailed reports whether the operator has stopped taking this step.
@@ -59,7 +59,7 @@ func (c Cluster) mayTry(step RemediationStep) bool {
 	return !a.HasFailed() && (a.Outcome != OutcomePending || a.Ago >= a.backoff())
 }
 
-// WithAttempt returns the records that the status has to have before a step is taken. It returns false if the step needs none.
+// WithAttempt returns the attempts to persist in the status before a step is taken. It returns false if the step needs none.
 func WithAttempt(c Cluster, step Step, now time.Time) ([]Attempt, bool) {
 	a := attemptOf(c, step)
 	last := c.lastAttempt(a.Step)

@@ -11,7 +11,7 @@ import (
 )
 
 type (
-	// TakeRecommendation records in status the requests that members get instead of those of the spec.
+	// TakeRecommendation records in status the requests that members get instead of the requests in the spec.
 	TakeRecommendation struct {
 		Requests     Amounts
 		ScalesLimits bool

@@ -9,6 +9,11 @@ import (
 )
 
 // This file has the rules for rolling restarts. A template is the set of settings that a member was given; see Rollout.
+//
+// New settings reach a member in three stages:
+//  1. needsRestart: its EtcdMember lacks them. The step UpdateMember writes them there.
+//  2. needsNewPod: its EtcdMember has them, but its Pod does not. It stays here with OnDelete, or while a certificate is missing.
+//  3. getsNewPod: the member controller is about to recreate the Pod.
 
 // needsRestart reports whether m must restart to get its desired settings.
 func needsRestart(m Member) bool { return m.NeedsRestart != "" && !m.Leaving() }
@@ -33,7 +38,8 @@ func awaitsPodDeletion(m Member) bool { return needsNewPod(m) && m.OnDelete }
 
 // awaitTrustedCAs keeps the later rules from creating or changing members until the CAs that they have to trust are known.
 func awaitTrustedCAs(c Cluster) (Decision, bool) {
-	hasSuccessor := c.Recovery.Phase == RecoveryForming // its Pod has its CAs, and a rollout brings those of a newer spec
+	// The successor of a recovery already has a CA bundle. Later changes of spec.tls roll out normally.
+	hasSuccessor := c.Recovery.Phase == RecoveryForming
 	if !c.TrustUnknown || hasSuccessor {
 		return noDecision()
 	}
@@ -129,8 +135,8 @@ func mayStillStart(m Member) bool {
 }
 
 // mayComeBack reports whether the unhealthy member m may still recover with its current settings, which have worked before. If so, m does
-// not get the new settings yet: these are untested, and go to a healthy member first. Urgent ones wait only while another member is trying
-// them.
+// not get the new settings yet: these are untested, and go to a healthy member first. Settings that override OnDelete, such as
+// certificates, wait only while another member is trying them.
 func mayComeBack(c Cluster, m Member) bool {
 	canWait := !m.Urgent || c.count(func(o Member) bool { return hasUnprovenTemplate(o) && (!o.Healthy() || o.PodOutdated) }) > 0
 	return c.Rollout.IsNew && m.HasRecordedTemplate && !c.Versions.needsNewerEtcd() && canWait && !isUnreadyTooLong(c, m)
@@ -139,8 +145,8 @@ func mayComeBack(c Cluster, m Member) bool {
 // isListed reports whether m is a voter with a known peer URL in etcd's member list.
 func isListed(m Member) bool { return m.Role == Voter && m.ListedPeerURL != "" && !m.Leaving() }
 
-// isListedElsewhere reports whether etcd lists m under a peer URL that is neither its current nor its desired one. This happens if a user
-// changed the list, or if the spec was changed back.
+// isListedElsewhere reports whether etcd lists m under a peer URL that is neither its configured nor its desired one. This happens if a
+// user changed the list, or if the spec was changed back.
 func isListedElsewhere(m Member) bool {
 	return isListed(m) && m.ListedPeerURL != m.NextPeerURL && m.ListedPeerURL != m.WantedPeerURL
 }

@@ -130,7 +130,7 @@ func (h History) hasOutgrownMark(u databaseUse) bool {
 
 // isMarkUseless reports whether the mark has to move on, because there is nothing to free before it.
 func (h History) isMarkUseless(u databaseUse) bool {
-	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, perhaps that of a client
+	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, which a client might have requested
 	hasOnlyNewKeys := h.Planned <= h.NewKeysUpTo && u.used < u.share(lastShare)
 	return hasShrunk || ((h.Planned <= h.CompactRevision || hasOnlyNewKeys) && h.hasOutgrownMark(u))
 }

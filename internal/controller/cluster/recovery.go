@@ -22,10 +22,13 @@ func (r *Reconciler) changeRecovery(ctx context.Context, s *observe.State, chang
 // beginRecovery records the request, with its deadline and the data source that the user has confirmed.
 func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase plan.RecoveryPhase) error {
 	c := s.Cluster
-	askedAt, followsSpec := resource.RecoveryRequestTime(c, r.Now())
+	askedAt, removalCancels := resource.RecoveryRequestTime(c, r.Now())
 	recovery := &v1alpha2.RecoveryStatus{
 		Request: *c.Spec.Recovery.DeepCopy(), Phase: v1alpha2.RecoveryPhase(phase), StartedAt: metav1.NewTime(r.Now()),
-		FollowsSpec: followsSpec, PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c),
+		PreviousClusterID: c.Status.ClusterID, Origin: resource.LastRecoverySource(c),
+		// If true, removing spec.recovery cancels the request.
+		FollowsSpec: removalCancels,
+		// If true, the successor starts with the last known good settings instead of the spec.
 		ProvenSettings: plan.MayRecoverWithProven(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == plan.RecoveryChecking {
@@ -130,7 +133,7 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		st.RestoredFrom, st.Ancestors = observe.FetchedLineage(pod)
 		recovery := st.Recovery
 		recovery.Phase = v1alpha2.RecoveryForming
-		recovery.ReusesVolumes = recovery.Successor.Beside != ""
+		recovery.ReusesVolumes = recovery.Successor.Beside != ""                                // Beside names the old PVC that the successor shares
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
 		st.Auth = deferredAuth(st.Auth)
@@ -141,7 +144,9 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		st.Replacements = nil
 		st.Remedies = nil
 		if st.Promotion != nil {
-			st.Promotion.KeepsAccess = false // apart from the deferred declarations, spec.auth is at least as new as the restored data
+			// The former primary's users and roles no longer take precedence. Apply spec.auth again, except the entries in Held:
+			// the others are at least as new as the restored data.
+			st.Promotion.KeepsAccess = false
 		}
 	})
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // nextPod returns the Pod to create. Without the admission policy, users can write an EtcdMember, so its custom image, flags and
-// variables need the same permission as those of a cluster.
+// variables need the same permission as in an EtcdCluster.
 func (r *Reconciler) nextPod(s *memberState, grant resource.Grant) *corev1.Pod {
 	m := s.member.DeepCopy()
 	if reason, _ := resource.CustomizationObstacle(s.cluster, m.Spec.Customization, r.AllowCustomization); reason != "" {
