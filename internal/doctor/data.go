@@ -79,15 +79,17 @@ func backupFailing(s *Subject) string {
 	return ""
 }
 
-func quotaNearVolume(s *Subject) string { return plan.QuotaNearVolumeSize(s.Planned.Space).Message }
+func quotaNearVolume(s *Subject) string {
+	return plan.QuotaNearVolumeSize(s.PlannerInput.Space).Message
+}
 
-func volumeGrowthBlocked(s *Subject) string { return plan.VolumeGrowthBlocked(s.Planned).Message }
+func volumeGrowthBlocked(s *Subject) string { return plan.VolumeGrowthBlocked(s.PlannerInput).Message }
 
-func smallVolume(s *Subject) string { return plan.SmallVolume(s.Planned.Space).Message }
+func smallVolume(s *Subject) string { return plan.SmallVolume(s.PlannerInput.Space).Message }
 
 func databaseNearQuota(s *Subject) string {
-	for _, m := range s.Planned.Members {
-		if m.Quota > 0 && m.DBSize > m.Quota/100*80 && len(s.Planned.Alarms) == 0 {
+	for _, m := range s.PlannerInput.Members {
+		if m.Quota > 0 && m.DBSize > m.Quota/100*80 && len(s.PlannerInput.Alarms) == 0 {
 			return fmt.Sprintf("the database of %s uses %d of %d MiB", m.Name, m.DBSize>>20, m.Quota>>20)
 		}
 	}
@@ -95,7 +97,7 @@ func databaseNearQuota(s *Subject) string {
 }
 
 func fragmented(s *Subject) string {
-	for _, m := range s.Planned.Members {
+	for _, m := range s.PlannerInput.Members {
 		if m.DBSize >= minFragmented && m.DBInUse > 0 && m.DBInUse < m.DBSize/2 {
 			return fmt.Sprintf("%d of %d MiB in the database of %s are free", (m.DBSize-m.DBInUse)>>20, m.DBSize>>20, m.Name)
 		}

@@ -16,10 +16,10 @@ import (
 
 // Subject is a cluster, with everything that the checks look at. Fields that could not be read are empty, and their checks find nothing.
 type Subject struct {
-	Now     time.Time
-	Cluster *v1alpha2.EtcdCluster
-	State   *observe.State // nil if the members could not be reached
-	Planned plan.Cluster   // the observed state that package plan decides on
+	Now          time.Time
+	Cluster      *v1alpha2.EtcdCluster
+	State        *observe.State // nil if the members could not be reached
+	PlannerInput plan.Cluster   // the observed state that package plan decides on
 
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // the cluster's schedules

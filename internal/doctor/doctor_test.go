@@ -47,8 +47,10 @@ func healthy() *Subject {
 				LastSnapshot: &v1alpha2.LastSnapshot{Name: "nightly", CompletedAt: metav1.NewTime(now.Add(-day)), Verified: true},
 			},
 		},
-		State:          &observe.State{},
-		Planned:        plan.Cluster{Want: 3, ClusterID: 1, ObservedID: 1, Listed: true, Space: plan.Space{Quota: 2 << 30, Volume: 10 << 30}},
+		State: &observe.State{},
+		PlannerInput: plan.Cluster{
+			Want: 3, ClusterID: 1, ObservedID: 1, HasMemberList: true, Space: plan.Space{Quota: 2 << 30, Volume: 10 << 30},
+		},
 		SchedulesKnown: true,
 		Schedules:      []v1alpha2.EtcdSnapshotSchedule{{ObjectMeta: metav1.ObjectMeta{Name: "nightly"}}},
 		Quotas: []corev1.ResourceQuota{{ObjectMeta: metav1.ObjectMeta{Name: "team"}, Status: corev1.ResourceQuotaStatus{
@@ -58,7 +60,7 @@ func healthy() *Subject {
 		Measurements: map[string]etcd.Measurements{},
 	}
 	for i, name := range []string{"a", "b", "c"} {
-		s.Planned.Members = append(s.Planned.Members, plan.Member{
+		s.PlannerInput.Members = append(s.PlannerInput.Members, plan.Member{
 			Name: name, ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true,
 			Storage: plan.Storage{DBSize: 200 << 20, DBInUse: 190 << 20, Quota: 2 << 30},
 		})
@@ -70,7 +72,7 @@ func healthy() *Subject {
 		s.Cluster.Status.Members = append(s.Cluster.Status.Members, summary)
 		s.Measurements[name] = etcd.Measurements{Started: now.Add(-day), Clock: now}
 	}
-	s.Planned.Members[0].Health = plan.Leads
+	s.PlannerInput.Members[0].Health = plan.Leads
 	return s
 }
 
@@ -94,18 +96,18 @@ func (s *Subject) condition(kind string, status metav1.ConditionStatus, reason s
 // risks has, for each check, a change to the healthy cluster that the check must report.
 var risks = map[string]func(*Subject){
 	"Unavailable": func(s *Subject) {
-		for i := range s.Planned.Members {
-			s.Planned.Members[i].Health, s.Planned.Members[i].Ready = plan.Responds, false
+		for i := range s.PlannerInput.Members {
+			s.PlannerInput.Members[i].Health, s.PlannerInput.Members[i].Ready = plan.Responds, false
 		}
 	},
 	"AvailabilityUnknown": func(s *Subject) {
-		s.Planned.Members[1].Health, s.Planned.Members[2].Health = plan.Responds, plan.Responds
+		s.PlannerInput.Members[1].Health, s.PlannerInput.Members[2].Health = plan.Responds, plan.Responds
 	},
-	"MemberDown":     func(s *Subject) { s.Planned.Members[1].Health = plan.Responds },
-	"AlarmRaised":    func(s *Subject) { s.Planned.Alarms = []plan.Alarm{{ID: 1}} },
+	"MemberDown":     func(s *Subject) { s.PlannerInput.Members[1].Health = plan.Responds },
+	"AlarmRaised":    func(s *Subject) { s.PlannerInput.Alarms = []plan.Alarm{{ID: 1}} },
 	"OperatorAbsent": func(s *Subject) { s.OperatorAbsentFor = time.Hour },
-	"StandbyBehind":  func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, HasData: true, Lag: time.Hour} },
-	"StandbyUnfit":   func(s *Subject) { s.Planned.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
+	"StandbyBehind":  func(s *Subject) { s.PlannerInput.Standby = plan.Standby{Wanted: true, HasData: true, Lag: time.Hour} },
+	"StandbyUnfit":   func(s *Subject) { s.PlannerInput.Standby = plan.Standby{Wanted: true, Obstacle: "set spec.tls.client"} },
 	"TwoPrimaries": func(s *Subject) {
 		both := metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: "True", Reason: v1alpha2.ReasonFormerPrimaryRuns, Message: "both"}
 		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, both)
@@ -149,8 +151,8 @@ var risks = map[string]func(*Subject){
 	"CAEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Client.RootsNotAfter = &metav1.Time{Time: now.Add(20 * day)}
 	},
-	"OneMember":  func(s *Subject) { s.Planned.Want = 1 },
-	"TwoMembers": func(s *Subject) { s.Planned.Want = 2 },
+	"OneMember":  func(s *Subject) { s.PlannerInput.Want = 1 },
+	"TwoMembers": func(s *Subject) { s.PlannerInput.Want = 2 },
 	"SharedNode": func(s *Subject) { s.State.Members[1].Pod.Spec.NodeName = "n-a" },
 	"SharedZone": func(s *Subject) { s.Zones["n-b"] = "east" },
 	"InMemory":   func(s *Subject) { s.Cluster.Spec.Storage.Medium = v1alpha2.StorageMediumMemory },
@@ -165,17 +167,19 @@ var risks = map[string]func(*Subject){
 	"OperatorDisabled": func(s *Subject) {
 		s.Cluster.Annotations = map[string]string{v1alpha2.AnnotationReconcile: v1alpha2.ReconcileDisabled}
 	},
-	"ManualReplacement": func(s *Subject) { s.Planned.ManualReplacement = true },
+	"ManualReplacement": func(s *Subject) { s.PlannerInput.ManualReplacement = true },
 	"NoRoomToHeal":      func(s *Subject) { s.Quotas[0].Status.Used["pods"] = apiresource.MustParse("10") },
-	"QuotaNearVolume":   func(s *Subject) { s.Planned.Space.Volume = 2 << 30 },
-	"DatabaseNearQuota": func(s *Subject) { s.Planned.Members[0].DBSize, s.Planned.Members[0].DBInUse = 1900<<20, 1900<<20 },
+	"QuotaNearVolume":   func(s *Subject) { s.PlannerInput.Space.Volume = 2 << 30 },
+	"DatabaseNearQuota": func(s *Subject) {
+		s.PlannerInput.Members[0].DBSize, s.PlannerInput.Members[0].DBInUse = 1900<<20, 1900<<20
+	},
 	"RemedyFailed": func(s *Subject) {
-		s.Planned.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
+		s.PlannerInput.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
 	},
 	"VolumeGrowthBlocked": func(s *Subject) {
-		s.Planned.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", Fixed: true}}}
+		s.PlannerInput.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", Fixed: true}}}
 	},
-	"SmallVolume":      func(s *Subject) { s.Planned.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
+	"SmallVolume":      func(s *Subject) { s.PlannerInput.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
 	"LogNearVolume":    func(s *Subject) { s.startWithoutFlags("3.6.16") },
 	"LogNearMemory":    func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("128Mi") },
 	"WriteSizeLimited": func(s *Subject) { s.startWithoutFlags("3.6.16").limitMemory("1Gi") },
@@ -190,7 +194,7 @@ var risks = map[string]func(*Subject){
 	"DataUnclear": func(s *Subject) {
 		s.Cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: v1alpha2.ConsistencyUnclear, Message: "not compared"}
 	},
-	"Fragmented":        func(s *Subject) { s.Planned.Members[0].DBInUse = 50 << 20 },
+	"Fragmented":        func(s *Subject) { s.PlannerInput.Members[0].DBInUse = 50 << 20 },
 	"NoMemoryRequest":   func(s *Subject) { s.Cluster.Spec.Resources = corev1.ResourceRequirements{} },
 	"NoCompaction":      func(s *Subject) { s.measure(func(m *etcd.Measurements) { m.History = 5000 }) },
 	"SlowDisk":          func(s *Subject) { s.delay(delays{LogMilliseconds: 16}) },
@@ -216,8 +220,8 @@ var risks = map[string]func(*Subject){
 		s.MovedServices = []corev1.Service{{Spec: corev1.ServiceSpec{Selector: selector}}}
 	},
 	"JoinOpen":     func(s *Subject) { s.Cluster.Spec.Join = &v1alpha2.JoinSpec{Stage: v1alpha2.JoinVote} },
-	"NoReadySpare": func(s *Subject) { s.Planned.Spare.Wanted = true },
-	"EvenSize":     func(s *Subject) { s.Planned.Want = 4 },
+	"NoReadySpare": func(s *Subject) { s.PlannerInput.Spare.Wanted = true },
+	"EvenSize":     func(s *Subject) { s.PlannerInput.Want = 4 },
 }
 
 func TestEachCheckFindsItsRisk(t *testing.T) {

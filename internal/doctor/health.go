@@ -23,23 +23,23 @@ import (
 
 // isRunning reports whether the members were reached, and the cluster is neither paused nor a standby.
 func (s *Subject) isRunning() bool {
-	return s.State != nil && s.Planned.Want > 0 && !resource.IsStandby(s.Cluster)
+	return s.State != nil && s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster)
 }
 
 // unavailable finds a cluster that does not serve. Like each function in Checks, it returns a description of what it has found, or "".
 func unavailable(s *Subject) string {
-	if s.Planned.ServesOldClients() {
+	if s.PlannerInput.ServesOldClients() {
 		return ""
 	}
-	if available := plan.Available(s.Planned); s.isRunning() && !available.Holds && availabilityUnknown(s) == "" {
+	if available := plan.Available(s.PlannerInput); s.isRunning() && !available.Holds && availabilityUnknown(s) == "" {
 		return available.Message
 	}
 	return ""
 }
 
 func availabilityUnknown(s *Subject) string {
-	if s.isRunning() && (s.Planned.IsQuorumUnknown() || s.Planned.IsAccessDenied()) {
-		return plan.Available(s.Planned).Message
+	if s.isRunning() && (s.PlannerInput.IsQuorumUnknown() || s.PlannerInput.IsAccessDenied()) {
+		return plan.Available(s.PlannerInput).Message
 	}
 	return ""
 }
@@ -47,7 +47,7 @@ func availabilityUnknown(s *Subject) string {
 // memberDown finds unhealthy voters. It leaves out those that are only restarting and have no known problem.
 func memberDown(s *Subject) string {
 	var found []string
-	for _, m := range s.Planned.Members {
+	for _, m := range s.PlannerInput.Members {
 		switch {
 		case !s.isRunning() || m.Role != plan.Voter:
 		case m.Stuck != "" && m.LossReason == "": // a stuck member may still serve a single read
@@ -79,7 +79,7 @@ func whyNotServing(member string, cause fitness.Cause) string {
 }
 
 func noReadySpare(s *Subject) string {
-	if spare := plan.SpareReady(s.Planned); s.isRunning() && !spare.Holds {
+	if spare := plan.SpareReady(s.PlannerInput); s.isRunning() && !spare.Holds {
 		return spare.Message
 	}
 	return ""
@@ -87,7 +87,7 @@ func noReadySpare(s *Subject) string {
 
 func alarmRaised(s *Subject) string {
 	var raised []string
-	for _, a := range s.Planned.Alarms {
+	for _, a := range s.PlannerInput.Alarms {
 		name := "NOSPACE"
 		if a.Corrupt {
 			name = "CORRUPT"
@@ -117,21 +117,21 @@ func specNotMet(s *Subject) string {
 }
 
 func oneMember(s *Subject) string {
-	if s.Planned.Want == 1 && s.Planned.Join == nil {
+	if s.PlannerInput.Want == 1 && s.PlannerInput.Join == nil {
 		return "the cluster has one member"
 	}
 	return ""
 }
 
 func twoMembers(s *Subject) string {
-	if s.Planned.Want == 2 {
+	if s.PlannerInput.Want == 2 {
 		return "the cluster has two members"
 	}
 	return ""
 }
 
 func evenSize(s *Subject) string {
-	if n := s.Planned.Want; n > 2 && n%2 == 0 {
+	if n := s.PlannerInput.Want; n > 2 && n%2 == 0 {
 		return fmt.Sprintf("a cluster of %d members tolerates no more failures than one of %d", n, n-1)
 	}
 	return ""
@@ -155,7 +155,7 @@ func sharedZone(s *Subject) string {
 
 // crowded finds a node or zone with more members than the cluster can lose. domainOf maps the name of a node to that node or to its zone.
 func (s *Subject) crowded(kind string, domainOf func(node string) string) string {
-	if !s.isRunning() || s.Planned.Want < 3 {
+	if !s.isRunning() || s.PlannerInput.Want < 3 {
 		return ""
 	}
 	count := map[string]int{}
@@ -180,7 +180,7 @@ func operatorDisabled(s *Subject) string {
 }
 
 func manualReplacement(s *Subject) string {
-	if s.Planned.ManualReplacement {
+	if s.PlannerInput.ManualReplacement {
 		return "lost members are replaced only on request"
 	}
 	return ""
@@ -228,7 +228,9 @@ func memberQuotaUsage(c *v1alpha2.EtcdCluster) corev1.ResourceList {
 	return needs
 }
 
-func remedyFailed(s *Subject) string { return strings.Join(plan.FailedRemediations(s.Planned), "; ") }
+func remedyFailed(s *Subject) string {
+	return strings.Join(plan.FailedRemediations(s.PlannerInput), "; ")
+}
 
 func manyRestarts(s *Subject) string {
 	if s.State == nil {

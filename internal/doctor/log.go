@@ -17,7 +17,7 @@ const heapGrowth = 2
 // logNearVolume finds a member whose WAL can fill its volume. It assumes the largest writes, because a measurement would warn only minutes
 // before all members stop. If options.snapshotCount is set, the check is skipped: the user knows the write sizes better.
 func logNearVolume(s *Subject) string {
-	space := s.Planned.Space
+	space := s.PlannerInput.Space
 	if s.State == nil || space.Volume == 0 || s.options().SnapshotCount != nil {
 		return ""
 	}
@@ -54,7 +54,7 @@ func writeSizeLimited(s *Subject) string {
 // WriteSizeLimit returns the average size of writes above which the Raft log exceeds the memory limit. The message is empty if the largest
 // writes fit, or if users have chosen the length of the Raft log.
 func (s *Subject) WriteSizeLimit() (average int64, message string) {
-	available := s.memoryBesideData() / heapGrowth
+	available := s.memoryWithoutData() / heapGrowth
 	entries := int64(0)
 	if s.State == nil || available <= 0 || s.options().SnapshotCatchUpEntries != nil {
 		return 0, ""
@@ -73,7 +73,7 @@ func (s *Subject) WriteSizeLimit() (average int64, message string) {
 }
 
 func dataNearMemory(s *Subject) string {
-	if limit := s.memoryLimit(); !limit.IsZero() && s.memoryBesideData() <= 0 {
+	if limit := s.memoryLimit(); !limit.IsZero() && s.memoryWithoutData() <= 0 {
 		return fmt.Sprintf("the data may take %s of memory, which leaves nothing for etcd within its limit of %s", &s.Cluster.Spec.Storage.Size,
 			limit)
 	}
@@ -85,8 +85,8 @@ func (s *Subject) memoryLimit() *apiresource.Quantity {
 	return limits.Memory()
 }
 
-// memoryBesideData returns the memory limit, minus the size of an in-memory volume. Without a limit, it is 0 or less.
-func (s *Subject) memoryBesideData() int64 {
+// memoryWithoutData returns the memory limit, minus the size of an in-memory volume. Without a limit, it is 0 or less.
+func (s *Subject) memoryWithoutData() int64 {
 	spec := &s.Cluster.Spec
 	if spec.Storage.Medium == v1alpha2.StorageMediumMemory {
 		return s.memoryLimit().Value() - spec.Storage.Size.Value()

@@ -40,7 +40,7 @@ func TestALongLogIsReportedUntilUsersChooseItsLength(t *testing.T) {
 func TestTheDefaultsFitEveryVolumeThatIsNotCalledSmall(t *testing.T) {
 	for size := int64(192 << 20); size < 40<<30; size += 64 << 20 {
 		s, volume := healthy(), *apiresource.NewQuantity(size, apiresource.BinarySI)
-		s.Cluster.Spec.Storage.Size, s.Planned.Space = volume, plan.Space{Volume: size, Quota: resource.Quota(nil, volume)}
+		s.Cluster.Spec.Storage.Size, s.PlannerInput.Space = volume, plan.Space{Volume: size, Quota: resource.Quota(nil, volume)}
 		s.State.Members[0].Pod = resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
 		small, log := smallVolume(s), logNearVolume(s)
 		if size < 768<<20 && !strings.HasSuffix(small, "at least 768Mi") || size >= 768<<20 && small+log != "" {

@@ -26,7 +26,7 @@ func ExamineRecorded(s *Subject) []Finding {
 	for _, name := range observe.RecordedRisks(s.Cluster) {
 		recorded[name] = "the operator has found this risk"
 	}
-	if s.Planned.Want == 0 {
+	if s.PlannerInput.Want == 0 {
 		return examine(s, recorded)
 	}
 	switch available := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionAvailable); {

@@ -120,7 +120,7 @@ func plainClients(s *Subject) string {
 }
 
 func plainPeers(s *Subject) string {
-	if wanted, _ := resource.WantsTLS(s.Cluster, resource.PeerPlane); !wanted && s.Planned.Want != 1 {
+	if wanted, _ := resource.WantsTLS(s.Cluster, resource.PeerPlane); !wanted && s.PlannerInput.Want != 1 {
 		return "members connect to each other without TLS"
 	}
 	return ""

@@ -26,7 +26,7 @@ type measuredMember struct {
 // measuredVoters returns the voters in the status. A paused cluster has none, because its measurements are old.
 func (s *Subject) measuredVoters() (voters []measuredMember) {
 	for _, m := range s.Cluster.Status.Members {
-		if m.Role == v1alpha2.MemberRoleVoter && s.Planned.Want > 0 {
+		if m.Role == v1alpha2.MemberRoleVoter && s.PlannerInput.Want > 0 {
 			voters = append(voters, measuredMember{m.Name, observe.RecordedVerdict(m)})
 		}
 	}

@@ -54,7 +54,7 @@ func TestChecksOfSpeedNameTheWorstMember(t *testing.T) {
 		s.delay(tc.delays...)
 		s.Cluster.Status.Members[2].Slow = tc.slowC
 		live := evidenceOf(Examine(s), tc.check)
-		s.State, s.Planned.Members = nil, nil
+		s.State, s.PlannerInput.Members = nil, nil
 		if recorded := evidenceOf(ExamineRecorded(s), tc.check); live != tc.want || recorded != tc.want {
 			t.Errorf("%s: got %q, and from the status %q; want %q", tc.check, live, recorded, tc.want)
 		}
@@ -64,7 +64,7 @@ func TestChecksOfSpeedNameTheWorstMember(t *testing.T) {
 func TestAPausedClusterIsNotSlow(t *testing.T) {
 	s := healthy()
 	s.delay(delays{LogMilliseconds: 300, Elections: 9})
-	s.Planned.Want = 0
+	s.PlannerInput.Want = 0
 	if got := slowDisk(s) + leaderChanges(s); got != "" {
 		t.Error(got)
 	}
@@ -77,9 +77,9 @@ func TestMemberDownNamesWhyAMemberDoesNotServe(t *testing.T) {
 		s := healthy()
 		s.condition(v1alpha2.ConditionDegraded, degraded, "ToleranceReduced")
 		s.Cluster.Status.Members[1].NotServing = &v1alpha2.NotServing{Cause: string(fitness.LosesPackets)}
-		s.Planned.Members[1].Stuck = fitness.LosesPackets
+		s.PlannerInput.Members[1].Stuck = fitness.LosesPackets
 		live := evidenceOf(Examine(s), "MemberDown")
-		s.State, s.Planned.Members = nil, nil
+		s.State, s.PlannerInput.Members = nil, nil
 		if recorded := evidenceOf(ExamineRecorded(s), "MemberDown"); !strings.HasSuffix(live, want) || !strings.HasSuffix(recorded, want) {
 			t.Errorf("got %q, and from the status %q; want %q", live, recorded, want)
 		}

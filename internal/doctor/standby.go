@@ -9,7 +9,7 @@ import (
 )
 
 func standbyBehind(s *Subject) string {
-	switch st := s.Planned.Standby; {
+	switch st := s.PlannerInput.Standby; {
 	case st.IsBehind() && !st.HasData:
 		return "the standby has no data: " + st.Problem
 	case st.IsBehind():
@@ -18,7 +18,7 @@ func standbyBehind(s *Subject) string {
 	return ""
 }
 
-func standbyUnfit(s *Subject) string { return s.Planned.Standby.Unfit() }
+func standbyUnfit(s *Subject) string { return s.PlannerInput.Standby.UnfitReason() }
 
 func twoPrimaries(s *Subject) string {
 	return resource.MessageWith(s.Cluster, v1alpha2.ConditionTwoPrimaries, v1alpha2.ReasonFormerPrimaryRuns)

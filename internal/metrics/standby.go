@@ -31,7 +31,7 @@ func (m *Metrics) setStandby(key types.NamespacedName, s plan.Standby) {
 		return
 	}
 	m.standbys.lag.WithLabelValues(valuesOf(key)...).Set(s.Lag.Seconds())
-	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(s.Unfit() != ""))
+	m.standbys.unfit.WithLabelValues(valuesOf(key)...).Set(oneIf(s.UnfitReason() != ""))
 }
 
 // SetTwoPrimaries sets whether the former primary of a promoted cluster is still active.

@@ -67,7 +67,7 @@ func (ro *RecoveryObserver) addLatestPoint(at v1alpha2.SnapshotLocation, reporte
 		data := resource.SnapshotData(ro.cluster, o)
 		if ro.isUsableBaseSnapshot(o) && task.SameLocation(o.Spec.Destination, at) && data.Revision > source.Revision {
 			source.Revision = data.Revision
-			source.CurrentAt = PromiseOf(&data).CurrentAt
+			source.CurrentAt = LossBoundOf(&data).CurrentAt
 		}
 	}
 }

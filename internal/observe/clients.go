@@ -14,14 +14,14 @@ import (
 func (s *State) buildClients(m *Member, now time.Time) (c plan.ClientTraffic) {
 	if without := m.Object.Spec.WithoutClients; without != nil {
 		service, _ := s.Objects[plan.ClientService].(*corev1.Service)
-		c.Withheld = without.Reason
+		c.WithheldReason = without.Reason
 		c.WithheldFor = timeSince(without.Since.Time, now)
 		c.OutOfService = service != nil && m.Pod != nil && !resource.Selects(service, m.Pod)
 	}
 	if freed := m.Object.Spec.ClientsFreed; freed != nil {
 		c.IsLastRestart = resource.RestartsOnlyForClients(m.Object)
-		c.Freed = int(freed.Times)
-		c.FreedAgo = timeSince(freed.Time.Time, now)
+		c.StuckRestarts = int(freed.Times)
+		c.SinceDisconnect = timeSince(freed.Time.Time, now)
 	}
 	return c
 }

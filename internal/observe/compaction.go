@@ -82,13 +82,13 @@ func (o *Observer) trackCompactions(ctx context.Context, from client.Reader, s *
 	tracker = tracker.Next(round)
 	kept.store(tracker, round.Time)
 	s.compactions = tracker.Findings
-	if tracker.LacksHash != "" && s.listArchivePods(ctx, from) != nil { // an archiver may need the oldest revisions
-		s.compactions.LacksHash = ""
+	if tracker.MemberWithoutHash != "" && s.listArchivePods(ctx, from) != nil { // an archiver may need the oldest revisions
+		s.compactions.MemberWithoutHash = ""
 	}
 }
 
 func (s *State) hasCompactionsToTrack() bool {
-	isFullyManaged := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isLegacyAdoptionOpen
+	isFullyManaged := s.Cluster.Status.ClusterID != "" && !resource.IsJoining(s.Cluster) && !s.isAdoptingLegacy
 	return isFullyManaged && s.MemberList != nil && slices.ContainsFunc(s.Members, func(m *Member) bool {
 		return m.Probe.Status != nil && plan.IsWorthTracking(m.Probe.Status.DBSizeInUse, quotaOf(m))
 	})

@@ -28,7 +28,7 @@ func (o *Observer) readCredentials(ctx context.Context, from client.Reader, s *S
 	key := types.NamespacedName{Namespace: s.Cluster.Namespace, Name: resource.OperatorRootName(s.Cluster.Name)}
 	err := from.Get(ctx, key, &secret)
 	switch {
-	case s.isLegacyAdoptionOpen && apierrors.IsNotFound(err):
+	case s.isAdoptingLegacy && apierrors.IsNotFound(err):
 		s.passwords, s.loginError = o.readDeclaredPassword(ctx, s.Cluster)
 	case err != nil:
 		s.loginError = client.IgnoreNotFound(err)

@@ -41,7 +41,7 @@ func TestMemberThatDeniesAccessHasNotFailed(t *testing.T) {
 			if !p.AccessDenied() || p.Healthy() || p.Responded() || p.SilentFor != 0 {
 				t.Errorf("got %+v", p)
 			}
-			if p.Lost || p.DataUnusable() || p.AwaitsFirst != "" || p.LossReason != "" {
+			if p.Lost || p.DataUnusable() || p.ReplacementCondition != "" || p.LossReason != "" {
 				t.Errorf("it counts as failed: %+v", p)
 			}
 			if isUnresponsiveVoter(m) {
@@ -147,7 +147,7 @@ func TestAuthIsPendingUntilAuthReadyIsTrueForTheCurrentSpec(t *testing.T) {
 		t.Run(claim, func(t *testing.T) {
 			s := healthyState()
 			s.Cluster.Generation, s.Cluster.Spec.Auth, s.Cluster.Status.Conditions = 2, tc.auth, tc.conditions
-			if got := BuildCluster(s, noon).AuthPending; (got != "") != tc.pending {
+			if got := BuildCluster(s, noon).AuthPendingReason; (got != "") != tc.pending {
 				t.Errorf("got %q", got)
 			}
 		})

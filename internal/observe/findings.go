@@ -97,12 +97,12 @@ func (s *State) findingsOf(m *Member, p *plan.Member, now time.Time) (all plan.F
 	if m.UnheardByLeader && isRunning(m.Pod) {
 		all.Leader = plan.Finding{
 			Reason: v1alpha2.FailureUnreachable, Message: "neither the operator nor the leader can reach it",
-			Unheard: true, ByNode: resource.NodeLossGracePeriod(s.Cluster),
+			Unheard: true, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
 			// Count at most the time since etcd started: the member may just have left a node that was down.
 			SeenFor: min(s.unheardFor(m, now), runningFor(m.Pod, runningEtcdOf(m.Pod), now)),
 		}
 		if !ptr.Deref(resource.EtcdStatus(m.Pod).Started, true) { // its startup probe has not passed
-			all.Leader.Opening = databaseSize(s.Cluster, s.Members)
+			all.Leader.OpeningDBSize = databaseSize(s.Cluster, s.Members)
 		}
 	}
 	if p.Stuck != "" && !p.Healthy() {
@@ -135,13 +135,14 @@ func (s *State) recordedFinding(m *Member, now time.Time) plan.Finding {
 	failure := m.Object.Status.Failure
 	hasNoProcess := m.Pod == nil || m.Pod.Spec.NodeName == "" // so the leader cannot hear it
 	f := plan.Finding{
-		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Proven: failure.Proven, LacksRoom: lacksCapacity(failure),
-		Unheard: m.UnheardByLeader || hasNoProcess, ByNode: resource.NodeLossGracePeriod(s.Cluster),
+		Reason: failure.Reason, Message: failure.Message, Times: int(failure.Times), Conclusive: failure.Proven,
+		LacksRoom: lacksCapacity(failure),
+		Unheard:   m.UnheardByLeader || hasNoProcess, NodeLossGrace: resource.NodeLossGracePeriod(s.Cluster),
 	}
 	isOfOlderSpec := failure.Reason == v1alpha2.FailurePodRefused && m.Object.Status.ObservedGeneration != m.Object.Generation
 	if failure.Since != nil && !isOfOlderSpec {
 		f.SeenFor = timeSince(failure.Since.Time, now)
-		f.Agreed = s.dataAgreedSince(failure.Since.Time)
+		f.MajorityDataMatches = s.dataAgreedSince(failure.Since.Time)
 	}
 	return f
 }

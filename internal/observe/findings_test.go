@@ -75,15 +75,15 @@ func requestReplacement(s *State) {
 	s.Members[0].Object.Annotations = map[string]string{v1alpha2.AnnotationReplace: "true"}
 }
 
-// In the expected values, Lost means "replace it now", AwaitsFirst ("x" for any text) names what must happen before a replacement, and
-// RecoversItself means that the failure can be repaired without one. MaybeEnvironment means that a new member may fail in the same way.
+// In the expected values, Lost means "replace it now", ReplacementCondition ("x" for any text) names what must happen before a replacement,
+// and RecoversItself means that the failure can be repaired without one. MaybeEnvironment means that a new member may fail in the same way.
 func TestFailureDecidesAboutReplacement(t *testing.T) {
 	const minute = time.Minute
 	var (
 		replaceForData   = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{Lost: true}}
-		waitForData      = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{AwaitsFirst: "x"}}
+		waitForData      = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{ReplacementCondition: "x"}}
 		replaceForOutage = plan.Member{Failure: plan.Failure{Lost: true, MaybeEnvironment: true}}
-		waitForOutage    = plan.Member{Failure: plan.Failure{MaybeEnvironment: true, AwaitsFirst: "x"}}
+		waitForOutage    = plan.Member{Failure: plan.Failure{MaybeEnvironment: true, ReplacementCondition: "x"}}
 		keep             = plan.Member{Failure: plan.Failure{RecoversItself: true}}
 	)
 	justStarted := func(s *State) {
@@ -158,11 +158,11 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 				Damage: m.Damage, Failure: plan.Failure{ReplacementRequested: m.ReplacementRequested, PodRefusedFor: m.PodRefusedFor, Lost: m.Lost,
 					MaybeEnvironment: m.MaybeEnvironment, RecoversItself: m.RecoversItself},
 			}
-			if m.AwaitsFirst != "" {
-				got.AwaitsFirst = "x"
+			if m.ReplacementCondition != "" {
+				got.ReplacementCondition = "x"
 			}
 			if got != tc.want {
-				t.Errorf("got %+v (%s; %s), want %+v", got, m.Problem, m.AwaitsFirst, tc.want)
+				t.Errorf("got %+v (%s; %s), want %+v", got, m.Problem, m.ReplacementCondition, tc.want)
 			}
 		})
 	}

@@ -88,7 +88,7 @@ func (o *Observer) nextHistory(ctx context.Context, s *State, history fitness.Hi
 	if s.MemberList == nil && desiredReplicas(s.Cluster) == 0 { // after a pause, the members may run elsewhere
 		return fitness.History{}
 	}
-	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isLegacyAdoptionOpen {
+	if s.MemberList == nil || s.Cluster.Status.ClusterID == "" || resource.IsJoining(s.Cluster) || s.isAdoptingLegacy {
 		return history.WithoutQuorum()
 	}
 	now := o.Now()
@@ -105,7 +105,7 @@ func (o *Observer) addSamples(ctx context.Context, history fitness.History, vote
 	for i, m := range voters {
 		if p := &probes[i]; p.Responds || p.Unready { // the others are down or out of reach, and would delay the reconcile
 			timeout := sampleTimeout
-			if history.MayRespondLate(p.Name) {
+			if history.MightRespondLate(p.Name) {
 				timeout = slowClusterTimeout
 			}
 			wg.Go(func() {

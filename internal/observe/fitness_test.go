@@ -34,7 +34,7 @@ func TestOnlyAClusterOfOurOwnWithAQuorumIsMeasured(t *testing.T) {
 	}{
 		"it serves":         {func(*State) {}, true, slow},
 		"it has no quorum":  {func(s *State) { s.MemberList = nil }, false, slow},
-		"it is taken over":  {func(s *State) { s.isLegacyAdoptionOpen = true }, false, slow},
+		"it is taken over":  {func(s *State) { s.isAdoptingLegacy = true }, false, slow},
 		"it joins an older": {func(s *State) { s.Cluster.Spec.Join = &v1alpha2.JoinSpec{} }, false, slow},
 		"it is paused":      {func(s *State) { s.MemberList, s.Cluster.Spec.Replicas = nil, new(int32(0)) }, false, fitness.Verdict{}},
 	} {

@@ -118,8 +118,8 @@ func TestJoinSaysThatAnEndpointIsNoEtcd(t *testing.T) {
 func TestJoinAsksKubernetesOnceForAnAddress(t *testing.T) {
 	for members, barred := range map[int]bool{4: false, 5: true} {
 		j := newImpostorJoin(t, impostor.Listing(oldMembers(members, 8)...))
-		if _, seen := j.look(t.Context(), t); j.requests.Load() != 1 || (seen.Join.Barred != "") != barred {
-			t.Errorf("%d members: %d requests, barred: %q", members, j.requests.Load(), seen.Join.Barred)
+		if _, seen := j.look(t.Context(), t); j.requests.Load() != 1 || (seen.Join.ForbiddenReason != "") != barred {
+			t.Errorf("%d members: %d requests, barred: %q", members, j.requests.Load(), seen.Join.ForbiddenReason)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func TestJoinRecordsOnlySoManyMembers(t *testing.T) {
 	for range maxRecorded / 2 {
 		s, seen := j.look(t.Context(), t)
 		j.cluster.Status.Join = &v1alpha2.JoinStatus{Members: s.Join().ExternalMembers()}
-		barred += seen.Join.Barred
+		barred += seen.Join.ForbiddenReason
 	}
 	if n := len(j.cluster.Status.Join.Members); n > maxRecorded || !strings.Contains(barred, "more than 64 members") {
 		t.Errorf("%d members are recorded, barred: %q", n, barred)

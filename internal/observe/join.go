@@ -71,10 +71,10 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 	record := joinRecord(jo.cluster)
 	c.Join = &plan.Join{
 		Stage: plan.JoinStage(spec.Stage), External: jo.buildExternalMembers(),
-		Version:     jo.cluster.Spec.Version,
-		Quota:       resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
-		SecurePeers: spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
-		Barred:      jo.forbidden, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
+		Version:         jo.cluster.Spec.Version,
+		Quota:           resource.Quota(resource.OptionsOf(jo.cluster), resource.NewVolumeSize(jo.cluster)),
+		SecurePeers:     spec.PeerAutoTLS || resource.IsSecure(resource.DesiredPeerURL(jo.cluster, "")),
+		ForbiddenReason: jo.forbidden, Mismatch: jo.mismatch, Compared: record.ComparedAt != nil, CutOff: jo.isCutOff,
 	}
 	c.Want = c.Join.Stage.Want(c.Want)
 	if record.Reached != "" {
@@ -88,7 +88,7 @@ func (jo *JoinObserver) setJoin(c *plan.Facts) {
 		}
 	}
 	if slices.ContainsFunc(c.Join.External, func(m plan.Member) bool { return hasDiverged(jo.cluster, m.ID) }) {
-		c.Join.Diverged = jo.cluster.Status.Consistency.Message
+		c.Join.Divergence = jo.cluster.Status.Consistency.Message
 	}
 }
 

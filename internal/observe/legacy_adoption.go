@@ -29,11 +29,12 @@ func (s *State) inheritedOwner(o metav1.Object) *Member {
 
 // buildLegacyAdoption describes the progress of adopting a cluster that operator 0.5 created. The status calls it takeOver.
 func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
-	if !s.isLegacyAdoptionOpen {
+	if !s.isAdoptingLegacy {
 		return plan.LegacyAdoption{}
 	}
 	t := plan.LegacyAdoption{
-		Open: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: resource.HasReachedTLSStage(s.Cluster), Conflict: s.adoptionConflict(),
+		InProgress: true, Unstarted: s.isLegacyUnstarted(), HasCertificates: resource.HasReachedTLSStage(s.Cluster),
+		Conflict: s.adoptionConflict(),
 	}
 	if record := s.Cluster.Status.TakeOver; record != nil {
 		t.Phase = plan.LegacyAdoptionPhase(record.Phase)

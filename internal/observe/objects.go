@@ -140,7 +140,7 @@ func (s *State) readMembers(ctx context.Context, from client.Reader) error {
 	if err := s.list(ctx, from, &list); err != nil {
 		return err
 	}
-	s.isLegacyAdoptionOpen = resource.NeedsLegacyAdoption(s.Cluster, list.Items)
+	s.isAdoptingLegacy = resource.NeedsLegacyAdoption(s.Cluster, list.Items)
 	for i := range list.Items {
 		switch m := &list.Items[i]; {
 		case resource.IsCopiedMember(m):

@@ -36,11 +36,11 @@ func TestNextPeerURLFollowsMemberList(t *testing.T) {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
 			p := observeMember(s, m)
-			if p.NextPeerURL != plain || p.WantedPeerURL != secured || p.Role == plan.Voter && p.ListedPeerURL != tc.listed {
-				t.Errorf("the planner gets %q, %q, %q", p.NextPeerURL, p.ListedPeerURL, p.WantedPeerURL)
+			if p.ConfiguredPeerURL != plain || p.WantedPeerURL != secured || p.Role == plan.Voter && p.ListedPeerURL != tc.listed {
+				t.Errorf("the planner gets %q, %q, %q", p.ConfiguredPeerURL, p.ListedPeerURL, p.WantedPeerURL)
 			}
-			if restarts := strings.HasSuffix(p.NeedsRestart, "peerURL"); restarts != (tc.want == secured) {
-				t.Errorf("needs a restart for %q", p.NeedsRestart)
+			if restarts := strings.HasSuffix(p.RestartChanges, "peerURL"); restarts != (tc.want == secured) {
+				t.Errorf("needs a restart for %q", p.RestartChanges)
 			}
 		})
 	}

@@ -172,7 +172,7 @@ func ExtraRestoreTime(c *v1alpha2.EtcdCluster) time.Duration {
 func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now time.Time) plan.Confirmation {
 	kind, _, _ := resource.ParseRecoveryToken(r.Request.Token, ro.cluster.UID)
 	c := plan.Confirmation{
-		Agreed: PromiseOf(r.Data), AfterQuorumLoss: kind == resource.QuorumToken, HasDataSource: resource.HasDataSource(r.Request),
+		ConfirmedLoss: LossBoundOf(r.Data), AfterQuorumLoss: kind == resource.QuorumToken, HasDataSource: resource.HasDataSource(r.Request),
 		Detached: !r.FollowsSpec,
 		Expired:  now.After(resource.RecoveryDeadline(r, plan.ConfirmationTimeout, now).Time), Canceled: r.FollowsSpec,
 	}
@@ -183,15 +183,15 @@ func (ro *RecoveryObserver) buildConfirmation(r *v1alpha2.RecoveryStatus, now ti
 	switch {
 	case r.Data == nil:
 	case resource.IsIrreversible(r): // the chosen data is the only source now
-		c.Agreed.Complete = false
+		c.ConfirmedLoss.Complete = false
 	case c.HasDataSource && r.Data.Kind == "": // older operator versions recorded the newest source, not the requested one
-		c.Agreed = plan.Promise{}
+		c.ConfirmedLoss = plan.LossBound{}
 	}
 	return c
 }
 
-// PromiseOf returns what the status guarantees about a data source: how recent it is, and whether it is complete. data may be nil.
-func PromiseOf(data *v1alpha2.RecoveryData) (p plan.Promise) {
+// LossBoundOf returns what the status guarantees about a data source: how recent it is, and whether it is complete. data may be nil.
+func LossBoundOf(data *v1alpha2.RecoveryData) (p plan.LossBound) {
 	if data == nil {
 		return p
 	}

@@ -113,7 +113,7 @@ func (ro *RecoveryObserver) addChosenData(r *v1alpha2.RecoveryStatus) {
 func (ro *RecoveryObserver) addMemberData() {
 	for _, m := range ro.membersAndSpares {
 		switch {
-		case !ro.mayHaveData(m):
+		case !ro.mightHaveData(m):
 		case cannotPause(m):
 			ro.addSurvivor(m)
 		case m.PVC != nil:
@@ -130,15 +130,15 @@ func (ro *RecoveryObserver) addMemberData() {
 	}
 }
 
-// mayHaveData reports whether m is a possible source. A bound PVC is enough, because the evidence that etcd has started may have
+// mightHaveData reports whether m is a possible source. A bound PVC is enough, because the evidence that etcd has started may have
 // been deleted with the Pod.
-func (ro *RecoveryObserver) mayHaveData(m *Member) bool {
+func (ro *RecoveryObserver) mightHaveData(m *Member) bool {
 	failure := m.Object.Status.Failure
 	isNodeOff := failure != nil && failure.NodeOff
 	isAdmitted := m.Object.Spec.InitialCluster != ""
 	hasVolume := m.PVC != nil && m.PVC.Spec.VolumeName != ""
-	mayHaveData := ro.hasStarted(m) || (isAdmitted && hasVolume)
-	return mayHaveData && !isNodeOff && !isRemoved(m.Object)
+	mightHaveData := ro.hasStarted(m) || (isAdmitted && hasVolume)
+	return mightHaveData && !isNodeOff && !isRemoved(m.Object)
 }
 
 // hasStarted reports whether there is any sign that etcd has run for m. status.incarnation is not required: a learner receives writes as
@@ -194,7 +194,7 @@ func (ro *RecoveryObserver) addSurvivor(m *Member) {
 
 func (ro *RecoveryObserver) describeMember(source *RecoverySource, m *Member) {
 	source.Member = m.Object.Name
-	source.MayBeEmpty = !ro.hasStarted(m)
+	source.MightBeEmpty = !ro.hasStarted(m)
 	source.ClusterID = ro.cluster.Status.ClusterID
 	source.Voter = wasVoter(m) && m.Object.Spec.Removal == nil // a leaving member may be removed already, and miss later writes
 	if st := cmp.Or(m.Probe.Status, m.survivorStatus); st != nil {
@@ -291,7 +291,7 @@ func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
 	data := resource.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID
 	source.Revision = data.Revision
-	source.CurrentAt = PromiseOf(&data).CurrentAt
+	source.CurrentAt = LossBoundOf(&data).CurrentAt
 	if why := SnapshotObstacle(ro.cluster, o); why != "" {
 		source.reject(why)
 	}

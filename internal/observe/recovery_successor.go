@@ -100,7 +100,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	pod := ro.SuccessorPod()
 	n := plan.Successor{State: plan.SuccessorNamed, Name: m.Name, Age: timeSince(record.Since.Time, now), SharedVolume: record.Beside}
 	n.UsesLastGoodSettings = ro.cluster.Status.Recovery.ProvenSettings
-	n.HasAlternative = ro.hasUnprovenSettings()
+	n.HasAlternative = ro.hasUntestedSettings()
 	inMemory := m.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
 	if !inMemory {
 		n.ShareableVolumes = ro.shareableVolumes(record)
@@ -124,8 +124,8 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 	return n
 }
 
-// hasUnprovenSettings reports whether the spec differs from the last known good template, which a successor can fall back to.
-func (ro *RecoveryObserver) hasUnprovenSettings() bool {
+// hasUntestedSettings reports whether the spec differs from the last known good template, which a successor can fall back to.
+func (ro *RecoveryObserver) hasUntestedSettings() bool {
 	recorded := ro.cluster.Status.Template
 	requested := resource.Template(resource.WithoutFailedSettings(ro.cluster))
 	return recorded != nil && resource.TemplateHash(*recorded) != resource.TemplateHash(requested)

@@ -264,7 +264,7 @@ func (ro *RecoveryObserver) reusableVolumes() (all []plan.ReusableVolume) {
 		place := ro.volumeTopology[pvc.Name]
 		all = append(all, plan.ReusableVolume{
 			Volume: pvc.Name, SetAsideAt: resource.SetAsideAt(pvc), FailedBefore: pvc.Annotations[v1alpha2.AnnotationMemberID] == "",
-			BesideMember: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
+			OnMemberNode: nodes[place.Node], InMemberZone: zones[place.Zone], OfLeader: pvc.Name == ro.cluster.Status.Recovery.LeaderVolume,
 		})
 	}
 	return all

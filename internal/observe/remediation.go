@@ -16,7 +16,7 @@ func (s *State) buildRemediations(now time.Time) (attempts []plan.Attempt) {
 	for _, r := range s.Cluster.Status.Remedies {
 		attempts = append(attempts, plan.Attempt{
 			Step: plan.RemediationStep(r.Step), Member: r.Member, At: r.Time.Time, Ago: timeSince(r.Time.Time, now), Times: int(r.Attempts),
-			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: plan.Outcome(r.Outcome), Limits: r.LimitsHash, Data: r.BytesInUse,
+			Before: r.Before, After: ptr.Deref(r.After, 0), Outcome: plan.Outcome(r.Outcome), LimitsHash: r.LimitsHash, BytesInUse: r.BytesInUse,
 		})
 	}
 	return attempts

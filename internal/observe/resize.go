@@ -18,9 +18,9 @@ const fieldResources = "resources"
 
 // setResize removes "resources" from the changes d if a running voter can be resized in place. It adds them if that resize has failed.
 func (ro *RolloutObserver) setResize(t templates, m *Member, p *plan.Member, d *resource.Changes, now time.Time) {
-	_, p.ResizeOpen = resource.ResizeOf(m.Object, m.Pod)
+	_, p.ResizeInProgress = resource.ResizeOf(m.Object, m.Pod)
 	lacking := slices.Concat(d.Restart, d.Replace)
-	begun := p.ResizeOpen && len(lacking) == 0
+	begun := p.ResizeInProgress && len(lacking) == 0
 	if (!begun && !slices.Equal(lacking, []string{fieldResources})) || !keepsPod(m, p) {
 		return
 	}
@@ -34,9 +34,9 @@ func (ro *RolloutObserver) setResize(t templates, m *Member, p *plan.Member, d *
 
 // ignoreUnappliedResize keeps a failure of m from being blamed on resources that its Pod never got. They may be what fixes it.
 func ignoreUnappliedResize(m *Member, p *plan.Member) {
-	if p.ResizeOpen && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
+	if p.ResizeInProgress && !p.PodOutdated && !resource.AsksForSize(m.Object, m.Pod) {
 		p.HasNewTemplate = false
-		p.HasPartOfNew = false
+		p.HasNewExceptStorage = false
 	}
 }
 

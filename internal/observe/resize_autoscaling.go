@@ -80,8 +80,8 @@ func (ro *RolloutObserver) extraMemory(m *Member) plan.ExtraMemory {
 	asksForLess := resource.HasMoreMemory(has, asked) && !isWithdrawn
 	e.Lowered = e.Marked && asksForLess && st.Template != nil && resource.HasMoreMemory(asked, st.Template.Resources)
 	e.Outdated = isRecorded || asksForLess
-	e.Relapsed = crashesOf(m.Pod) > 1
-	e.Unasked = isOpen && resize.Asked.IsZero()
+	e.RestartedRepeatedly = crashesOf(m.Pod) > 1
+	e.ResizeNotRequested = isOpen && resize.Asked.IsZero()
 	return e
 }
 

@@ -168,11 +168,11 @@ func TestMemberRestartsToReleaseSnapshotVolume(t *testing.T) {
 			m.Spec.Restore = &v1alpha2.MemberRestore{Source: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "backups"}}}
 			tc.change(s, m)
 			member := &Member{Object: m, Pod: resource.Pod(m, resource.PodIntent{MayFormCluster: true})}
-			if pending := observeMember(s, member).NeedsRestart; strings.Contains(pending, "snapshot volume") != tc.want {
+			if pending := observeMember(s, member).RestartChanges; strings.Contains(pending, "snapshot volume") != tc.want {
 				t.Errorf("it needs a restart for %q", pending)
 			}
 			m.Spec.Start++ // asks for a new Pod
-			if pending := observeMember(s, member).NeedsRestart; strings.Contains(pending, "snapshot volume") {
+			if pending := observeMember(s, member).RestartChanges; strings.Contains(pending, "snapshot volume") {
 				t.Errorf("it needs a restart for %q although its Pod is about to be replaced", pending)
 			}
 		})

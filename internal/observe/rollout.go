@@ -81,16 +81,16 @@ func (t templates) isNew() bool {
 
 func (ro *RolloutObserver) buildRollout(t templates, now time.Time) plan.Rollout {
 	r := plan.Rollout{
-		HasRecord: t.recorded != nil,
-		IsNew:     t.isNew(),
-		OnDelete:  ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
+		HasRecord:  t.recorded != nil,
+		IsUntested: t.isNew(),
+		OnDelete:   ro.cluster.Spec.UpdateStrategy.Type == v1alpha2.UpdateOnDelete,
 	}
 	if t.recorded != nil {
 		r.ChangesPlacement = resource.ChangesPlacement(t.desired, *t.recorded)
-		r.MayExhaustMemory = resource.MightExhaustMemory(*t.recorded, t.desired)
+		r.MightExhaustMemory = resource.MightExhaustMemory(*t.recorded, t.desired)
 	}
 	if f := resource.FailedRollout(ro.cluster); f != nil && hasTemplateFailed(ro.cluster) {
-		r.Failed = describeFailure(f)
+		r.FailureMessage = describeFailure(f)
 		r.WillRetry = f.RetryTime != nil
 		if r.WillRetry {
 			wait := f.RetryTime.Sub(now) // a longer wait than RefusedRetry comes from a clock that was ahead
@@ -127,23 +127,23 @@ func (ro *RolloutObserver) needsReplacementForSpec(m *Member) bool {
 	return len(resource.Differences(ro.cluster, m.Object, ro.classes.canExpand(ro.cluster, m)).Replace) > 0
 }
 
-// setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Urgent
+// setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Forced
 // ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
 func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
 	t = t.forMember(o)
 	p.Memory = ro.extraMemory(m)
-	p.NextPeerURL = o.Spec.PeerURL
+	p.ConfiguredPeerURL = o.Spec.PeerURL
 	p.WantedPeerURL = resource.DesiredPeerURLOf(ro.cluster, o)
-	p.OldPeerURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
+	p.ListensOnOldURL = m.Pod != nil && resource.HasOldPeerURL(m.Pod, o)
 	d := resource.Differences(t.target, o, ro.classes.canExpand(t.target, m))
 	p.OnDelete = resource.IsOnDelete(o)
-	urgent := ro.urgentChanges(m, p)
-	p.Urgent = len(urgent) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
+	forced := ro.forcedChanges(m, p)
+	p.OverridesOnDelete = len(forced) > 0 || slices.Contains(slices.Concat(d.Restart, d.Replace), "tls")
 	if o.Spec.Storage.Medium == v1alpha2.StorageMediumMemory { // a restart would lose its data
-		d.Replace = append(d.Replace, urgent...)
+		d.Replace = append(d.Replace, forced...)
 	} else {
-		d.Restart = append(d.Restart, urgent...)
+		d.Restart = append(d.Restart, forced...)
 	}
 	p.Disk = ro.classes.diskState(t.target, m, now)
 	if !p.PodOutdated { // else it restarts anyway
@@ -154,10 +154,10 @@ func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member
 	ignoreUnappliedResize(m, p)
 }
 
-// urgentChanges returns why m needs a new Pod, apart from its settings.
-func (ro *RolloutObserver) urgentChanges(m *Member, p *plan.Member) (fields []string) {
+// forcedChanges returns why m needs a new Pod, apart from its settings.
+func (ro *RolloutObserver) forcedChanges(m *Member, p *plan.Member) (fields []string) {
 	memory := m.Object.Spec.Storage.Medium == v1alpha2.StorageMediumMemory
-	if NextPeerURL(ro.cluster, m) != p.NextPeerURL || (memory && p.NextPeerURL != p.WantedPeerURL) {
+	if NextPeerURL(ro.cluster, m) != p.ConfiguredPeerURL || (memory && p.ConfiguredPeerURL != p.WantedPeerURL) {
 		fields = append(fields, "peerURL")
 	}
 	if needsNewTokenKey(ro.members, m) {
@@ -181,15 +181,15 @@ func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *pla
 	if p.Disk.Fixed && p.Disk.Obstacle == "" && len(d.Replace) == 0 {
 		d.Replace = append(d.Replace, "storage.size")
 	}
-	p.NeedsReplacement = strings.Join(d.Replace, ", ")
-	p.NeedsRestart = strings.Join(d.Restart, ", ")
+	p.ReplacementChanges = strings.Join(d.Replace, ", ")
+	p.RestartChanges = strings.Join(d.Restart, ", ")
 	p.DowngradesTo = downgradesTo(t.target, o)
-	p.NeedsLiveUpdate = strings.Join(d.Live, ", ")
-	p.HasRequested = p.NeedsReplacement+p.NeedsRestart+p.NeedsLiveUpdate == "" && p.NextPeerURL == p.WantedPeerURL &&
+	p.LiveChanges = strings.Join(d.Live, ", ")
+	p.HasRequested = p.ReplacementChanges+p.RestartChanges+p.LiveChanges == "" && p.ConfiguredPeerURL == p.WantedPeerURL &&
 		!p.Resize.IsActive() && !t.deferred
 	if t.recorded != nil {
-		p.HasRecordedTemplate, p.HasNewTemplate = t.templateOf(o)
-		p.HasPartOfNew = !p.HasRecordedTemplate && !p.HasNewTemplate && t.lacksOnlyStorage(o)
+		p.HasLastGoodTemplate, p.HasNewTemplate = t.templateOf(o)
+		p.HasNewExceptStorage = !p.HasLastGoodTemplate && !p.HasNewTemplate && t.lacksOnlyStorage(o)
 	}
 }
 

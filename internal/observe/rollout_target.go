@@ -62,7 +62,7 @@ func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluste
 		return resource.Member(ro.Target(), intent)
 	}
 	target := ro.Target()
-	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetProven(c)) {
+	if plan.GetsFormerSettings(c) || (intent.Spare && !plan.IsTargetTested(c)) {
 		target = ro.withRequestedSize(ro.withPreviousTemplate())
 	}
 	m := resource.Member(target, intent)
@@ -76,7 +76,7 @@ func (ro *RolloutObserver) NewMember(intent resource.MemberIntent, c plan.Cluste
 
 // spareTarget returns the settings that a new spare would get.
 func (ro *RolloutObserver) spareTarget(t templates, c plan.Facts) templates {
-	if !ro.cluster.Spec.MemberReplacement.Spare || c.IsTargetProven() {
+	if !ro.cluster.Spec.MemberReplacement.Spare || c.IsTargetTested() {
 		return t
 	}
 	return ro.templatesFor(ro.withRequestedSize(ro.withPreviousTemplate()))

@@ -45,8 +45,8 @@ func TestNewTemplateIsRecognizedInAnyNotation(t *testing.T) {
 			if m.Spec.Storage.Size.Cmp(spec.Storage.Size) < 0 {
 				m.Spec.Storage.Size = spec.Storage.Size
 			}
-			if got := BuildCluster(s, noon).Members[0]; got.HasNewTemplate != tc.isNew || got.HasRecordedTemplate == tc.isNew {
-				t.Errorf("has the new template: %t, has the recorded template: %t", got.HasNewTemplate, got.HasRecordedTemplate)
+			if got := BuildCluster(s, noon).Members[0]; got.HasNewTemplate != tc.isNew || got.HasLastGoodTemplate == tc.isNew {
+				t.Errorf("has the new template: %t, has the recorded template: %t", got.HasNewTemplate, got.HasLastGoodTemplate)
 			}
 		})
 	}

@@ -43,7 +43,7 @@ func (s *State) buildHistory(now time.Time) plan.History {
 		h.LargestQuota = resource.Quota(options, *limit)
 	}
 	if planned := s.Cluster.Status.Compaction; planned != nil {
-		h.Planned = planned.Revision
+		h.PlannedRevision = planned.Revision
 		h.Since = timeSince(planned.Time.Time, now)
 		h.Compacted = planned.Done
 		h.UsedAtMark = planned.BytesInUse

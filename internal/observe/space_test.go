@@ -108,7 +108,7 @@ func TestQuotaIsNotLoweredBelowWhatTheDatabaseNeeds(t *testing.T) {
 			if got := c.StartupCheck.Obstacle; got.Holds != tc.blocked || got.Holds && got.Reason != v1alpha2.ReasonQuotaBelowDatabase {
 				t.Fatalf("obstacle: %+v", got)
 			}
-			if pending := c.Members[0].NeedsRestart; (pending == "") != tc.blocked || tc.blocked && c.StartupCheck.Required {
+			if pending := c.Members[0].RestartChanges; (pending == "") != tc.blocked || tc.blocked && c.StartupCheck.Required {
 				t.Errorf("it needs a restart for %q; startup check due: %t", pending, c.StartupCheck.Required)
 			}
 		})
@@ -140,7 +140,7 @@ func TestMemberRestartsForALargerQuotaWhenItsDatabaseIsNearlyFull(t *testing.T) 
 			s.Cluster.Spec.Options, m.Object.Spec.Options = nil, nil
 			m.Probe.Status.DBSize, m.Probe.Status.DBSizeQuota = 500*mib, 512*mib
 			tc.change(m)
-			if pending := BuildCluster(s, noon).Members[0].NeedsRestart; strings.Contains(pending, "quota") != tc.want {
+			if pending := BuildCluster(s, noon).Members[0].RestartChanges; strings.Contains(pending, "quota") != tc.want {
 				t.Errorf("it needs a restart for %q", pending)
 			}
 		})

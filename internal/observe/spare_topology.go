@@ -18,7 +18,7 @@ import (
 // nothing for a healthy cluster.
 func (o *Observer) readSpareTopology(ctx context.Context, volumes client.Reader, s *State) {
 	var nodes corev1.NodeList
-	if o.Global == nil || !s.mayNeedSpare() || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
+	if o.Global == nil || !s.mightNeedSpare() || o.Global.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
 		return
 	}
 	s.eligibleNodes = s.findEligibleNodes(nodes.Items)
@@ -38,8 +38,8 @@ func (o *Observer) readSpareTopology(ctx context.Context, volumes client.Reader,
 	}
 }
 
-// mayNeedSpare reports whether a spare exists, and a member is missing, unhealthy or being replaced.
-func (s *State) mayNeedSpare() bool {
+// mightNeedSpare reports whether a spare exists, and a member is missing, unhealthy or being replaced.
+func (s *State) mightNeedSpare() bool {
 	if len(s.Spares) == 0 || len(s.withoutSpares()) == 0 {
 		return false
 	}

@@ -134,7 +134,7 @@ func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
 	p.EndedByNode = p.Result != plan.StartupPassed && p.Result != plan.StartupRefused && isDisrupted(pod)
 	if p.Result == plan.StartupUnknown {
 		p.Obstacle = waitingReason(check)
-		p.Unscheduled = OneLine(kube.Unscheduled(pod))
+		p.SchedulerMessage = OneLine(kube.Unscheduled(pod))
 		p.Repelled = repelsOtherPods(ro.cluster)
 	}
 	return p

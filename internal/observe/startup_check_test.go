@@ -160,7 +160,7 @@ func TestStartupCheckResultComesFromPod(t *testing.T) {
 		}},
 		{"not schedulable", func(p *corev1.Pod) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/3 nodes"}}
-		}, plan.StartupCheckPod{Unscheduled: "0/3 nodes"}},
+		}, plan.StartupCheckPod{SchedulerMessage: "0/3 nodes"}},
 		{"being deleted", func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }, plan.StartupCheckPod{Deleting: true}},
 		{"deletion overdue", func(p *corev1.Pod) {
 			p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon.Add(-time.Minute)}, new(int64(1))

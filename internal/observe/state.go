@@ -38,8 +38,8 @@ type State struct {
 	CopiedVolumes   []string
 	NameConflicts   map[plan.ObjectKind]string // foreign objects with a name that the cluster needs, as "Kind name"
 	RetainedVolumes []string                   // volumes that a previous cluster of this name retained
-	// isLegacyAdoptionOpen is true while the operator adopts the cluster from version 0.5.
-	isLegacyAdoptionOpen bool
+	// isAdoptingLegacy is true while the operator adopts the cluster from version 0.5.
+	isAdoptingLegacy bool
 	// Orphans are volumes of this cluster without an EtcdMember. SetAside are volumes that were taken out of use.
 	Orphans, SetAside []*corev1.PersistentVolumeClaim
 	// StartupCheck is the startup check Pod, nil if there is none.

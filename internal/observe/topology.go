@@ -29,7 +29,7 @@ func (o *Observer) readTopology(ctx context.Context, s *State) {
 			m.Node = node
 		}
 	}
-	if !s.mayNeedMove() {
+	if !s.mightNeedMove() {
 		return
 	}
 	var nodes corev1.NodeList
@@ -38,8 +38,8 @@ func (o *Observer) readTopology(ctx context.Context, s *State) {
 	}
 }
 
-// mayNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
-func (s *State) mayNeedMove() bool {
+// mightNeedMove reports whether a member's node is cordoned, a node has several members, or a zone has the majority of the members.
+func (s *State) mightNeedMove() bool {
 	onNode := map[string]int{}
 	inZone := map[string]int{}
 	members := s.withoutSpares()
@@ -118,7 +118,7 @@ func (s *State) setPlacement(m *Member, p *plan.Member) {
 		if r.Member == p.Name && r.GivenUp == "" {
 			p.ReplacementRecorded = true
 			if plan.IsMove(r.Reason) {
-				p.Moving = r.Reason
+				p.MoveReason = r.Reason
 			}
 		}
 	}
@@ -146,5 +146,5 @@ func (s *State) recentReplacements(now time.Time) (recent []plan.RecentReplaceme
 
 // Replacement returns a recorded replacement as the planner sees it.
 func Replacement(r v1alpha2.ReplacementRecord, now time.Time) plan.RecentReplacement {
-	return plan.RecentReplacement{Member: r.Member, Reason: r.Reason, Ago: timeSince(r.Time.Time, now), GivenUp: r.GivenUp}
+	return plan.RecentReplacement{Member: r.Member, Reason: r.Reason, Ago: timeSince(r.Time.Time, now), GiveUpReason: r.GivenUp}
 }

@@ -19,8 +19,8 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 	m.Probe, m.Object.Status.Failure = ProbeResult{}, &v1alpha2.MemberFailure{Reason: v1alpha2.FailureDiskFull}
 	m.Pod, m.PVC = resource.Pod(m.Object, resource.PodIntent{}), resource.PVC(m.Object)
 	m.PVC.Status.Phase, m.PVC.Status.Capacity = corev1.ClaimBound, corev1.ResourceList{corev1.ResourceStorage: size}
-	if got := BuildCluster(s, noon).Members[0]; got.Quota != 512*mib || got.NeedsRestart != "" {
-		t.Errorf("the quota, which stands for the size of its database, is %d; it restarts for %q", got.Quota, got.NeedsRestart)
+	if got := BuildCluster(s, noon).Members[0]; got.Quota != 512*mib || got.RestartChanges != "" {
+		t.Errorf("the quota, which stands for the size of its database, is %d; it restarts for %q", got.Quota, got.RestartChanges)
 	}
 
 	m.Object.Spec.VolumeGrowth = resource.Growth(2<<30, 1<<30)
@@ -29,7 +29,7 @@ func TestOnlyMemberThatAFullVolumeHasStoppedGetsRoom(t *testing.T) {
 		Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
 		LastTransitionTime: metav1.NewTime(noon.Add(-time.Hour)),
 	}}
-	if BuildCluster(s, noon).Members[0].NeedsRestart == "" {
+	if BuildCluster(s, noon).Members[0].RestartChanges == "" {
 		t.Error("it gets no new Pod, although its file system grows only then")
 	}
 }

@@ -86,7 +86,7 @@ func TestMemberIsReplacedIfItsPVCCannotLowerATooLargeRequest(t *testing.T) {
 		m.Object.Status.Conditions = []metav1.Condition{{
 			Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonExpansionRefused, Message: message,
 		}}
-		if got := BuildCluster(s, noon).Members[0].NeedsReplacement; got != want {
+		if got := BuildCluster(s, noon).Members[0].ReplacementChanges; got != want {
 			t.Errorf("%s: the member has to be replaced for %q, want %q", message, got, want)
 		}
 	}
@@ -122,8 +122,8 @@ func TestVolumeThatGrowsAtRestartGetsOneRestart(t *testing.T) {
 			}
 			tc.change(m)
 			member := BuildCluster(s, noon).Members[0]
-			if got := strings.Contains(member.NeedsRestart, "volume"); got != tc.want || member.Urgent {
-				t.Errorf("the member needs a restart for %q; urgent: %t, want false", member.NeedsRestart, member.Urgent)
+			if got := strings.Contains(member.RestartChanges, "volume"); got != tc.want || member.OverridesOnDelete {
+				t.Errorf("the member needs a restart for %q; urgent: %t, want false", member.RestartChanges, member.OverridesOnDelete)
 			}
 		})
 	}

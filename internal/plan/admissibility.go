@@ -146,7 +146,7 @@ var ReplacementInvariants = []Invariant{
 }
 
 func memberListKnown(c Cluster, _ Member) string {
-	if c.Listed {
+	if c.HasMemberList {
 		return ""
 	}
 	return "no voter returned the member list"
@@ -267,7 +267,7 @@ func learnerCaughtUp(c Cluster, m Member) string {
 		return "it does not respond"
 	case m.Presence != PodPresent:
 		return "its Pod is being deleted"
-	case isRestarting(m) && c.SinceLastStep < restartWait:
+	case isRestartImminent(m) && c.SinceLastStep < restartWait:
 		return "it is about to restart with new settings"
 	case !m.CaughtUp:
 		return "its Raft log has not caught up with the leader yet"
@@ -330,5 +330,5 @@ func MayServeClients(c Cluster) bool {
 	if c.Join != nil {
 		voters = c.Want // the Service routes to no external member
 	}
-	return c.isFormed() && c.Listed && onRecord >= quorum.Size(voters)
+	return c.isFormed() && c.HasMemberList && onRecord >= quorum.Size(voters)
 }

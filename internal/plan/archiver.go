@@ -21,7 +21,7 @@ type Archiving struct {
 // awaitSync delays the pause of the first member until the archiver has synced. Without a quorum, it cannot read further changes.
 func awaitSync(c Cluster) (Decision, bool) {
 	hasBegun := c.count(func(m Member) bool { return m.ShouldPause }) > 0
-	if a := c.Archiving; !a.Unsynced || !c.Listed || hasBegun || a.Waited >= archiverTimeout {
+	if a := c.Archiving; !a.Unsynced || !c.HasMemberList || hasBegun || a.Waited >= archiverTimeout {
 		return noDecision()
 	}
 	return waitFor(reasons.Pausing, fmt.Sprintf("waiting up to %s for the archiver to upload the latest changes", archiverTimeout), etcdDelay)

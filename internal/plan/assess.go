@@ -29,8 +29,8 @@ func Assess(f Facts) Cluster {
 // RolloutTarget chooses the version that members get now. Package observe needs it early, to compare each member with it.
 func (f Facts) RolloutTarget() RolloutTarget { return ChooseRolloutTarget(f.withMembersJudged()) }
 
-// IsTargetProven reports whether a spare may get the configuration that is being rolled out.
-func (f Facts) IsTargetProven() bool { return IsTargetProven(f.withMembersJudged()) }
+// IsTargetTested reports whether a spare may get the configuration that is being rolled out.
+func (f Facts) IsTargetTested() bool { return IsTargetTested(f.withMembersJudged()) }
 
 // SkipsStartupCheck reports whether the settings that the startup check does not cover roll out without it.
 func (f Facts) SkipsStartupCheck() bool { return StartupCheckTakesLong(f.withMembersJudged()) }

@@ -11,7 +11,7 @@ import (
 // awaitHealth waits until all members are healthy and ready. Like all rules in this file, it takes no step and only reports what the
 // cluster waits for.
 func awaitHealth(c Cluster) (Decision, bool) {
-	if failing := c.membersThat(func(m Member) bool { return m.AwaitsFirst != "" }); len(failing) > 0 {
+	if failing := c.membersThat(func(m Member) bool { return m.ReplacementCondition != "" }); len(failing) > 0 {
 		return waitFor(reasons.MemberFailing, fmt.Sprintf("%d of %d members have failed%s; %s", len(failing), len(c.Members),
 			memberProblems(failing), nextActionFor(c, failing[0])), progress.RetryDelay)
 	}
@@ -39,7 +39,7 @@ func nextActionFor(c Cluster, m Member) string {
 	if c.ManualReplacement && isVoter(m) && !m.Healthy() {
 		return manualModeNote
 	}
-	return m.Name + " " + m.AwaitsFirst
+	return m.Name + " " + m.ReplacementCondition
 }
 
 // awaitDeletion names the members that get new settings only when a user deletes their Pods or has them replaced (update strategy
@@ -56,7 +56,7 @@ func awaitDeletion(c Cluster) (Decision, bool) {
 	}
 	return waitFor(reasons.AwaitingReplacement, fmt.Sprintf("%d of %d members have to be replaced to get the new %s: %s; annotate their "+
 		"EtcdMembers with etcd-operator.cozystack.io/replace=true, one after the other, or set spec.updateStrategy.type to RollingUpdate",
-		len(old), len(c.Members), old[0].NeedsReplacement, memberNames(old)), progress.IdleDelay)
+		len(old), len(c.Members), old[0].ReplacementChanges, memberNames(old)), progress.IdleDelay)
 }
 
 func awaitCertificates(c Cluster) (Decision, bool) {
@@ -72,10 +72,10 @@ func awaitCertificates(c Cluster) (Decision, bool) {
 }
 
 func awaitAuthentication(c Cluster) (Decision, bool) {
-	if c.AuthPending == "" {
+	if c.AuthPendingReason == "" {
 		return noDecision()
 	}
-	return waitFor(reasons.AuthPending, c.AuthPending, progress.RepairDelay)
+	return waitFor(reasons.AuthPending, c.AuthPendingReason, progress.RepairDelay)
 }
 
 // desiredMessage returns the message for a cluster that matches its spec.

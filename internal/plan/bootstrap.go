@@ -118,7 +118,7 @@ func awaitRoot(c Cluster) (Decision, bool) {
 	if !c.RootUnprepared {
 		return noDecision()
 	}
-	return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPending, progress.RepairDelay)
+	return waitFor(reasons.AuthPending, "members cannot start until authentication is set up: "+c.AuthPendingReason, progress.RepairDelay)
 }
 
 // formCluster creates the initial members, lets them start, and records the cluster ID once they have formed the cluster.
@@ -138,11 +138,11 @@ func formCluster(c Cluster) (Decision, bool) {
 	}
 	if m, ok := c.firstMember(c.cannotStart); ok {
 		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
-			fmt.Sprintf("%s cannot start: updating its %s to match the spec", m.Name, m.NeedsRestart))
+			fmt.Sprintf("%s cannot start: updating its %s to match the spec", m.Name, m.RestartChanges))
 	}
 	if m, ok := c.firstMember(c.restartsForOperator); ok {
 		return takeStep(UpdateMember{Name: m.Name}, reasons.Bootstrapping,
-			fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", m.Name, m.NeedsRestart))
+			fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", m.Name, m.RestartChanges))
 	}
 	if c.Restore.Wanted {
 		return awaitRestore(c)
@@ -181,7 +181,7 @@ func (c Cluster) cannotStart(m Member) bool {
 		return false // the successor has already started with its settings, and new ones could not be rolled back
 	}
 	isFailing := m.Down && m.Problem != ""
-	isOutdated := m.NeedsRestart != "" && !m.Urgent
+	isOutdated := m.RestartChanges != "" && !m.OverridesOnDelete
 	losesNoData := !c.InMemory || m.Stopped()
 	return m.InitialMember && isFailing && isOutdated && losesNoData
 }
@@ -189,7 +189,7 @@ func (c Cluster) cannotStart(m Member) bool {
 // restartsForOperator reports whether m must restart now to accept the operator's credentials. Until then, the operator cannot see the
 // cluster form. Ready members restart one at a time: if the status was lost, they have clients.
 func (c Cluster) restartsForOperator(m Member) bool {
-	isSafeNow := !m.Ready || c.count(mayBeUnavailableVoter) == 0
+	isSafeNow := !m.Ready || c.count(mightBeUnavailableVoter) == 0
 	isLockedOut := m.DistrustsOperator() || c.Restore.Wanted // restored data may have users that the spec did not expect
 	return isLockedOut && mayRestartForAccess(m) && isSafeNow
 }
@@ -205,13 +205,13 @@ func (c Cluster) immutableSettingsNote() string {
 		return ""
 	}
 	return fmt.Sprintf("; %s cannot be changed before the cluster has formed: delete this EtcdCluster, and create it again",
-		m.NeedsReplacement)
+		m.ReplacementChanges)
 }
 
 // recordMembers writes the member ID and the volume of a member that responds into its EtcdMember's status, and later also that it votes.
 func recordMembers(c Cluster) (Decision, bool) {
 	m, ok := c.firstMember(func(m Member) bool {
-		isConfirmed := c.Listed && m.Responded() && m.Role != Unlisted
+		isConfirmed := c.HasMemberList && m.Responded() && m.Role != Unlisted
 		isNewVoter := m.Role == Voter && !m.RecordedVoter
 		return isConfirmed && !m.Leaving() && (!m.Recorded || isNewVoter)
 	})

@@ -14,27 +14,27 @@ import (
 //
 // The member keeps voting. At most a minority is drained, so every quorum has a member in the Service.
 type ClientTraffic struct {
-	Withheld     string        // why its EtcdMember excludes it from the client Service; empty if it is included
-	WithheldFor  time.Duration // time since the exclusion was recorded
-	OutOfService bool          // the client Service does not select its Pod any more
+	WithheldReason string        // why its EtcdMember excludes it from the client Service; empty if it is included
+	WithheldFor    time.Duration // time since the exclusion was recorded
+	OutOfService   bool          // the client Service does not select its Pod any more
 
-	Freed         int           // consecutive Pod restarts because it was stuck, less than an hour apart
-	FreedAgo      time.Duration // time since its Pod or container was last restarted to disconnect clients
-	IsLastRestart bool          // no other Pod restart has been requested since
+	StuckRestarts   int           // consecutive Pod restarts because it was stuck, less than an hour apart
+	SinceDisconnect time.Duration // time since its Pod or container was last restarted to disconnect clients
+	IsLastRestart   bool          // no other Pod restart has been requested since
 }
 
 // timesInARow counts the restarts that disconnected the member's clients. The count resets after an hour without one.
 func (c ClientTraffic) timesInARow() int {
-	if c.FreedAgo >= time.Hour {
+	if c.SinceDisconnect >= time.Hour {
 		return 0
 	}
-	return c.Freed
+	return c.StuckRestarts
 }
 
 // restartGracePeriod is how long another voter may be unavailable, for example during a restart, before it counts as failed.
 const restartGracePeriod = 30 * time.Second
 
-func isWithheld(m Member) bool { return m.Withheld != "" && isStaying(m) }
+func isWithheld(m Member) bool { return m.WithheldReason != "" && isStaying(m) }
 
 // mayWithhold reports whether a majority of the voters would still serve clients without m.
 func mayWithhold(c Cluster, m Member) bool {
@@ -65,7 +65,7 @@ func returnClients(c Cluster) (Decision, bool) {
 			why = "too few other members serve clients"
 		case m.Defragmentation.Running, m.Defragmentation.Requested && len(c.Alarms) == 0:
 			continue
-		case m.Withheld == forDefragmentation:
+		case m.WithheldReason == forDefragmentation:
 			why = "no defragmentation is due"
 		case c.ManualReplacement:
 			why = "spec.memberReplacement.mode is Manual"
@@ -86,6 +86,6 @@ func returnClients(c Cluster) (Decision, bool) {
 // hasLingeringClients reports whether m may still have open client connections, because its process started before it left the Service. The
 // uptime comes from the node's clock, which may be behind, so a member that was already restarted once never counts.
 func hasLingeringClients(m Member) bool {
-	wasFreed := m.FreedAgo > 0 && m.FreedAgo <= m.WithheldFor
+	wasFreed := m.SinceDisconnect > 0 && m.SinceDisconnect <= m.WithheldFor
 	return isWithheld(m) && m.OutOfService && m.UpFor > m.WithheldFor && !wasFreed
 }

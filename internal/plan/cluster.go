@@ -19,7 +19,7 @@ type Cluster struct {
 	InitialMembers []string // names of the initial members, as recorded in status
 	ClusterID      uint64   // etcd's cluster ID, as recorded in status; 0 until the cluster has formed
 	ObservedID     uint64   // cluster ID that a healthy member reported in this reconcile; 0 if none did
-	Listed         bool     // etcd's member list was read linearizably in this reconcile; otherwise roles come from the EtcdMembers
+	HasMemberList  bool     // etcd's member list was read linearizably in this reconcile; otherwise roles come from the EtcdMembers
 
 	Members        []Member        // members with an EtcdMember, ordered by ordinal
 	UnknownMembers []UnknownMember // entries of etcd's member list without an EtcdMember
@@ -58,7 +58,7 @@ type Cluster struct {
 
 	Measuring    bool      // a member may be slow or stuck, so another measurement is due soon
 	Remediations []Attempt // the last attempt of each kind of remediation
-	Limits       string    // hash of the members' names, CPU, memory, quota and volume size; see isWorthAnotherTry
+	LimitsHash   string    // hash of the members' names, CPU, memory, quota and volume size; see isWorthAnotherTry
 
 	TrustUnknown     bool // spec.tls asks for certificates, and the CAs that the first members have to trust are not known yet
 	RootUnprepared   bool // the first members have to start with authentication on, and root's credentials are not recorded yet
@@ -80,8 +80,8 @@ type Cluster struct {
 
 	RefusedSteps []RefusedStep // steps that Kubernetes refused in this reconcile
 
-	TLSProblem  string // problem with the declared certificates that has to be repaired by hand; empty if there is none
-	AuthPending string // reason why authentication, users and roles do not match the spec yet; empty if they do
+	TLSProblem        string // problem with the declared certificates that has to be repaired by hand; empty if there is none
+	AuthPendingReason string // reason why authentication, users and roles do not match the spec yet; empty if they do
 
 	Alarms     []Alarm // alarms that etcd has raised
 	DataAgrees bool    // a comparison covered exactly the current voters, and found the same data on all of them
@@ -160,7 +160,7 @@ func (c Cluster) HealthyVoters() int {
 
 // IsWhole reports whether the cluster consists of exactly the desired members, and all of them are healthy voters.
 func (c Cluster) IsWhole() bool {
-	if !c.isFormed() || !c.Listed || c.Join != nil {
+	if !c.isFormed() || !c.HasMemberList || c.Join != nil {
 		return false
 	}
 	hasItsSize := c.Want > 0 && c.countPresent() == c.Want && c.count(isStaying) == c.Want
@@ -223,7 +223,7 @@ type Orphan struct {
 type RecentReplacement struct {
 	Member, Reason string
 	Ago            time.Duration
-	GivenUp        string // why the member stays; empty if it is replaced
+	GiveUpReason   string // why the member stays; empty if it is replaced
 	Node           string // where the member ran
 	HasSuccessor   bool   // a member has been created since
 }
@@ -301,7 +301,7 @@ func (c Cluster) canDoWithout(step Step) bool {
 	}
 	// If the Service cannot be updated to exclude a member, the member is defragmented without being drained. After that, the Service is
 	// correct as it is.
-	isDrained := func(m Member) bool { return m.Withheld == forDefragmentation }
+	isDrained := func(m Member) bool { return m.WithheldReason == forDefragmentation }
 	return step == Apply{ClientService} && !c.Lacks(ClientService) && c.count(isDrained) > 0
 }
 

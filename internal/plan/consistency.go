@@ -48,7 +48,7 @@ func isReplacedByChoice(m Member) bool {
 // HasPlannedReplacement reports whether a healthy voter is about to be replaced: on request, for its settings, or for its node.
 func HasPlannedReplacement(c Cluster) bool {
 	_, _, moves := nextMove(c)
-	return (moves && !forbidsMoves(c)) || c.count(isReplacedByChoice) > 0 || c.count(c.mayRenew) > 0
+	return (moves && !forbidsMoves(c)) || c.count(isReplacedByChoice) > 0 || c.count(c.mayReplaceForSettings) > 0
 }
 
 func pendingComparison(c Cluster) string {

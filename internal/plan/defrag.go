@@ -84,7 +84,7 @@ func SelectDefragTargets(c Cluster, rule DefragRule) ([]DefragTarget, progress.C
 			target.Skip = reasons.BelowThreshold
 			target.Message = fmt.Sprintf("only %d of %d MiB are free, too little for a defragmentation",
 				(m.DBSize-dataSize(c))>>20, m.DBSize>>20)
-		case !hasSpaceForCopy(c, m):
+		case !hasSpaceForDefrag(c, m):
 			target.Fail = reasons.NoRoomForCopy
 			target.Message = fmt.Sprintf("the volume has too little free space: defragmentation needs %d MiB for a copy of the data, "+
 				"in addition to the database and the WAL; raise spec.storage.size to at least %s",
@@ -105,7 +105,7 @@ func defragObstacle(c Cluster, members []Member, named []string) progress.Condit
 		return progress.Waiting.Because(reasons.Paused, "the cluster is paused")
 	case isCorrupt(c):
 		return progress.Stalled.Because(reasons.CorruptAlarm, "etcd has raised CORRUPT, so no member is defragmented")
-	case !c.isFormed(), !c.Listed, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
+	case !c.isFormed(), !c.HasMemberList, len(members) == 0, slices.ContainsFunc(members, func(m Member) bool { return !m.Healthy() }):
 		return progress.Waiting.Because(reasons.ClusterNotReady, "waiting until all members are healthy")
 	}
 	for _, name := range named {

@@ -26,7 +26,7 @@ func isDefragmenting(m Member) bool {
 func ExpectsDisruption(c Cluster) bool {
 	return c.Voters() > 2 && c.count(func(m Member) bool {
 		isDue := m.Defragmentation.Requested && !awaitsClientDrain(c, m)
-		isNext := isDue && c.count(isRestarting) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()
+		isNext := isDue && c.count(isRestartImminent) == 0 && MayInterrupt(c, m, RequestedDefrag).Allowed()
 		return isNext || isDefragmenting(m) || m.Container.endsSoon()
 	}) > 0
 }
@@ -39,7 +39,7 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 	if !ok {
 		return noDecision()
 	}
-	if !hasSpaceForCopy(c, m) { // the database has grown since the EtcdDefrag selected it
+	if !hasSpaceForDefrag(c, m) { // the database has grown since the EtcdDefrag selected it
 		return takeStep(RecordDefragmentation{m.Ref(), reasons.NoRoomForCopy}, reasons.Defragmenting,
 			fmt.Sprintf("not defragmenting %s: its volume has no space for a copy of the database", m.Name))
 	}
@@ -65,7 +65,7 @@ func defragmentOnRequest(c Cluster) (Decision, bool) {
 }
 
 const (
-	// forDefragmentation is the value of ClientTraffic.Withheld for a member that is drained for a defragmentation.
+	// forDefragmentation is the value of ClientTraffic.WithheldReason for a member that is drained for a defragmentation.
 	forDefragmentation = "Defragmentation"
 	// serviceUpdateTimeout limits the wait until the client Service excludes a member. An admission policy may reject that update.
 	serviceUpdateTimeout = 30 * time.Second

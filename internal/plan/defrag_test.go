@@ -40,7 +40,7 @@ func TestDefragRuleSelectsMembersWithFreeSpace(t *testing.T) {
 // Member a leads, so it comes last. b is defragmented, c has too little free space, and the volume of d has no room for the copy that a
 // defragmentation writes. words has the member states of the scenario files, such as "well" for a healthy voter.
 func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
-	c := Cluster{Want: 4, ClusterID: 1, Listed: true, Space: Space{Volume: 4 << 30}}
+	c := Cluster{Want: 4, ClusterID: 1, HasMemberList: true, Space: Space{Volume: 4 << 30}}
 	c.Members = []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
 	for i := range c.Members {
 		words["well"](&c.Members[i])
@@ -79,7 +79,7 @@ func TestWhichMembersAreDefragmentedAndInWhichOrder(t *testing.T) {
 
 // There was room when the EtcdDefrag selected its members, but the database of b grew while b waited for its turn.
 func TestDefragmentationNeedsRoomWhenItBegins(t *testing.T) {
-	c := Cluster{Want: 1, ClusterID: 1, Listed: true, OrdinalsRecorded: true, Members: []Member{{Name: "b", ID: 1}}}
+	c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, Members: []Member{{Name: "b", ID: 1}}}
 	c.Space.Volume, c.Activities.SnapshotRunning = 4<<30, No
 	m := &c.Members[0]
 	words["well"](m)
@@ -90,7 +90,7 @@ func TestDefragmentationNeedsRoomWhenItBegins(t *testing.T) {
 }
 
 func TestAVolumeWithoutRoomForACopyIsToldASizeThatIsEnough(t *testing.T) {
-	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Space: Space{Volume: 256 << 20}, Members: []Member{{Name: "a"}}}
+	c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Space: Space{Volume: 256 << 20}, Members: []Member{{Name: "a"}}}
 	m := &c.Members[0]
 	words["well"](m)
 	m.Health, m.DBSize, m.DBInUse = Leads, 20<<10, 16<<10
@@ -108,7 +108,7 @@ func TestAVolumeWithoutRoomForACopyIsToldASizeThatIsEnough(t *testing.T) {
 }
 
 func TestOnlyNamedMembersAreDefragmented(t *testing.T) {
-	c := Cluster{Want: 2, ClusterID: 1, Listed: true, Members: []Member{{Name: "a"}, {Name: "b"}}}
+	c := Cluster{Want: 2, ClusterID: 1, HasMemberList: true, Members: []Member{{Name: "a"}, {Name: "b"}}}
 	for i := range c.Members {
 		words["well"](&c.Members[i])
 	}

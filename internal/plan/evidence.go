@@ -172,15 +172,15 @@ func NeedsAnotherRun(reason string, times int) bool {
 
 // Finding is an observed failure of a member.
 type Finding struct {
-	Reason  string
-	Message string
-	SeenFor time.Duration // how long it has been observed
-	Times   int           // how many times in a row the container has exited this way
-	Proven  bool          // one crash is proof, for example because a checksum does not match
-	Agreed  bool          // a comparison since then found a majority of the voters with the same data
-	Unheard bool          // the leader cannot reach the member, or the member has no running process
-	ByNode  time.Duration // spec.memberReplacement.nodeLossGracePeriodSeconds
-	Opening int64         // size of the database, if etcd is still opening it; it does not respond until then
+	Reason              string
+	Message             string
+	SeenFor             time.Duration // how long it has been observed
+	Times               int           // how many times in a row the container has exited this way
+	Conclusive          bool          // one crash is proof, for example because a checksum does not match
+	MajorityDataMatches bool          // a comparison since then found a majority of the voters with the same data
+	Unheard             bool          // the leader cannot reach the member, or the member has no running process
+	NodeLossGrace       time.Duration // spec.memberReplacement.nodeLossGracePeriodSeconds
+	OpeningDBSize       int64         // size of the database, if etcd is still opening it; it does not respond until then
 
 	LacksRoom bool // its Pod is unschedulable, or a Pod quota is exhausted
 }
@@ -189,9 +189,9 @@ type Finding struct {
 type Judgement struct {
 	Class Evidence
 	Lost  bool // the member has to be replaced now
-	// AwaitsFirst says what has to happen before the member is replaced, as in "will be replaced if this lasts 5m0s". It is empty if the
-	// member has to be replaced now, or is never replaced for this failure.
-	AwaitsFirst string
+	// ReplacementCondition says what has to happen before the member is replaced, as in "will be replaced if this lasts 5m0s". It is empty if
+	// the member has to be replaced now, or is never replaced for this failure.
+	ReplacementCondition string
 }
 
 // Judge decides what follows from a finding. A member with an unknown reason is never replaced.
@@ -202,19 +202,19 @@ func Judge(f Finding) Judgement {
 	}
 	grace := j.Class.Grace
 	if j.Class.ByNode {
-		grace = f.ByNode + timeToRead(f.Opening)
+		grace = f.NodeLossGrace + timeToRead(f.OpeningDBSize)
 	}
 	switch {
 	case j.Class.RestartFirst:
-		j.AwaitsFirst = "will be restarted or replaced if this lasts"
-	case f.Times < j.Class.Times && !f.Proven:
-		j.AwaitsFirst = fmt.Sprintf("will be replaced if this happens %d times in a row", j.Class.Times)
+		j.ReplacementCondition = "will be restarted or replaced if this lasts"
+	case f.Times < j.Class.Times && !f.Conclusive:
+		j.ReplacementCondition = fmt.Sprintf("will be replaced if this happens %d times in a row", j.Class.Times)
 	case j.Class.Unheard && !f.Unheard:
-		j.AwaitsFirst = "will be replaced only if the leader cannot reach it either"
+		j.ReplacementCondition = "will be replaced only if the leader cannot reach it either"
 	case f.SeenFor < grace:
-		j.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", grace)
-	case j.Class.Compared && !f.Agreed:
-		j.AwaitsFirst = "will be replaced once a comparison shows that the other members hold the same data"
+		j.ReplacementCondition = fmt.Sprintf("will be replaced if this lasts %s", grace)
+	case j.Class.Compared && !f.MajorityDataMatches:
+		j.ReplacementCondition = "will be replaced once a comparison shows that the other members hold the same data"
 	default:
 		j.Lost = true
 	}
@@ -241,7 +241,7 @@ type Findings struct {
 func (m Member) withFindings(all Findings) Member {
 	f := cmp.Or(all.Comparison, all.Record, all.Volume, all.Leader, all.Rounds)
 	j := Judge(f)
-	isStarting := f.SeenFor < timeToRead(f.Opening)
+	isStarting := f.SeenFor < timeToRead(f.OpeningDBSize)
 	isDisproved := isResponding(m) && !j.Class.WhileServing
 	if f.Reason == "" || isStarting || m.RemovalConfirmed() || isDisproved {
 		return m
@@ -252,7 +252,7 @@ func (m Member) withFindings(all Findings) Member {
 		m.Problem += ": " + strings.TrimSuffix(f.Message, ".")
 	}
 	m.Lost = j.Lost
-	m.AwaitsFirst = j.AwaitsFirst
+	m.ReplacementCondition = j.ReplacementCondition
 	m.LacksCapacity = f.LacksRoom
 	m.Damage = j.Class.Damage
 	m.MaybeEnvironment = j.Class.MaybeEnvironment

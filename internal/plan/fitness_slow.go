@@ -10,12 +10,12 @@ import (
 )
 
 // isFast reports whether m is fit to lead. Every write waits for the leader's disk and network.
-func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.Withheld == "" }
+func isFast(m Member) bool { return m.Slow == "" && m.Stuck == "" && m.WithheldReason == "" }
 
 // hasFastDiskAndNetwork reports whether m can take over from a slow leader. It ignores CPU: under load, all other members may be at their
 // CPU limit.
 func hasFastDiskAndNetwork(m Member) bool {
-	return !hasSlowDiskOrNetwork(m) && m.Stuck == "" && m.Withheld == ""
+	return !hasSlowDiskOrNetwork(m) && m.Stuck == "" && m.WithheldReason == ""
 }
 
 func hasSlowDiskOrNetwork(m Member) bool { return m.Slow != "" && !m.Slow.IsCPUStarvation() }
@@ -31,7 +31,7 @@ func relieveLeader(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	to, ok := NextLeader(c, m)
-	stopsSoon := isRestarting(to) || to.Presence != PodPresent
+	stopsSoon := isRestartImminent(to) || to.Presence != PodPresent
 	if !ok || !hasFastDiskAndNetwork(to) || !isStaying(to) || isSettling(to) || stopsSoon {
 		return noDecision()
 	}
@@ -44,7 +44,7 @@ func relieveLeader(c Cluster) (Decision, bool) {
 func relieveFollower(c Cluster) (Decision, bool) {
 	for _, m := range c.membersThat(func(m Member) bool { return m.OutlierFor >= fitness.StaysSlow && isStaying(m) && !m.Leader() }) {
 		switch {
-		case m.Withheld == forDefragmentation:
+		case m.WithheldReason == forDefragmentation:
 		case c.ManualReplacement || !c.mayTry(clientsRemediation) || !areOthersHealthy(c, m) || !mayWithhold(c, m):
 		case !isWithheld(m):
 			return takeStep(WithholdClients{m.Name, string(m.Slow)}, reasons.WithholdingClients,

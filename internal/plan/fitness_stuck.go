@@ -26,7 +26,9 @@ func isStuck(m Member) bool {
 }
 
 // wasRestarted reports whether m was restarted since it got stuck, or shortly before.
-func wasRestarted(m Member) bool { return m.Freed > 0 && m.FreedAgo <= m.StuckFor+relapseTime }
+func wasRestarted(m Member) bool {
+	return m.StuckRestarts > 0 && m.SinceDisconnect <= m.StuckFor+relapseTime
+}
 
 // isUnschedulableAfterRestart reports whether m is unschedulable after its restart. Its volume may be on a node that was cordoned for the
 // same fault.
@@ -36,18 +38,18 @@ func isUnschedulableAfterRestart(m Member) bool {
 
 // hasRestartAhead reports whether the stuck member m gets a restart before its replacement.
 func hasRestartAhead(c Cluster, m Member) bool {
-	return !wasRestarted(m) && !neverStarts(c, m) && mayFreeClients(c, m)
+	return !wasRestarted(m) && !neverStarts(c, m) && mayRestartStuck(c, m)
 }
 
-// mayFreeClients reports whether the stuck member m may get a new Pod. That must neither lose data nor apply a pending OnDelete update.
-func mayFreeClients(c Cluster, m Member) bool {
+// mayRestartStuck reports whether the stuck member m may get a new Pod. That must neither lose data nor apply a pending OnDelete update.
+func mayRestartStuck(c Cluster, m Member) bool {
 	isWithinBudget := m.timesInARow() < c.MaxReplacementsPerHour
 	return isWithinBudget && !c.ManualReplacement && !m.CannotRestart && !m.LacksCertificate && !awaitsPodDeletion(m)
 }
 
 // hasRecoveredInItsPod reports whether m serves again before its restart. Kubernetes may have refused its next Pod.
 func hasRecoveredInItsPod(m Member) bool {
-	return m.IsLastRestart && needsNewPod(m) && m.Stuck == "" && isServing(m)
+	return m.IsLastRestart && needsPodRecreation(m) && m.Stuck == "" && isServing(m)
 }
 
 // restartStuck gives a stuck member a new Pod. That may repair its network or its mount. In any case, its clients connect to the others.
@@ -56,7 +58,7 @@ func restartStuck(c Cluster) (Decision, bool) {
 		return takeStep(KeepPod{m.Name}, reasons.FreeingClients, "cancelling the restart of "+m.Name+": it has recovered")
 	}
 	m, ok := c.firstMember(func(m Member) bool {
-		isRunning := m.Presence == PodPresent && !m.Down && !isRestarting(m)
+		isRunning := m.Presence == PodPresent && !m.Down && !isRestartImminent(m)
 		isStillStuck := isStuck(m) && m.StuckNow && !m.Healthy()
 		return isStillStuck && isRunning && hasRestartAhead(c, m) && MayInterrupt(c, m, Restart).Allowed()
 	})
@@ -86,13 +88,13 @@ func withStuckJudged(c Cluster) []Member {
 		switch {
 		case m.Healthy() && !m.ReplacementRecorded:
 			m.Problem = reasons.NotServing + ": it is serving again"
-			m.AwaitsFirst = "will be marked healthy after 30s without errors"
+			m.ReplacementCondition = "will be marked healthy after 30s without errors"
 		case hasRestartAhead(c, *m):
-			m.AwaitsFirst = "will be restarted, and replaced if that does not help"
+			m.ReplacementCondition = "will be restarted, and replaced if that does not help"
 		case m.StuckFor < grace || !hasFailedToRecover(c, *m):
-			m.AwaitsFirst = fmt.Sprintf("will be replaced if this lasts %s", max(grace, recoveryTimeout(c)))
+			m.ReplacementCondition = fmt.Sprintf("will be replaced if this lasts %s", max(grace, recoveryTimeout(c)))
 		default:
-			m.AwaitsFirst = ""
+			m.ReplacementCondition = ""
 			isLost = true
 		}
 		m.Lost = isLost
@@ -114,7 +116,7 @@ func stuckGrace(c Cluster, m Member) time.Duration {
 // successful read does not cancel a recorded replacement.
 func hasFailedToRecover(c Cluster, m Member) bool {
 	stillFails := (m.StuckNow && !m.Healthy()) || m.ReplacementRecorded
-	restartsSoon := isRestarting(m) && (m.Stopping() || c.SinceLastStep < stuckRestartTimeout) // Kubernetes may refuse to delete its Pod
+	restartsSoon := isRestartImminent(m) && (m.Stopping() || c.SinceLastStep < stuckRestartTimeout) // Kubernetes may refuse to delete its Pod
 	failsAgain := stillFails && m.UpFor >= recoveryTimeout(c) && !restartsSoon
 	neverEnds := m.EndOverdueFor >= stuckRestartTimeout
 	return failsAgain || neverEnds || neverStarts(c, m) || isUnschedulableAfterRestart(m)
@@ -122,7 +124,7 @@ func hasFailedToRecover(c Cluster, m Member) bool {
 
 // neverStarts reports whether the new Pod of the stuck member m has failed to start etcd in time. Its volume may hang.
 func neverStarts(c Cluster, m Member) bool {
-	return m.Down && !isRestarting(m) && m.UnreadyFor >= max(stuckGrace(c, m), recoveryTimeout(c))
+	return m.Down && !isRestartImminent(m) && m.UnreadyFor >= max(stuckGrace(c, m), recoveryTimeout(c))
 }
 
 // recoveryTimeout returns how long a restarted member has to start serving. A large database gets longer, because loading it looks like a

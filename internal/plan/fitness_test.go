@@ -14,7 +14,7 @@ func (c *Cluster) parseFitness(a datadriven.CmdArg) bool {
 	case "tried":
 		c.Remediations = append(c.Remediations, parseAttempt(a.Vals))
 	case "new-limits":
-		c.Limits = "new"
+		c.LimitsHash = "new"
 	case "replaced-stuck": // on which node, and "followed" if a member was created since
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{
 			Member: "x", Reason: "NotServing", Ago: 10 * time.Minute, Node: a.Vals[0], HasSuccessor: len(a.Vals) > 1,
@@ -39,7 +39,7 @@ func slowFor(d time.Duration) func(*Member) {
 }
 
 func freed(ago time.Duration) func(*Member) {
-	return func(m *Member) { m.Freed, m.FreedAgo, m.UpFor = 1, ago, ago }
+	return func(m *Member) { m.StuckRestarts, m.SinceDisconnect, m.UpFor = 1, ago, ago }
 }
 
 // fitnessWords are the words for a member that is slow or stuck.
@@ -51,7 +51,7 @@ var fitnessWords = map[string]func(*Member){
 	"freed-30s":     freed(30 * time.Second),
 	"freed-90s":     freed(90 * time.Second),
 	"freed-10m":     freed(10 * time.Minute),
-	"freed-5-times": func(m *Member) { m.Freed = 5 },
+	"freed-5-times": func(m *Member) { m.StuckRestarts = 5 },
 	"slow":          slowFor(0),
 	"throttled":     func(m *Member) { m.Slow = fitness.CPULimit },
 	"overloaded":    func(m *Member) { m.Slow = fitness.Overloaded },
@@ -59,8 +59,8 @@ var fitnessWords = map[string]func(*Member){
 	"slowest":       func(m *Member) { m.Delays.LogSync = time.Second },
 	"outlier-20s":   slowFor(fitness.SlowAfter),
 	"outlier-1m":    slowFor(fitness.StaysSlow),
-	"withheld":      func(m *Member) { m.Withheld, m.WithheldFor = string(fitness.SlowDisk), time.Second },
-	"withheld-1h":   func(m *Member) { m.Withheld, m.WithheldFor = string(fitness.SlowDisk), time.Hour },
+	"withheld":      func(m *Member) { m.WithheldReason, m.WithheldFor = string(fitness.SlowDisk), time.Second },
+	"withheld-1h":   func(m *Member) { m.WithheldReason, m.WithheldFor = string(fitness.SlowDisk), time.Hour },
 	"left-out":      func(m *Member) { m.OutOfService = true },
 }
 

@@ -14,7 +14,7 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 		"nothing":           {"well", nil, 0},
 		"a silent voter":    {"voter", nil, Restart | anyDefrag},
 		"an eviction":       {"well", func(c *Cluster) { c.Members[2].Presence = PodEvicted }, Restart | anyDefrag | Comparison},
-		"no member list":    {"well", func(c *Cluster) { c.Listed = false }, anyDefrag | Comparison},
+		"no member list":    {"well", func(c *Cluster) { c.HasMemberList = false }, anyDefrag | Comparison},
 		"CORRUPT":           {"well", func(c *Cluster) { c.Alarms = []Alarm{{Corrupt: true}} }, anyDefrag},
 		"a learner":         {"learner", nil, optional},
 		"a leaving voter":   {"well leaving", nil, optional},
@@ -39,7 +39,7 @@ func TestWhatHoldsBackWhichInterruption(t *testing.T) {
 			"voter running-1h defragmenting", func(c *Cluster) { c.Members[2].Defragmentation.Since = defragmentationWait }, Restart | anyDefrag,
 		},
 	} {
-		c := Cluster{Want: 3, ClusterID: 1, Listed: true, Activities: Activities{SnapshotRunning: No}}
+		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, Activities: Activities{SnapshotRunning: No}}
 		for i, line := range []string{"a well leader", "b well", "c " + tc.words} {
 			c.Members = append(c.Members, parseMember(t, nil, i, line))
 		}
@@ -67,7 +67,7 @@ func TestWhenAPlannedRestartMayStillHappen(t *testing.T) {
 		"a third voter is coming":    {members: []string{"a well", "b well", "c learner"}},
 	} {
 		c := clusterOf(t, tc.members...)
-		c.Members[1].OldPeerURL = true
+		c.Members[1].ListensOnOldURL = true
 		if tc.unformed {
 			c.ClusterID = 0
 		}

@@ -43,13 +43,13 @@ type Join struct {
 	Quota       int64  // backend quota of a new member
 	SecurePeers bool   // a new member listens for its peers with TLS
 
-	Contact  Condition // why no external member returned the member list; Holds means that manual action is needed
-	CutOff   bool      // set without a member list: a learner has data, but no known peer connection
-	Barred   string    // why new members must not connect to a peer URL in the member list
-	Mismatch string    // how certificates or authentication differ from the spec; checked only before the first change
+	Contact         Condition // why no external member returned the member list; Holds means that manual action is needed
+	CutOff          bool      // set without a member list: a learner has data, but no known peer connection
+	ForbiddenReason string    // why new members must not connect to a peer URL in the member list
+	Mismatch        string    // how certificates or authentication differ from the spec; checked only before the first change
 
-	Compared bool   // status records that the voters of both sides had the same data
-	Diverged string // result of the last comparison, if the data of an external member differs
+	Compared   bool   // status records that the voters of both sides had the same data
+	Divergence string // result of the last comparison, if the data of an external member differs
 }
 
 func (c Cluster) isInStage(s JoinStage) bool { return c.Join != nil && c.Join.Stage == s }
@@ -73,10 +73,10 @@ func (c Cluster) countExternal(is func(Member) bool) int {
 func isLeader(m Member) bool     { return m.Leader() }
 func isNotHealthy(m Member) bool { return !m.Healthy() }
 
-// isProvenVoter reports whether m serves, stays, and would return with its data after a restart.
-func isProvenVoter(m Member) bool {
+// isDurableVoter reports whether m serves, stays, and would return with its data after a restart.
+func isDurableVoter(m Member) bool {
 	serves := isHealthyVoter(m) && m.Presence == PodPresent && m.Ready
-	stays := isStaying(m) && !isLost(m) && !isRestarting(m)
+	stays := isStaying(m) && !isLost(m) && !isRestartImminent(m)
 	wouldReturn := m.Recorded && m.RecordedVoter && m.VolumeMarked
 	return serves && stays && wouldReturn
 }
@@ -103,7 +103,7 @@ var compatibilityInvariants = []Invariant{
 			"it would seem healthy until it needs a snapshot.", samePeerScheme),
 	joinInvariant("NoAlarm", "etcd has raised no alarm.", noAlarm),
 	joinInvariant(invariantAddresses, "each external member is a Pod in the namespace of the cluster, or an administrator allows its address.",
-		func(c Cluster, _ Member) string { return c.Join.Barred }),
+		func(c Cluster, _ Member) string { return c.Join.ForbiddenReason }),
 }
 
 // stageOwnInvariants apply in the stage Own, both to stopping and to removing an external member. In invariant names, which are released,
@@ -127,7 +127,7 @@ var stopInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 var retirementInvariants = append(slices.Clone(stageOwnInvariants), []Invariant{
 	{"QuorumToAgree", "A majority of the voters is healthy, so that etcd can commit the change.", quorumToAgree},
 	{"HasStopped", "Neither the operator nor the leader can reach it. If a running member is removed, " +
-		"its start script may erase its data and add it again.", hasStopped},
+		"its start script may erase its data and add it again.", checkStopped},
 }...)
 
 // MayStop decides whether users may stop the external member m now.
@@ -198,7 +198,7 @@ func stageIsOneOf(allowed ...JoinStage) func(Cluster, Member) string {
 
 // oursHaveTheData requires only a majority of the desired members: an older etcd adds no replacement while a stopped member is listed.
 func oursHaveTheData(c Cluster, _ Member) string {
-	switch n := c.count(isProvenVoter); {
+	switch n := c.count(isDurableVoter); {
 	case !c.Join.Compared:
 		return "the data of the managed and the external members has not been compared yet"
 	case n < quorum.Size(c.Want):
@@ -208,7 +208,7 @@ func oursHaveTheData(c Cluster, _ Member) string {
 }
 
 func oursAreWhole(c Cluster, _ Member) string {
-	switch n := c.count(isProvenVoter); {
+	switch n := c.count(isDurableVoter); {
 	case n != c.Want || c.countPresent() != c.Want:
 		return fmt.Sprintf("%d of %d managed members are serving; %d are required", n, c.countPresent(), c.Want)
 	case c.Lacks(ClientService) || len(c.NameConflicts) > 0:
@@ -231,7 +231,7 @@ func othersAreHealthy(c Cluster, m Member) string {
 	return c.external().describeFirst("is not healthy", func(o Member) bool { return o.ID != m.ID && isVoter(o) && !o.Healthy() })
 }
 
-func hasStopped(_ Cluster, m Member) string {
+func checkStopped(_ Cluster, m Member) string {
 	if m.Down {
 		return ""
 	}
@@ -249,7 +249,7 @@ func outsideCanServe(c Cluster, m Member) string {
 
 // SidesAgree reports whether the managed and the external members were found to have the same data.
 func SidesAgree(c Cluster) bool {
-	if !c.Listed {
+	if !c.HasMemberList {
 		return c.Join.Compared
 	}
 	if c.Join.Compared && c.count(isVoter) > 0 {
@@ -262,9 +262,9 @@ func SidesAgree(c Cluster) bool {
 func HasReachedStage(c Cluster) bool {
 	switch c.Join.Stage {
 	case JoinLearn:
-		return c.Listed && checkCompatibility(c).Allowed() && c.count(isFollowing) > 0
+		return c.HasMemberList && checkCompatibility(c).Allowed() && c.count(isFollowing) > 0
 	case JoinVote:
-		return c.Listed && c.Join.Compared && oursAreWhole(c, Member{}) == "" && othersAreHealthy(c, Member{}) == ""
+		return c.HasMemberList && c.Join.Compared && oursAreWhole(c, Member{}) == "" && othersAreHealthy(c, Member{}) == ""
 	case JoinLeave:
 		return c.countPresent()+len(c.Orphans)+len(c.UnknownMembers) == 0
 	default:
@@ -275,6 +275,6 @@ func HasReachedStage(c Cluster) bool {
 // isFollowing reports whether m keeps up with the leader. A user may have promoted it.
 func isFollowing(m Member) bool {
 	keepsUp := m.Healthy() && (m.CaughtUp || isVoter(m))
-	runsOn := isStaying(m) && !needsRestart(m) && !isRestarting(m)
+	runsOn := isStaying(m) && !needsRestart(m) && !isRestartImminent(m)
 	return m.Recorded && keepsUp && runsOn
 }

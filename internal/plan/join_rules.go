@@ -36,7 +36,7 @@ func enterCluster(c Cluster) (Decision, bool) {
 		return waitFor(reasons.Left, "all managed members have left the external cluster: delete this EtcdCluster", progress.IdleDelay)
 	case c.isFormed():
 		return noDecision()
-	case !c.Listed:
+	case !c.HasMemberList:
 		return reportNoContact(c)
 	case len(c.Members)+len(c.Orphans) > 0:
 		return takeStep(BeginJoin{}, reasons.Recording, "recording the external cluster again: it is missing from the status")
@@ -82,11 +82,11 @@ func awaitExternal(c Cluster) (Decision, bool) {
 // reachExternal blocks later rules until the member list can be read. It finishes the join once no external member is listed.
 func reachExternal(c Cluster) (Decision, bool) {
 	switch {
-	case c.Listed && len(c.Join.External) == 0 && c.isInStage(JoinOwn):
+	case c.HasMemberList && len(c.Join.External) == 0 && c.isInStage(JoinOwn):
 		return takeStep(FinishJoin{}, reasons.Joined, "no external member is left: the join is complete, and spec.join can be removed")
-	case c.Listed:
+	case c.HasMemberList:
 		return noDecision()
-	case mayServeUnseen(c):
+	case mightServeUnseen(c):
 		return reportNoContact(c)
 	}
 	return waitFor(reasons.QuorumLost, fmt.Sprintf("%d of %d voters are healthy: restart the others with their data. "+
@@ -94,9 +94,9 @@ func reachExternal(c Cluster) (Decision, bool) {
 		c.HealthyVoters(), c.Voters(), memberProblems(slices.Concat(c.Join.External, c.Members))), progress.RetryDelay)
 }
 
-// mayServeUnseen reports whether etcd may have a quorum that the operator cannot reach. A ready voter proves a quorum. A learner starts no
-// election, so it never notices that the leader is gone: only its idle peer connections show that.
-func mayServeUnseen(c Cluster) bool {
+// mightServeUnseen reports whether etcd may have a quorum that the operator cannot reach. A ready voter proves a quorum. A learner starts
+// no election, so it never notices that the leader is gone: only its idle peer connections show that.
+func mightServeUnseen(c Cluster) bool {
 	if c.count(isVoter) == 0 {
 		return !c.Join.CutOff
 	}
@@ -160,7 +160,7 @@ func retireExternal(c Cluster) (Decision, bool) {
 		return askEtcd(Remove{m.Ref()}, reasons.RetiringMember, fmt.Sprintf("removing the external member %s from etcd: it has stopped", m.Name))
 	}
 	from, leads := c.external().firstMember(isLeader)
-	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isProvenVoter(m) && !isSettling(m) })
+	to, ok := healthyVoterExcept(c, Member{}, func(m Member) bool { return isDurableVoter(m) && !isSettling(m) })
 	if !leads || !ok || !checkInvariants(stageOwnInvariants, c, from).Allowed() {
 		return noDecision()
 	}
@@ -202,10 +202,10 @@ func correctLearner(c Cluster, isCompatible bool) (Decision, bool) {
 			fmt.Sprintf("removing the learner %s: the database is close to its quota, and NOSPACE would block all writes", m.Name))
 	case isCompatible && needsReplacement(m):
 		return takeStep(MarkLeaving{Name: m.Name, Reason: reasons.Renewed}, reasons.Leaving,
-			fmt.Sprintf("removing the learner %s: changing %s requires a new member", m.Name, m.NeedsReplacement))
+			fmt.Sprintf("removing the learner %s: changing %s requires a new member", m.Name, m.ReplacementChanges))
 	case isCompatible && needsRestart(m):
 		return takeStep(UpdateMember{Name: m.Name}, reasons.UpdatingMember,
-			fmt.Sprintf("restarting the learner %s to update its %s", m.Name, m.NeedsRestart))
+			fmt.Sprintf("restarting the learner %s to update its %s", m.Name, m.RestartChanges))
 	}
 	return noDecision()
 }
@@ -225,8 +225,8 @@ func awaitStage(c Cluster) (Decision, bool) {
 		return waitFor(reasons.Voting,
 			fmt.Sprintf("%d managed and %d external members are voting: move the clients to the new Service, then set spec.join.stage to Own",
 				c.Want, len(c.Join.External)), progress.RepairDelay)
-	case c.Join.Diverged != "":
-		return stall(reasons.JoinUnsafe, "an external member has diverged from the majority: "+c.Join.Diverged+
+	case c.Join.Divergence != "":
+		return stall(reasons.JoinUnsafe, "an external member has diverged from the majority: "+c.Join.Divergence+
 			"; remove it from etcd, or set spec.join.stage to Leave")
 	}
 	return waitFor(reasons.AwaitingComparison, "waiting for a comparison to confirm that managed and external members have the same data; "+

@@ -37,7 +37,7 @@ func (c *Cluster) parseJoin(a datadriven.CmdArg) bool {
 	case "sides-agree":
 		c.Join.Compared = true
 	case "outside-diverged":
-		c.Join.Diverged = "member 1 differs"
+		c.Join.Divergence = "member 1 differs"
 	case "outside-version":
 		c.Join.Versions = a.Vals
 	case "new-quota":
@@ -45,7 +45,7 @@ func (c *Cluster) parseJoin(a datadriven.CmdArg) bool {
 	case "secure-peers":
 		c.Join.SecurePeers = true
 	case "peer-barred":
-		c.Join.Barred = "the peer URL http://outside-0:2380 is not allowed"
+		c.Join.ForbiddenReason = "the peer URL http://outside-0:2380 is not allowed"
 	default:
 		return false
 	}
@@ -62,7 +62,7 @@ func describeJoin(c Cluster) string {
 
 func TestAJoinAwaitsTheComparisonAtEverySize(t *testing.T) {
 	for _, size := range []int64{64 << 20, 1 << 30} {
-		c := Cluster{ClusterID: 1, Listed: true, Want: 3, DBSize: size, Join: newJoin(JoinVote)}
+		c := Cluster{ClusterID: 1, HasMemberList: true, Want: 3, DBSize: size, Join: newJoin(JoinVote)}
 		for _, c.Members = range groupsOf(1, "well") {
 			if len(c.Members) == c.Want {
 				break
@@ -105,7 +105,8 @@ func TestNoStepOfAJoinIsUnsafe(t *testing.T) {
 				continue
 			}
 			for i := range 16 {
-				c := Cluster{ClusterID: 1, Listed: true, Members: members, Join: newJoin([]JoinStage{JoinLearn, JoinVote, JoinOwn, JoinLeave}[i%4])}
+				c := Cluster{ClusterID: 1, HasMemberList: true, Members: members,
+					Join: newJoin([]JoinStage{JoinLearn, JoinVote, JoinOwn, JoinLeave}[i%4])}
 				c.Want, c.Spare.Wanted, c.Join.External, c.Join.Compared, c.DBSize = c.Join.Stage.Want(0), true, outside, i&4 > 0, int64(i&8)<<30
 				d := Next(c)
 				if seen[StepName(d.Step)] = true; !isSafeInJoin(c, d.Step) || d.Rule == "steady" {

@@ -14,7 +14,7 @@ import (
 // The operator first records the state of the members, and changes labels last. It takes each step for all members before the next one
 // begins. Every step can be repeated, and none affects version 0.5, which can manage the cluster again until the first new member joins.
 type LegacyAdoption struct {
-	Open            bool                // a member is not converted yet, or the status does not say that the legacy adoption is complete
+	InProgress      bool                // a member is not converted yet, or the status does not say that the legacy adoption is complete
 	Unstarted       bool                // no member has ever had a Pod
 	Phase           LegacyAdoptionPhase // as recorded in status; empty before the first step
 	PhaseFor        time.Duration       // how long ago that phase began
@@ -49,7 +49,7 @@ func isVoterOnRecord(m Member) bool { return m.Role == Voter && m.ID != 0 }
 func adoptLegacyCluster(c Cluster) (Decision, bool) {
 	t := c.LegacyAdoption
 	switch {
-	case !t.Open:
+	case !t.InProgress:
 		return noDecision()
 	case len(c.WrongOwners) > 0 && c.WrongOwners[0].Retain: // first, because a user may delete a cluster that cannot be adopted
 		return ensureVolumeRetention(c)
@@ -142,7 +142,7 @@ func convertMembers(c Cluster) (Decision, bool) {
 func removeUnfinishedMembers(c Cluster) (Decision, bool) {
 	m, _ := c.firstMember(isInherited)
 	switch {
-	case !c.Listed:
+	case !c.HasMemberList:
 		return waitFor(reasons.TakingOver, fmt.Sprintf("waiting for etcd's member list, to find out whether %s is a member%s", m.Name,
 			memberProblems(c.Members)), progress.RetryDelay)
 	case m.Role == Unlisted && m.BeingDeleted:

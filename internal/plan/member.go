@@ -87,10 +87,10 @@ type Fitness struct {
 
 // Placement says where a member runs, and whether it stays there.
 type Placement struct {
-	Topology Topology // where its Pod is
-	Cordoned Tristate // its node is cordoned; unknown if the node does not exist
-	Confined bool     // it was created for a move, and may not run where other members are
-	Moving   string   // why it moves to another node, as recorded in the status of the cluster; empty if it does not
+	Topology   Topology // where its Pod is
+	Cordoned   Tristate // its node is cordoned; unknown if the node does not exist
+	Confined   bool     // it was created for a move, and may not run where other members are
+	MoveReason string   // why it moves to another node, as recorded in the status of the cluster; empty if it does not
 
 	// These are set only for an unreachable member in a cluster with a spare.
 	Portable        bool     // it has no node-local volume
@@ -99,15 +99,15 @@ type Placement struct {
 
 // SettingsDrift says how a member differs from its desired settings, and how it can get them.
 type SettingsDrift struct {
-	NeedsReplacement string // settings that it lacks and that only a new member can have, such as "storage.medium"; empty if none
-	NeedsRestart     string // settings that it lacks and gets with a restart, such as "options, version"; empty if none
-	NeedsLiveUpdate  string // settings that it lacks and gets without a restart; empty if none
-	DowngradesTo     string // minor version, if NeedsRestart includes an older one than it has; otherwise empty
-	Urgent           bool   // some of these settings apply even with OnDelete, such as certificates and the peer URL
+	ReplacementChanges string // settings that it lacks and that only a new member can have, such as "storage.medium"; empty if none
+	RestartChanges     string // settings that it lacks and gets with a restart, such as "options, version"; empty if none
+	LiveChanges        string // settings that it lacks and gets without a restart; empty if none
+	DowngradesTo       string // minor version, if RestartChanges includes an older one than it has; otherwise empty
+	OverridesOnDelete  bool   // some of these settings apply even with OnDelete, such as certificates and the peer URL
 
-	HasRecordedTemplate bool // it has the last known good template; see Rollout
+	HasLastGoodTemplate bool // it has the last known good template; see Rollout
 	HasNewTemplate      bool // it has the target template, which differs from the recorded one
-	HasPartOfNew        bool // it has the target template except for the storage, which only a new member can try
+	HasNewExceptStorage bool // it has the target template except for the storage, which only a new member can try
 	HasRequested        bool // it has everything in the spec, even if the target is currently another template
 
 	PodOutdated      bool // its Pod was created with other settings than its EtcdMember has now
@@ -115,17 +115,17 @@ type SettingsDrift struct {
 	LacksCertificate bool // its next Pod needs a certificate that does not exist
 	OnDelete         bool // it gets new settings only when a user deletes its Pod
 
-	ResizeOpen bool // its EtcdMember has CPU and memory that its Pod may still lack
-	Resize     Resize
-	Memory     ExtraMemory
+	ResizeInProgress bool // its EtcdMember has CPU and memory that its Pod may still lack
+	Resize           Resize
+	Memory           ExtraMemory
 }
 
 // PeerURLs are the addresses of a member. They differ while TLS among the members is turned on or off.
 type PeerURLs struct {
-	NextPeerURL   string // peer URL in its EtcdMember, with which it starts next time
-	ListedPeerURL string // peer URL in etcd's member list; empty if it is not a voter
-	WantedPeerURL string // peer URL that the spec asks for
-	OldPeerURL    bool   // its Pod still listens on another one
+	ConfiguredPeerURL string // peer URL in its EtcdMember, with which it starts next time
+	ListedPeerURL     string // peer URL in etcd's member list; empty if it is not a voter
+	WantedPeerURL     string // peer URL that the spec asks for
+	ListensOnOldURL   bool   // its Pod still listens on another one
 }
 
 // Storage describes the database and the volume of a member.
@@ -143,9 +143,9 @@ type Storage struct {
 
 // Failure says what is wrong with a member, and whether it is replaced.
 type Failure struct {
-	Problem     string // its current problem, for messages; empty if there is none
-	LossReason  string // reason of its failure, as in EvidenceClasses, even if it is not lost; empty if there is none
-	AwaitsFirst string // when it will be replaced, as in "will be replaced if this lasts 5m0s"; empty if now or never
+	Problem              string // its current problem, for messages; empty if there is none
+	LossReason           string // reason of its failure, as in EvidenceClasses, even if it is not lost; empty if there is none
+	ReplacementCondition string // when it will be replaced, as in "will be replaced if this lasts 5m0s"; empty if now or never
 
 	PodRefusedFor       time.Duration // how long Kubernetes has refused its next Pod
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod
@@ -195,4 +195,4 @@ func isReplacementPending(m Member) bool {
 }
 
 // isLost reports whether m has to be replaced: it has failed, a user has asked for that, or it moves to another node.
-func isLost(m Member) bool { return m.Lost || m.ReplacementRequested || m.Moving != "" }
+func isLost(m Member) bool { return m.Lost || m.ReplacementRequested || m.MoveReason != "" }

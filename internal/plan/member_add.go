@@ -101,7 +101,7 @@ func growCluster(c Cluster) (Decision, bool) {
 // isOnlyVoterRestarting reports whether the only voter is about to restart. No member is added until then: a learner could not reach the
 // voter under a new peer URL, and the voter must not stop while a learner joins.
 func isOnlyVoterRestarting(c Cluster) bool {
-	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || (isRestarting(m) && m.Healthy()) }) > 0
+	return c.Voters() == 1 && c.count(func(m Member) bool { return isPeerURLChanging(m) || (isRestartImminent(m) && m.Healthy()) }) > 0
 }
 
 // IsCaughtUp reports whether a learner that has applied the Raft log up to an index is close enough to the leader's last index to be

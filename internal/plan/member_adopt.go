@@ -21,10 +21,10 @@ func adoptVolumes(c Cluster) (Decision, bool) {
 		}
 		listed := slices.ContainsFunc(c.UnknownMembers, func(s UnknownMember) bool { return !s.Learner && s.Member == o.Member })
 		switch {
-		case listed, c.isOfVoter(o) && !c.Listed:
+		case listed, c.isOfVoter(o) && !c.HasMemberList:
 			return takeStep(AdoptVolume{o.Member}, reasons.AdoptingVolume,
 				fmt.Sprintf("recreating the EtcdMember of the voter %s, because PVC %s has its data", o.Member, o.Volume))
-		case c.Listed:
+		case c.HasMemberList:
 			return takeStep(SetAside{o.Volume}, reasons.SettingVolumeAside,
 				fmt.Sprintf("setting PVC %s aside (retained, but unused): it has no EtcdMember, and etcd does not list %s as a voter", o.Volume,
 					o.Member))

@@ -33,7 +33,7 @@ func IsMove(reason string) bool {
 
 // IsRecent reports whether r still limits new replacements: for an hour, or for crowdedRetry if it is an abandoned move off a crowded node.
 func (r RecentReplacement) IsRecent() bool {
-	return r.Ago <= time.Hour || (r.Reason == reasons.NodeCrowded && r.GivenUp != "" && r.Ago <= crowdedRetry)
+	return r.Ago <= time.Hour || (r.Reason == reasons.NodeCrowded && r.GiveUpReason != "" && r.Ago <= crowdedRetry)
 }
 
 // isFailure reports whether r replaces a failed member.
@@ -42,7 +42,7 @@ func (r RecentReplacement) isFailure() bool {
 }
 
 // isMoving reports whether m only has to be replaced because of its node.
-func isMoving(m Member) bool { return m.Moving != "" && !m.Lost && !m.ReplacementRequested }
+func isMoving(m Member) bool { return m.MoveReason != "" && !m.Lost && !m.ReplacementRequested }
 
 // moveMembers begins to move a member. This rule is reached only while every member is healthy and ready.
 func moveMembers(c Cluster) (Decision, bool) {
@@ -77,7 +77,7 @@ func nextMove(c Cluster) (Member, string, bool) {
 // was abandoned because its node was uncordoned has not failed.
 func triedWithin(c Cluster, pace, retry time.Duration, reason string) bool {
 	for _, r := range c.RecentReplacements {
-		failed := r.GivenUp != "" && r.GivenUp != uncordoned
+		failed := r.GiveUpReason != "" && r.GiveUpReason != uncordoned
 		if r.Reason == reason && (r.Ago < pace || (failed && r.Ago < retry)) {
 			return true
 		}
@@ -155,7 +155,7 @@ func moveObstacle(c Cluster, m Member) string {
 	switch {
 	case lost:
 		return other.Name + " has to be replaced first"
-	case m.Moving == reasons.NodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
+	case m.MoveReason == reasons.NodeCordoned && m.Cordoned == No && !enoughVotersRemain(c):
 		return uncordoned
 	case !isUseful(m) && c.SinceLastStep >= moveTimeout:
 		return "it does not respond"
@@ -185,8 +185,8 @@ func cordonNote(c Cluster) string {
 	}
 	why := "the move is queued behind those of other clusters"
 	for _, r := range c.RecentReplacements {
-		if r.Member == m.Name && r.GivenUp != "" && r.GivenUp != uncordoned {
-			why = fmt.Sprintf("the operator retries the move every %s; last attempt: %s", cordonRetry, r.GivenUp)
+		if r.Member == m.Name && r.GiveUpReason != "" && r.GiveUpReason != uncordoned {
+			why = fmt.Sprintf("the operator retries the move every %s; last attempt: %s", cordonRetry, r.GiveUpReason)
 		}
 	}
 	switch {

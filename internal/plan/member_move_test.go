@@ -31,7 +31,7 @@ func (c *Cluster) parseMoves(a datadriven.CmdArg) bool {
 			r.Reason = "NodeCrowded"
 		}
 		if a.Key != "spread" {
-			r.GivenUp = "b found no node"
+			r.GiveUpReason = "b found no node"
 		}
 		r.Ago, _ = time.ParseDuration(a.Vals[0])
 		c.RecentReplacements = append(c.RecentReplacements, r)
@@ -75,15 +75,15 @@ func TestNewMembersAvoidTheNodesOfThoseThatStay(t *testing.T) {
 		},
 		"a member must not move to a node that would be as crowded": {
 			members: votersAt("n1", "n2", "n2"), nodes: []string{"n1", "n2"}, strict: true,
-			change: func(m *Member) { m.Moving, m.ReplacementRecorded = "NodeCrowded", true },
+			change: func(m *Member) { m.MoveReason, m.ReplacementRecorded = "NodeCrowded", true },
 		},
 		"a member that leaves a node with three may move to a node with one": {
 			members: votersAt("n1", "n3", "n2", "n2", "n2"), nodes: []string{"n2"}, strict: true,
-			change: func(m *Member) { m.Moving, m.ReplacementRecorded = "NodeCrowded", true },
+			change: func(m *Member) { m.MoveReason, m.ReplacementRecorded = "NodeCrowded", true },
 		},
 		"once the moved member is leaving, fuller nodes are avoided but no longer forbidden": {
 			members: votersAt("n1", "n2", "n2", "n3", "n1"), nodes: []string{"n2"},
-			change: func(m *Member) { m.Moving, m.Removal = "NodeCrowded", RemovalWanted },
+			change: func(m *Member) { m.MoveReason, m.Removal = "NodeCrowded", RemovalWanted },
 		},
 	} {
 		if tc.change != nil {
@@ -108,7 +108,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			places[i] = free[cooldown%4].Node + "/" + free[cooldown%4].Zone
 		}
 		c := Cluster{
-			Want: size, ClusterID: 1, Listed: true, FreeNodes: free, OrdinalsRecorded: true, Members: votersAt(places...),
+			Want: size, ClusterID: 1, HasMemberList: true, FreeNodes: free, OrdinalsRecorded: true, Members: votersAt(places...),
 			MaxReplacementsPerHour: 5,
 		}
 		for moves := 0; ; moves++ {
@@ -120,7 +120,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 				break
 			}
 			i := slices.IndexFunc(c.Members, func(o Member) bool { return o.Name == m.Name })
-			c.Members[i].Moving, c.Members[i].ReplacementRecorded = reason, true
+			c.Members[i].MoveReason, c.Members[i].ReplacementRecorded = reason, true
 			avoid := DomainsToAvoid(c)
 			to := slices.IndexFunc(free, func(p Topology) bool {
 				return !slices.Contains(avoid.Nodes, p.Node) && !slices.Contains(avoid.Zones, p.Zone)
@@ -128,7 +128,7 @@ func TestMovesComeToAnEnd(t *testing.T) {
 			if to < 0 {
 				t.Fatalf("%v: %s has to move, and avoids all places: %+v", places, m.Name, avoid)
 			}
-			c.Members[i].Topology, c.Members[i].Moving, c.Members[i].ReplacementRecorded = free[to], "", false
+			c.Members[i].Topology, c.Members[i].MoveReason, c.Members[i].ReplacementRecorded = free[to], "", false
 		}
 		counts := slices.Collect(maps.Values(countByDomain(c, nodeOf)))
 		if most, least := slices.Max(counts), slices.Min(counts); size >= 4 && most > least+1 || size < 4 && most > 1 {

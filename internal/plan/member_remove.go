@@ -11,7 +11,9 @@ import (
 // finishDeparture records that etcd no longer lists a leaving member. A member leaves in four steps: it is marked as leaving, it is removed
 // from etcd, its Pod and volume go, and then forgetRemoved deletes its EtcdMember.
 func finishDeparture(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return m.Leaving() && !m.RemovalConfirmed() && c.Listed && m.Role == Unlisted })
+	m, ok := c.firstMember(func(m Member) bool {
+		return m.Leaving() && !m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted
+	})
 	if !ok {
 		return noDecision()
 	}
@@ -106,7 +108,7 @@ func shrinkCluster(c Cluster) (Decision, bool) {
 	pending := c.count(isReplacementPending)
 	_, busy := c.firstMember(func(m Member) bool { return m.Leaving() && !m.RemovalConfirmed() })
 	surplus := len(staying) - pending - c.Want
-	if isRenewing(c) {
+	if isReplacingForSettings(c) {
 		surplus--
 	}
 	if surplus <= 0 || busy {

@@ -81,7 +81,7 @@ func awaitsNewMember(c Cluster, m Member) bool {
 		return true
 	case hasDiverged(m) && m.Leader(): // the new member would copy its data
 		return false
-	case m.Role != Voter || (!c.addsBesideBroken() && !isUseful(m)) || leaving:
+	case m.Role != Voter || (!c.mayAddDespiteBrokenVoter() && !isUseful(m)) || leaving:
 		return false
 	}
 	joiner, ok := c.firstMember(isJoiningReplacement)
@@ -91,8 +91,8 @@ func awaitsNewMember(c Cluster, m Member) bool {
 	return shouldAwaitJoiner(c, joiner, m)
 }
 
-// addsBesideBroken reports whether a new member may join while a broken voter is still listed. A ready spare has joined already.
-func (c Cluster) addsBesideBroken() bool {
+// mayAddDespiteBrokenVoter reports whether a new member may join while a broken voter is still listed. A ready spare has joined already.
+func (c Cluster) mayAddDespiteBrokenVoter() bool {
 	return c.Voters() >= addFirstFrom && !c.Spare.IsReady() && quorumWithoutLearner(c, Member{}) == ""
 }
 
@@ -169,7 +169,7 @@ func lossReason(c Cluster, m Member) string {
 	case m.ReplacementRequested && !m.Lost:
 		return reasons.Requested
 	case isMoving(m):
-		return m.Moving
+		return m.MoveReason
 	}
 	return m.LossReason
 }
@@ -265,7 +265,7 @@ func replacementReason(c Cluster, m Member) string {
 	case m.ReplacementRequested:
 		return "its EtcdMember has the annotation etcd-operator.cozystack.io/replace"
 	case isMoving(m):
-		return moveReason(c, m, m.Moving)
+		return moveReason(c, m, m.MoveReason)
 	}
 	return m.LossReason
 }

@@ -11,7 +11,7 @@ import (
 func (w *world) observe(c *Cluster) {
 	members, objects := c.Members[:0], c.Objects[:0]
 	*c = Cluster{
-		Want: w.want, ManualReplacement: w.manualReplacement, InMemory: w.memory, Listed: w.answers(), OrdinalsRecorded: true,
+		Want: w.want, ManualReplacement: w.manualReplacement, InMemory: w.memory, HasMemberList: w.answers(), OrdinalsRecorded: true,
 		ProgressDeadline: progress.IdleDelay, Rollout: w.rollout(),
 		Objects: append(objects, Object{Kind: ClientService, Exists: w.clientService, Current: w.clientService}),
 	}
@@ -38,7 +38,7 @@ func (w *world) observe(c *Cluster) {
 		c.FreeNodes = freePlaces
 	}
 	if w.moveGivenUp {
-		c.RecentReplacements = []RecentReplacement{{Reason: "NodeCordoned", GivenUp: "no node takes it"}}
+		c.RecentReplacements = []RecentReplacement{{Reason: "NodeCordoned", GiveUpReason: "no node takes it"}}
 	}
 	for i := range w.initialMembers {
 		c.InitialMembers = append(c.InitialMembers, memberLetters[i:i+1])
@@ -104,7 +104,7 @@ func (w *world) observeMember(i int) Member {
 		m.Cordoned = Yes
 	}
 	if actual.moving {
-		m.Moving = "NodeCordoned"
+		m.MoveReason = "NodeCordoned"
 	}
 	w.observeTemplate(&m, actual)
 	if !w.answers() {
@@ -140,9 +140,9 @@ func stateIf[S ~uint8](holds bool, state S) S {
 }
 
 func (w *world) rollout() Rollout {
-	r := Rollout{HasRecord: w.recordedTemplate != noTemplate, IsNew: w.recordedTemplate != noTemplate && w.target() != w.recordedTemplate}
+	r := Rollout{HasRecord: w.recordedTemplate != noTemplate, IsUntested: w.recordedTemplate != noTemplate && w.target() != w.recordedTemplate}
 	if w.rolloutFailed {
-		r.Failed = "a"
+		r.FailureMessage = "a"
 	}
 	given := map[template]bool{}
 	for i := range w.n {
@@ -161,12 +161,12 @@ func (w *world) observeTemplate(m *Member, actual realMember) {
 	switch {
 	case actual.template == target:
 	case w.needsNewMembers || w.memory:
-		m.NeedsReplacement = "storage.medium"
+		m.ReplacementChanges = "storage.medium"
 	default:
-		m.NeedsRestart = "options"
+		m.RestartChanges = "options"
 	}
 	m.PodOutdated = isPodOutdated(actual) && !w.memory
-	m.HasRecordedTemplate, m.HasNewTemplate = actual.template == w.recordedTemplate, w.hasNewTarget() && actual.template == target
+	m.HasLastGoodTemplate, m.HasNewTemplate = actual.template == w.recordedTemplate, w.hasNewTarget() && actual.template == target
 	if m.UpFor = progress.IdleDelay; w.overdue {
 		m.UpFor = time.Hour
 	}

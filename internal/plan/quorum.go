@@ -14,7 +14,7 @@ import (
 
 // reportAccessDenied reports that the operator reaches no quorum because members reject its credentials.
 func reportAccessDenied(c Cluster) (Decision, bool) {
-	if c.Listed || !c.IsAccessDenied() {
+	if c.HasMemberList || !c.IsAccessDenied() {
 		return noDecision()
 	}
 	reason, message := c.accessProblem()
@@ -63,33 +63,33 @@ func restartDeniedMembers(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	// The restart of a member that is not ready interrupts nothing, so it waits for no other one.
-	if m, ok := c.firstMember(mayBeUnavailableVoter); ok && next.Ready {
+	if m, ok := c.firstMember(mightBeUnavailableVoter); ok && next.Ready {
 		return waitFor(reasons.RestartingMember,
 			fmt.Sprintf("%d members reject the operator's credentials and have to restart to update their %s: "+
-				"waiting until %s is ready", len(denied), denied[0].NeedsRestart, m.Name), etcdDelay)
+				"waiting until %s is ready", len(denied), denied[0].RestartChanges, m.Name), etcdDelay)
 	}
 	return takeStep(UpdateMember{Name: next.Name}, reasons.UpdatingMember,
-		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.NeedsRestart))
+		fmt.Sprintf("restarting %s, which rejects the operator's credentials, to update its %s", next.Name, next.RestartChanges))
 }
 
 func mayRestartForAccess(m Member) bool {
 	canRestart := !m.LacksCertificate && !holdsDeletedVolume(m)
-	return m.AccessDenied() && m.Urgent && needsRestart(m) && canRestart
+	return m.AccessDenied() && m.OverridesOnDelete && needsRestart(m) && canRestart
 }
 
-// mayBeUnavailableVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not
+// mightBeUnavailableVoter reports whether m may be a voter, and is unready or about to restart. An unrecorded member is ignored: it has not
 // been promoted, and cannot progress while the voters reject the operator.
-func mayBeUnavailableVoter(m Member) bool {
-	mayVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
-	stopsSoon := isRestarting(m) && !holdsDeletedVolume(m)
-	return mayVote && (!m.Ready || stopsSoon)
+func mightBeUnavailableVoter(m Member) bool {
+	mightVote := (isVoter(m) || m.Recorded) && !m.RemovalConfirmed()
+	stopsSoon := isRestartImminent(m) && !holdsDeletedVolume(m)
+	return mightVote && (!m.Ready || stopsSoon)
 }
 
 // reportNoMemberList reports why etcd's member list cannot be read. Without it, the operator changes nothing, because it does not know
 // which members etcd needs.
 func reportNoMemberList(c Cluster) (Decision, bool) {
 	switch {
-	case c.Listed:
+	case c.HasMemberList:
 		return noDecision()
 	case c.Voters() == 0 && c.JoinGivenUp: // nothing shows whether the external members are back
 		return waitFor(reasons.QuorumLost, "only a learner is left from the join, and spec.join was removed: "+

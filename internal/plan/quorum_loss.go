@@ -38,12 +38,12 @@ func (c Cluster) isGone(m Member) bool { return m.Role == Voter && c.RemainsOf(m
 // IsQuorumGone reports whether the data of so many voters is gone that no quorum can come back by itself.
 func (c Cluster) IsQuorumGone() bool {
 	hasNoVoter := c.Voters() == 0 && c.count(func(m Member) bool { return m.Recorded }) == 0
-	return c.isFormed() && !c.Listed && (hasNoVoter || c.count(c.isGone) > quorum.Tolerance(c.Voters()))
+	return c.isFormed() && !c.HasMemberList && (hasNoVoter || c.count(c.isGone) > quorum.Tolerance(c.Voters()))
 }
 
 // HasLostQuorum reports whether a formed cluster has lost its quorum, whether for a while or permanently.
 func (c Cluster) HasLostQuorum() bool {
-	return c.isFormed() && !c.Listed && !c.IsAccessDenied() && c.HealthyVoters() < quorum.Size(c.Voters()) && !c.Recovery.HasStopped()
+	return c.isFormed() && !c.HasMemberList && !c.IsAccessDenied() && c.HealthyVoters() < quorum.Size(c.Voters()) && !c.Recovery.HasStopped()
 }
 
 // IsQuorumUnknown reports whether the operator fails to see a quorum, although a majority of the voters is ready. The readiness probe needs

@@ -57,12 +57,12 @@ type Recovery struct {
 
 // Confirmation is what the user has confirmed for the recorded recovery.
 type Confirmation struct {
-	Agreed          Promise  // the data source and possible loss that the user has accepted
-	AfterQuorumLoss bool     // valid only while the quorum is lost
-	Force           bool     // also valid if the quorum could return, or if not all data can be read
-	HasDataSource   bool     // the request names the snapshot or the volumes to recover from
-	NodesOff        []string // nodes that the user has confirmed to be powered off
-	Detached        bool     // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
+	ConfirmedLoss   LossBound // the data source and possible loss that the user has accepted
+	AfterQuorumLoss bool      // valid only while the quorum is lost
+	Force           bool      // also valid if the quorum could return, or if not all data can be read
+	HasDataSource   bool      // the request names the snapshot or the volumes to recover from
+	NodesOff        []string  // nodes that the user has confirmed to be powered off
+	Detached        bool      // removing spec.recovery does not cancel the request, so it must fail rather than wait unnoticed
 	Canceled        bool
 	Expired         bool
 }
@@ -133,7 +133,7 @@ func Recovering(c Cluster, d Decision) (Condition, RecoveryObstacle) {
 		return Condition{true, reasons.Recovering, d.Message}, d.RecoveryObstacle
 	case r.Phase != RecoveryChecking && !r.Requested:
 		return r.Inactive, ""
-	case !c.Disabled && !c.LegacyAdoption.Open:
+	case !c.Disabled && !c.LegacyAdoption.InProgress:
 		d, _ = decideRecovery(c)
 	}
 	return Condition{true, reasons.RecoveryPending, d.Message}, d.RecoveryObstacle
@@ -160,7 +160,7 @@ func (c Cluster) whyConfirmationEnded(next Decision) string {
 	switch r := c.Recovery; {
 	case r.Canceled || r.Requested: // a new request supersedes the recorded one
 		return "the request was withdrawn"
-	case r.AfterQuorumLoss && c.Listed:
+	case r.AfterQuorumLoss && c.HasMemberList:
 		return "the quorum is back"
 	case r.Expired:
 		return "the recovery request timed out; last step: " + next.Message
@@ -246,7 +246,9 @@ func (c Cluster) needsCapacityOfMembers(d Decision) bool {
 
 // isInterrupted reports whether a cluster that was serving when the recovery was requested is temporarily unreachable, as during an
 // election.
-func (c Cluster) isInterrupted() bool { return c.Recovery.HadQuorum && !c.Listed && !c.IsQuorumGone() }
+func (c Cluster) isInterrupted() bool {
+	return c.Recovery.HadQuorum && !c.HasMemberList && !c.IsQuorumGone()
+}
 
 // ensureSafetySnapshot takes a safety snapshot of a serving cluster if too many members would lose their data when they stop, as in-memory
 // members do.
@@ -257,7 +259,7 @@ func ensureSafetySnapshot(c Cluster) (Decision, bool) {
 	case c.isInterrupted() && !r.Force:
 		return c.awaitInRecovery("waiting for the cluster to respond before the safety snapshot; to skip it and lose the current data, " +
 			"use kubectl etcd recover --yes --force")
-	case !c.Listed, r.SafetySnapshot.Problem != "" && r.Force:
+	case !c.HasMemberList, r.SafetySnapshot.Problem != "" && r.Force:
 		return noDecision()
 	case r.SafetySnapshot.Problem != "":
 		return c.failRecovery("the members lose their data when they stop, and the safety snapshot failed: " + r.SafetySnapshot.Problem +
@@ -343,7 +345,7 @@ func replaceAllMembers(c Cluster) (Decision, bool) {
 func finishSuccessor(c Cluster) (Decision, bool) {
 	r := c.Recovery
 	_, hasSource := c.PlannedData()
-	if r.Successor.State != SuccessorVerified || r.Agreed.Name == "" || (r.Successor.Outdated && hasSource) {
+	if r.Successor.State != SuccessorVerified || r.ConfirmedLoss.Name == "" || (r.Successor.Outdated && hasSource) {
 		source, d, ok := prepareSuccessor(c)
 		if ok {
 			return d, ok

@@ -47,7 +47,7 @@ func TestAPodOfARecoveryStaysWhileItCanDoItsWork(t *testing.T) {
 func TestHeirsSpreadOutAndSpareTheVolumeOfTheLeader(t *testing.T) {
 	got := RankReusableVolumes([]ReusableVolume{
 		{Volume: "e", FailedBefore: true, SetAsideAt: time.Unix(1, 0)}, {Volume: "d", FailedBefore: true, OfLeader: true},
-		{Volume: "c2", BesideMember: true}, {Volume: "c1", InMemberZone: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
+		{Volume: "c2", OnMemberNode: true}, {Volume: "c1", InMemberZone: true}, {Volume: "b", OfLeader: true}, {Volume: "a"},
 	})
 	if !slices.Equal(got, []string{"a", "b", "c1", "c2", "d", "e"}) {
 		t.Errorf("got %v", got)

@@ -49,16 +49,16 @@ const (
 
 // DataSource is a copy of the data that a recovery could use.
 type DataSource struct {
-	Name       string // of the PersistentVolumeClaim, the snapshot or the member
-	Kind       SourceKind
-	Member     string // the current member that has it; empty if there is none
-	Voter      bool   // that member votes
-	MayBeEmpty bool   // nothing shows that this member has ever started
-	InUse      bool   // it is a volume, and a member may still write to it
-	State      ReadingState
-	ReadingFor time.Duration
-	Sender     SenderState
-	Why        string // why it cannot be used, or what its Pod waits for
+	Name         string // of the PersistentVolumeClaim, the snapshot or the member
+	Kind         SourceKind
+	Member       string // the current member that has it; empty if there is none
+	Voter        bool   // that member votes
+	MightBeEmpty bool   // nothing shows that this member has ever started
+	InUse        bool   // it is a volume, and a member may still write to it
+	State        ReadingState
+	ReadingFor   time.Duration
+	Sender       SenderState
+	Why          string // why it cannot be used, or what its Pod waits for
 
 	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
 	Revision    int64     // its newest revision, or a slightly higher estimate; 0 if that is unknown
@@ -66,8 +66,8 @@ type DataSource struct {
 	Term, Index uint64 // of the last entry in its Raft log; 0 unless it is a volume that was read
 }
 
-// Promise is what the status guarantees about a recovery: its data source, and the most that it can lose.
-type Promise struct {
+// LossBound is what the status guarantees about a recovery: its data source, and the most that it can lose.
+type LossBound struct {
 	Name      string
 	CurrentAt time.Time // no write before this time is lost
 	Complete  bool      // no write is lost
@@ -150,26 +150,26 @@ func (r Recovery) NewestData() (DataSource, bool) {
 func (c Cluster) PlannedData() (DataSource, bool) {
 	return c.Recovery.newest(func(s DataSource) bool {
 		m, _ := c.withSpares().findMember(s.Member)
-		isPromising := !s.MayBeEmpty && !m.DataUnusable() && m.LossReason != reasons.NodeLost
+		isPromising := !s.MightBeEmpty && !m.DataUnusable() && m.LossReason != reasons.NodeLost
 		return s.State == Read || (s.isPending() && isPromising)
 	})
 }
 
-// PromiseOf returns what a recovery from s, the newest source, may lose. It loses nothing if the Raft logs of enough voters were read (see
-// IsDataComplete), and s is a Raft log too. Being the newest, s then has all their acknowledged writes, even if it is a learner's.
-func (r Recovery) PromiseOf(s DataSource) Promise {
+// LossBoundOf returns what a recovery from s, the newest source, may lose. It loses nothing if the Raft logs of enough voters were read
+// (see IsDataComplete), and s is a Raft log too. Being the newest, s then has all their acknowledged writes, even if it is a learner's.
+func (r Recovery) LossBoundOf(s DataSource) LossBound {
 	logs := 0
 	for _, other := range r.Sources {
 		if other.Voter && other.State == Read && other.Index > 0 && other.ClusterID == s.ClusterID {
 			logs++
 		}
 	}
-	return Promise{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
+	return LossBound{s.Name, s.CurrentAt, s.Index > 0 && IsDataComplete(r.Voters, logs)}
 }
 
-// IsWithinPromise reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
-func (r Recovery) IsWithinPromise(agreed Promise, s DataSource) bool {
-	if complete := r.PromiseOf(s).Complete; complete || agreed.Complete {
+// IsWithinLossBound reports whether a recovery from s, the newest source, loses no more than the user has confirmed.
+func (r Recovery) IsWithinLossBound(agreed LossBound, s DataSource) bool {
+	if complete := r.LossBoundOf(s).Complete; complete || agreed.Complete {
 		return complete
 	}
 	// s is the newest source. So if the confirmed source was read too, s is at least as new.
@@ -211,7 +211,7 @@ func (c Cluster) isOnNodeOff(s DataSource) bool {
 func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	r := c.Recovery
 	newest, found := r.NewestData()
-	suffices := found && r.IsWithinPromise(r.Agreed, newest)
+	suffices := found && r.IsWithinLossBound(r.ConfirmedLoss, newest)
 	d, ok := readVolumes(c)
 	if !ok {
 		d, ok = awaitReading(c, suffices)
@@ -220,7 +220,7 @@ func chooseSource(c Cluster) (DataSource, Decision, bool) {
 	isInUseUnreadable := slices.ContainsFunc(r.Sources, func(s DataSource) bool { return s.InUse && s.State == Unreadable })
 	switch {
 	case ok:
-	case !found, r.HasDataSource && isInUseUnreadable && c.Listed && !r.Force && !r.PromiseOf(newest).Complete:
+	case !found, r.HasDataSource && isInUseUnreadable && c.HasMemberList && !r.Force && !r.LossBoundOf(newest).Complete:
 		d, ok = c.failRecovery("the data cannot be used: " + sourceProblems(r.Sources))
 	case !suffices:
 		d, ok = c.failRecovery(fmt.Sprintf("the recovery could lose more writes than you confirmed: %s; to recover from %[2]s, "+
@@ -264,12 +264,12 @@ func (c Cluster) skipAdvice(s DataSource, suffices bool) (string, RecoveryObstac
 func (c Cluster) maySkip(s DataSource) bool {
 	m, _ := c.withSpares().findMember(s.Member)
 	switch {
-	case s.Name == c.Recovery.Agreed.Name:
+	case s.Name == c.Recovery.ConfirmedLoss.Name:
 		return false
 	case c.isSpare(s.Member):
 		return !isResponding(m) || c.Recovery.Force
 	}
-	return !isResponding(m) && (m.DataLost() || s.MayBeEmpty || c.Recovery.Force)
+	return !isResponding(m) && (m.DataLost() || s.MightBeEmpty || c.Recovery.Force)
 }
 
 func sourceProblems(all []DataSource) string {

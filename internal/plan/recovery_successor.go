@@ -92,7 +92,8 @@ func (n Successor) After(s ContainerFailure) Successor {
 // verified, or lacks only the data of a volume that is still in use.
 func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	source, d, ok := chooseSource(c)
-	for _, next := range []func(Cluster, DataSource) (Decision, bool){orOtherSettings(renewSuccessor), createSuccessor, awaitSuccessorData} {
+	stages := []func(Cluster, DataSource) (Decision, bool){orOtherSettings(ensureUsableSuccessor), createSuccessor, awaitSuccessorData}
+	for _, next := range stages {
 		if !ok {
 			d, ok = next(c, source)
 		}
@@ -100,8 +101,8 @@ func prepareSuccessor(c Cluster) (DataSource, Decision, bool) {
 	return source, d, ok
 }
 
-// renewSuccessor names a new successor if there is none, or if the current one is unusable.
-func renewSuccessor(c Cluster, source DataSource) (Decision, bool) {
+// ensureUsableSuccessor names a new successor if there is none, or if the current one is unusable.
+func ensureUsableSuccessor(c Cluster, source DataSource) (Decision, bool) {
 	n := c.Recovery.Successor
 	hasOtherSource := n.State >= SuccessorHasPod && n.Source != source.Name && (n.Source != "" || source.Kind != OnVolume)
 	switch {

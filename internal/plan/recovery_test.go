@@ -18,7 +18,7 @@ var recoveryWords = map[string]func(*Recovery){
 	"detached":           func(r *Recovery) { r.Detached = true },
 	"withdrawn":          func(r *Recovery) { r.Canceled = true },
 	"request-expired":    func(r *Recovery) { r.Expired = true },
-	"agreed-complete":    func(r *Recovery) { r.Agreed.Complete = true },
+	"agreed-complete":    func(r *Recovery) { r.ConfirmedLoss.Complete = true },
 	"served":             func(r *Recovery) { r.HadQuorum = true },
 	"saving":             func(r *Recovery) { r.SafetySnapshot.Begun = true },
 	"saved":              func(r *Recovery) { r.SafetySnapshot.Complete = true },
@@ -32,8 +32,8 @@ var (
 		"unread":     {State: NotRead, Sender: NoSender},
 		"reading":    {State: Reading, Sender: SenderStarting},
 		"reading-1m": {State: Reading, Sender: SenderStarting, ReadingFor: time.Minute},
-		"new":        {State: Reading, Sender: SenderStarting, MayBeEmpty: true},
-		"new-1m":     {State: Reading, Sender: SenderStarting, MayBeEmpty: true, ReadingFor: time.Minute},
+		"new":        {State: Reading, Sender: SenderStarting, MightBeEmpty: true},
+		"new-1m":     {State: Reading, Sender: SenderStarting, MightBeEmpty: true, ReadingFor: time.Minute},
 		"read":       {State: Read, Sender: SenderReady},
 		"connected":  {State: Read, Sender: SenderKnown},
 		"unreadable": {State: Unreadable, Why: "a checksum is wrong"},
@@ -88,7 +88,7 @@ func parseRecovery(t *testing.T, d *datadriven.TestData, c *Cluster, a datadrive
 	case "recovery":
 		r.Phase = RecoveryPhase(a.Vals[0])
 	case "agreed":
-		r.Agreed.Name = a.Vals[0]
+		r.ConfirmedLoss.Name = a.Vals[0]
 	case "leftover-pod":
 		r.Leftovers = []Leftover{{"Pod", a.Vals[0]}}
 	case "unused":

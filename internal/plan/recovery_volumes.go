@@ -26,7 +26,7 @@ type ReusableVolume struct {
 	Volume       string
 	SetAsideAt   time.Time
 	FailedBefore bool // the last member that reused it failed to start
-	BesideMember bool // a member has its volume on the same node
+	OnMemberNode bool // a member has its volume on the same node
 	InMemberZone bool // a member has its volume in the same zone
 	OfLeader     bool // it has the last leader's data, which is retained longest and takes up space
 }
@@ -46,7 +46,7 @@ func (b ReusableVolume) drawback() (points int) {
 	if b.FailedBefore {
 		return 8
 	}
-	if b.BesideMember {
+	if b.OnMemberNode {
 		points += 4
 	}
 	if b.InMemberZone {
@@ -124,7 +124,7 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 // deleteUnusedData deletes unused data, which takes up space on a member's volume. One complete copy of the previous data is kept for
 // KeepSetAsideFor.
 func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
-	isCalm := c.Listed && !c.Recovery.isActive() && !c.Recovery.Requested
+	isCalm := c.HasMemberList && !c.Recovery.isActive() && !c.Recovery.Requested
 	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
 	isDue := u.Abandoned || (isCalm && isDispensable)
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {

@@ -29,7 +29,7 @@ func IsWorthTracking(inUse, quota int64) bool {
 }
 
 func shouldAvoidFullHashes(c Cluster) bool {
-	return c.Listed && len(c.Alarms) == 0 && c.MostInUse() > maxQuickReadBytes && c.mayTry(hashingRemediation)
+	return c.HasMemberList && len(c.Alarms) == 0 && c.MostInUse() > maxQuickReadBytes && c.mayTry(hashingRemediation)
 }
 
 // mayCompactTwice reports whether compacting two more revisions is harmless.
@@ -44,22 +44,22 @@ func mayCompactTwice(c Cluster) bool {
 // compactForHash compacts as soon as the restarted member responds, which is usually before the leader's next check.
 func compactForHash(c Cluster) (Decision, bool) {
 	h := c.History
-	if h.LacksHash == "" || !shouldAvoidFullHashes(c) || !mayCompactTwice(c) {
+	if h.MemberWithoutHash == "" || !shouldAvoidFullHashes(c) || !mayCompactTwice(c) {
 		return noDecision()
 	}
 	revision := h.CompactRevision + compaction.RemediationRevisions
 	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the "+
-		"hash of the last compaction, and would read its whole database at every etcd corruption check", revision, h.LacksHash))
+		"hash of the last compaction, and would read its whole database at every etcd corruption check", revision, h.MemberWithoutHash))
 }
 
 // moveLeaderForHash transfers leadership to the member without the hash: as the leader, it does not request that hash. A transfer may fail
 // in-flight writes, so the rule waits until the member has actually hashed its whole database.
 func moveLeaderForHash(c Cluster) (Decision, bool) {
-	if c.History.Rehashes == "" || !shouldAvoidFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
+	if c.History.RehashingMember == "" || !shouldAvoidFullHashes(c) || mayCompactTwice(c) || c.ManualReplacement {
 		return noDecision()
 	}
 	from, hasLeader := c.firstMember(func(m Member) bool { return m.Leader() })
-	to, _ := c.findMember(c.History.Rehashes)
+	to, _ := c.findMember(c.History.RehashingMember)
 	canLead := isHealthyVoter(to) && isFast(to) && isStaying(to) && !isSettling(to)
 	if !hasLeader || !canLead || to.Leader() {
 		return noDecision()

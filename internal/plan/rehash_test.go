@@ -13,9 +13,9 @@ func (c *Cluster) parseFindings(a datadriven.CmdArg) bool {
 	case numbers[a.Key] != nil:
 		*numbers[a.Key], _ = strconv.ParseInt(a.Vals[0], 10, 64)
 	case a.Key == "lacks-hash":
-		h.LacksHash = a.Vals[0]
+		h.MemberWithoutHash = a.Vals[0]
 	case a.Key == "rehashes":
-		h.LacksHash, h.Rehashes = a.Vals[0], a.Vals[0]
+		h.MemberWithoutHash, h.RehashingMember = a.Vals[0], a.Vals[0]
 	case a.Key == "keeps-all":
 		h.KeepsAll = true
 	case a.Key == "sends-snapshot":

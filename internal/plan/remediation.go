@@ -25,8 +25,8 @@ type Attempt struct {
 	Before, After int64 // the metric before and after the attempt
 	Outcome       Outcome
 
-	Limits string // Cluster.Limits at the time of the attempt
-	Data   int64  // bytes in use at the time of the attempt
+	LimitsHash string // Cluster.LimitsHash at the time of the attempt
+	BytesInUse int64  // bytes in use at the time of the attempt
 }
 
 // Outcome says whether a remediation has helped. Its values appear in the status.
@@ -40,8 +40,8 @@ const (
 	OOMKilled      Outcome = "OOMKilled"
 )
 
-// changedShare is the change in data size, in percent of the quota, above which a failed remediation is retried.
-const changedShare = 5
+// retryDataChangePercent is the change in data size, in percent of the quota, above which a failed remediation is retried.
+const retryDataChangePercent = 5
 
 // HasFailed reports whether the operator has stopped taking this step.
 func (a Attempt) HasFailed() bool { return a.Outcome == NoEffect || a.Outcome == OOMKilled }
@@ -72,15 +72,15 @@ func WithAttempt(c Cluster, step Step, now time.Time) ([]Attempt, bool) {
 		a.Times += last.Times
 	}
 	a.Outcome = OutcomePending
-	a.Limits = c.Limits
-	a.Data = dataSize(c)
+	a.LimitsHash = c.LimitsHash
+	a.BytesInUse = dataSize(c)
 	others := slices.DeleteFunc(slices.Clone(c.Remediations), func(o Attempt) bool { return o.Step == a.Step })
 	return append(others, a), true
 }
 
 // WithRemediationsJudged returns c with the outcomes that are known by now, and without the failures that no longer count.
 func (c Cluster) WithRemediationsJudged() Cluster {
-	if !c.Listed || len(c.Remediations) == 0 {
+	if !c.HasMemberList || len(c.Remediations) == 0 {
 		return c
 	}
 	var judged []Attempt
@@ -99,16 +99,16 @@ func (c Cluster) WithRemediationsJudged() Cluster {
 // isWorthAnotherTry reports whether enough has changed to retry a failed remediation. New limits count only once all members have them.
 // Otherwise the step would fail on the next member.
 func isWorthAnotherTry(c Cluster, a Attempt) bool {
-	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeOpen || awaitsResize(m) || !isVoter(m) }
-	hasNewLimits := c.Limits != a.Limits && c.count(isChanging) == 0 && !awaitsSpaceForCopy(c, a)
-	change := max(dataSize(c)-a.Data, a.Data-dataSize(c))
-	hasHalved := a.Step == defragRemediation && dataSize(c) <= a.Data/2 // all data may be less than changedShare
-	hasNewData := dataSize(c) > 0 && (hasHalved || change > c.databaseUse().share(changedShare))
+	isChanging := func(m Member) bool { return lacksSettings(m) || m.ResizeInProgress || awaitsResize(m) || !isVoter(m) }
+	hasNewLimits := c.LimitsHash != a.LimitsHash && c.count(isChanging) == 0 && !awaitsVolumeExpansion(c, a)
+	change := max(dataSize(c)-a.BytesInUse, a.BytesInUse-dataSize(c))
+	hasHalved := a.Step == defragRemediation && dataSize(c) <= a.BytesInUse/2 // all data may be less than retryDataChangePercent
+	hasNewData := dataSize(c) > 0 && (hasHalved || change > c.databaseUse().share(retryDataChangePercent))
 	return hasNewLimits || (a.Ago >= a.Step.cooldown() && (hasNewData || isResolved(c, a)))
 }
 
-// awaitsSpaceForCopy reports whether a defragmentation may have failed because of a volume that has yet to grow.
-func awaitsSpaceForCopy(c Cluster, a Attempt) bool {
+// awaitsVolumeExpansion reports whether a defragmentation may have failed because of a volume that has yet to grow.
+func awaitsVolumeExpansion(c Cluster, a Attempt) bool {
 	willGrow := func(m Member) bool { return m.Disk.TooSmall && !m.Disk.Refused && m.Disk.Obstacle == "" }
 	return a.Step == defragRemediation && a.Outcome == NoEffect && c.count(willGrow) > 0
 }

@@ -67,15 +67,15 @@ func attemptOf(c Cluster, step Step) Attempt {
 		return moveClients(s.Name, s.Reason)
 	case BeginRestart: // it may have waited for long, and most clients move only now
 		m, _ := c.findMember(s.Name)
-		return moveClients(s.Name, m.Withheld)
+		return moveClients(s.Name, m.WithheldReason)
 	case Defragment:
 		m, _ := c.findMember(s.Member.Name)
 		return Attempt{Step: defragRemediation, Member: m.Name, Before: m.DBSize}
 	case CompactTwice:
-		if c.History.Rehashes == "" {
+		if c.History.RehashingMember == "" {
 			return Attempt{} // it only prevents a full hash, so no metric can improve
 		}
-		return Attempt{Step: hashingRemediation, Member: c.History.LacksHash, Before: 1}
+		return Attempt{Step: hashingRemediation, Member: c.History.MemberWithoutHash, Before: 1}
 	case LeadForHash:
 		return Attempt{Step: hashingRemediation, Member: s.To.Name, Before: 1}
 	case Compact, CompactEarly:
@@ -113,7 +113,7 @@ func judgeAttempt(c Cluster, a Attempt) (int64, Outcome) {
 		}
 		return slow, NoEffect
 	case hashingRemediation:
-		if c.History.Rehashes == "" {
+		if c.History.RehashingMember == "" {
 			return 0, outcomeIf(a.Ago >= slownessWindow, Helped)
 		}
 		return 1, outcomeIf(isLastAttempt, NoEffect)

@@ -77,7 +77,7 @@ func remedyViolation(c Cluster, step Step) string {
 	n := len(c.Members)
 	isSound := func(m Member) bool { return m.Healthy() && m.Stuck == "" }
 	staysUp := func(m Member) bool { return isSound(m) && m.Presence == PodPresent && m.Container.Phase == NoRestart }
-	isInService := func(m Member) bool { return m.Ready && m.Withheld == "" }
+	isInService := func(m Member) bool { return m.Ready && m.WithheldReason == "" }
 	others := func(name string, is func(Member) bool) int {
 		return c.count(func(m Member) bool { return m.Name != name && is(m) })
 	}
@@ -88,7 +88,7 @@ func remedyViolation(c Cluster, step Step) string {
 		return first(isAutomatic,
 			unless(m.Stuck != "", "replaces the Pod of a member that serves"),
 			unless(!m.CannotRestart, "restarts a member whose data is in memory"),
-			unless(m.Freed == 0, "restarts a member twice"),
+			unless(m.StuckRestarts == 0, "restarts a member twice"),
 			unless(others(m.Name, staysUp) >= majority(n), "restarts a member that the quorum needs"))
 	case RequestRestart:
 		m, _ := c.findMember(s.Name)
@@ -99,14 +99,14 @@ func remedyViolation(c Cluster, step Step) string {
 		return first(isAutomatic, unless(others(s.Name, isInService) >= majority(n), "leaves less than a majority in the Service"))
 	case RelieveLeader:
 		to, _ := c.findMember(s.To.Name)
-		return first(isAutomatic, unless(staysUp(to) && to.Slow == "" && to.Withheld == "", "hands over to a member that is not well"))
+		return first(isAutomatic, unless(staysUp(to) && to.Slow == "" && to.WithheldReason == "", "hands over to a member that is not well"))
 	case RecordReplacement:
 		m, _ := c.findMember(s.Name)
 		return first(isAutomatic,
-			unless(m.Stuck != "" && m.Freed > 0, "replaces a member that no restart has failed to heal"),
+			unless(m.Stuck != "" && m.StuckRestarts > 0, "replaces a member that no restart has failed to heal"),
 			unless(others(m.Name, isSound) >= majority(n-1), "no majority is sound after the removal"))
 	case Nothing:
-		isEmpty := c.count(isInService) == 0 && c.count(func(m Member) bool { return m.Withheld != "" }) > 0
+		isEmpty := c.count(isInService) == 0 && c.count(func(m Member) bool { return m.WithheldReason != "" }) > 0
 		return unless(!isEmpty, "leaves a member out of a Service that has no other")()
 	}
 	return ""

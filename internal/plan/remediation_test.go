@@ -11,10 +11,10 @@ func parseAttempt(values []string) Attempt {
 	a := Attempt{Step: RemediationStep(values[0]), Member: values[1], Times: 1, Before: 1, Outcome: OutcomePending}
 	a.Ago, _ = time.ParseDuration(values[2])
 	if a.Step == defragRemediation {
-		a.Before, a.Data = 2000<<20, 100<<20
+		a.Before, a.BytesInUse = 2000<<20, 100<<20
 	}
 	if a.Step == compactionRemediation {
-		a.Before, a.Data = testQuota/100*70, testQuota/100*70
+		a.Before, a.BytesInUse = testQuota/100*70, testQuota/100*70
 	}
 	for _, word := range values[3:] {
 		switch word {
@@ -23,9 +23,9 @@ func parseAttempt(values []string) Attempt {
 		case "five-times":
 			a.Times = 5
 		case "with-twice-the-data":
-			a.Data *= 2
+			a.BytesInUse *= 2
 		case "with-more-data":
-			a.Data = 300 << 20
+			a.BytesInUse = 300 << 20
 		default:
 			a.Outcome = Outcome(word)
 		}

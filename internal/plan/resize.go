@@ -123,7 +123,7 @@ func resizePods(c Cluster) (Decision, bool) {
 		return continueResize(m)
 	}
 	old := c.membersThat(awaitsResize)
-	if len(old) == 0 || c.count(c.needsRoll)+c.count(c.mayRenew) > 0 {
+	if len(old) == 0 || c.count(c.needsRoll)+c.count(c.mayReplaceForSettings) > 0 {
 		return noDecision()
 	}
 	done := fmt.Sprintf("%d of %d members are up to date", len(c.Members)-len(old), len(c.Members))
@@ -152,5 +152,5 @@ func continueResize(m Member) (Decision, bool) {
 
 // hasUntriedSettings reports whether the EtcdMember of m has settings that its Pod lacks.
 func hasUntriedSettings(m Member) bool {
-	return m.PodOutdated || m.ResizeOpen
+	return m.PodOutdated || m.ResizeInProgress
 }

@@ -98,7 +98,7 @@ func withdrawRecommendation(c Cluster) (Decision, bool) {
 	}
 	var why string
 	if !c.Autoscaling.AfterFailure {
-		why = c.Rollout.Failed
+		why = c.Rollout.FailureMessage
 	}
 	if m, ok := c.firstMember(func(m Member) bool { return m.Resize.Phase == ResizeDeferred && m.Resize.Why != "" }); ok {
 		why = fmt.Sprintf("%s would have to restart: %s", m.Name, m.Resize.Why)
@@ -136,12 +136,12 @@ func takeRecommendation(c Cluster) (Decision, bool) {
 }
 
 func isFreeToAutoscale(c Cluster) bool {
-	if c.count(c.mayLackMemory) > 0 {
+	if c.count(c.mightLackMemory) > 0 {
 		return true
 	}
 	changing := c.count(func(m Member) bool { return !m.HasRequested || m.PodOutdated }) > 0
 	held := c.count(func(m Member) bool { return m.Resize.Phase == ResizeDeferred }) > 0
-	return c.IsWhole() && !c.Recovery.isActive() && !changing && c.Rollout.HasRecord && (!c.Rollout.IsNew || held)
+	return c.IsWhole() && !c.Recovery.isActive() && !changing && c.Rollout.HasRecord && (!c.Rollout.IsUntested || held)
 }
 
 func (c Cluster) neededMemory() int64 { return baseMemory + 2*c.DBSize + c.Autoscaling.DataMemory }
@@ -198,7 +198,7 @@ func (a *Autoscaling) hasWaited(interval time.Duration) bool {
 func (c Cluster) isChangeDue(i int, to int64) bool {
 	a := c.Autoscaling
 	switch from := a.Requests[i]; {
-	case c.count(c.mayLackMemory) > 0:
+	case c.count(c.mightLackMemory) > 0:
 		return i == Memory && to > from && (a.Failures == 0 || a.SinceChange >= memoryRetry)
 	case to == from, max(to-from, from-to)*100 < from*minChangePercent && a.bounded(i, from) == from:
 		return false

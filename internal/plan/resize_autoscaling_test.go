@@ -37,7 +37,7 @@ func (c *Cluster) parseAutoscaling(arg datadriven.CmdArg) bool {
 		"after-failure":  func() { a.AfterFailure = true },
 		"next-pod":       func() { a.Method = WithNextPod },
 		"new-policy":     func() { a.NewPolicy = true },
-		"untried":        func() { a.Untried, c.Rollout.IsNew = true, true },
+		"untried":        func() { a.Untried, c.Rollout.IsUntested = true, true },
 	}[arg.Key]
 	if known {
 		set()
@@ -47,7 +47,7 @@ func (c *Cluster) parseAutoscaling(arg datadriven.CmdArg) bool {
 
 // resizing returns the flag of a member whose resize has begun.
 func resizing(phase ResizePhase, why string) func(*Member) {
-	return func(m *Member) { m.ResizeOpen, m.Resize = true, Resize{phase, why} }
+	return func(m *Member) { m.ResizeInProgress, m.Resize = true, Resize{phase, why} }
 }
 
 func TestResizeThatNobodyHadToAskForIsDoneAtOnce(t *testing.T) {

@@ -26,22 +26,22 @@ func (UnmarkMemory) step() {}
 
 // ExtraMemory compares a member's memory with the desired memory from the spec and the autoscaler, even if a rollout is deferred.
 type ExtraMemory struct {
-	Offered  bool // the desired memory is higher than the member's
-	TooMuch  bool // a rollout has shown that no node has that much
-	Lowered  bool // the desired memory is below the member's raised memory, and the recorded template has even less
-	Relapsed bool // its container has restarted more than once
-	Marked   bool // its memory was raised after it ran out, and is protected from rollbacks
-	Outdated bool // the mark is obsolete: a rollback would not lower its memory, or less is desired on purpose
-	Unasked  bool // the in-place resize of its Pod was not requested yet
+	Offered             bool // the desired memory is higher than the member's
+	TooMuch             bool // a rollout has shown that no node has that much
+	Lowered             bool // the desired memory is below the member's raised memory, and the recorded template has even less
+	RestartedRepeatedly bool // its container has restarted more than once
+	Marked              bool // its memory was raised after it ran out, and is protected from rollbacks
+	Outdated            bool // the mark is obsolete: a rollback would not lower its memory, or less is desired on purpose
+	ResizeNotRequested  bool // the in-place resize of its Pod was not requested yet
 }
 
 func isOutOfMemory(m Member) bool {
 	return m.LossReason == reasons.OutOfMemory && !m.RemovalConfirmed()
 }
 
-// mayLackMemory reports whether m was OOM-killed, or hangs although a majority runs. Near its limit, etcd often thrashes instead of being
+// mightLackMemory reports whether m was OOM-killed, or hangs although a majority runs. Near its limit, etcd often thrashes instead of being
 // killed, because the kernel evicts its executable pages.
-func (c Cluster) mayLackMemory(m Member) bool {
+func (c Cluster) mightLackMemory(m Member) bool {
 	if !c.isTooLong(m.UnreadyFor) || isOutOfMemory(m) {
 		return isOutOfMemory(m)
 	}
@@ -54,7 +54,7 @@ func (c Cluster) mayLackMemory(m Member) bool {
 // If no node has that much memory, a majority must still have its Pods when the partition heals.
 func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	return c.count(func(o Member) bool {
-		lacksNode := isRestarting(o) || (o.Down && o.Topology.Node == "")
+		lacksNode := isRestartImminent(o) || (o.Down && o.Topology.Node == "")
 		return o.Name != m.Name && o.Memory.Marked && isStaying(o) && lacksNode && !isOnUnreachableNode(o)
 	}) > 0
 }
@@ -62,9 +62,9 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 // isMemoryDue reports whether m gets more memory now. After a single OOM kill it does not: the kubelet restarts it faster than a new Pod
 // starts.
 func isMemoryDue(c Cluster, m Member) bool {
-	mayHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
-	restartsAnyway := needsRestart(m) && !mayComeBack(c, m)
-	return mayHelp && (m.UnreadyFor >= lastingFailureTimeout || m.Memory.Relapsed || restartsAnyway)
+	mightHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
+	restartsAnyway := needsRestart(m) && !mightRecover(c, m)
+	return mightHelp && (m.UnreadyFor >= lastingFailureTimeout || m.Memory.RestartedRepeatedly || restartsAnyway)
 }
 
 func addMemory(c Cluster) (Decision, bool) {
@@ -73,12 +73,12 @@ func addMemory(c Cluster) (Decision, bool) {
 		return takeStep(AddMemory{m.Name}, reasons.UpdatingMember,
 			fmt.Sprintf("%s is not serving: applying the corrected memory settings", m.Name))
 	}
-	for _, m := range c.membersThat(c.mayLackMemory) {
+	for _, m := range c.membersThat(c.mightLackMemory) {
 		switch {
 		case !mayRestartUnhealthy(c, m):
 		case isMemoryDue(c, m):
 			return takeStep(AddMemory{m.Name}, reasons.UpdatingMember, fmt.Sprintf("%s is not serving: increasing its memory", m.Name))
-		case m.CannotRestart && m.Memory.Unasked:
+		case m.CannotRestart && m.Memory.ResizeNotRequested:
 			return takeStep(ResizePod{m.Name}, reasons.ResizingPod, "requesting an in-place resize of Pod "+m.Name)
 		}
 	}

@@ -91,10 +91,10 @@ func wouldBackOff(m Member) bool { return m.Container.HasRestarted && m.UpFor < 
 // limit.
 func mayRestartOptionally(c Cluster, m Member) bool {
 	isUnsteady := func(o Member) bool {
-		return o.Name != m.Name && (isSettling(o) || isRestarting(o) || hasOptionalRestart(o) || isDefragmenting(o))
+		return o.Name != m.Name && (isSettling(o) || isRestartImminent(o) || hasOptionalRestart(o) || isDefragmenting(o))
 	}
 	isFollower := m.Presence == PodPresent && !m.Down && !m.Leader()
-	isGoodTime := c.Listed && c.count(isUnsteady) == 0 && c.Recovery.Phase != RecoveryChecking // a recovery may be reading its data
+	isGoodTime := c.HasMemberList && c.count(isUnsteady) == 0 && c.Recovery.Phase != RecoveryChecking // a recovery may be reading its data
 	keepsQuorum := mayWithhold(c, m) && MayInterrupt(c, m, Restart).Allowed()
 	return restartObstacle(c, m) == "" && !wouldBackOff(m) && isFollower && isGoodTime && keepsQuorum
 }
@@ -108,7 +108,7 @@ func beginRestart(c Cluster, m Member, why string) (Decision, bool) {
 }
 
 func restartReason(m Member) string {
-	if m.Withheld == forDefragmentation {
+	if m.WithheldReason == forDefragmentation {
 		return reasons.Defragmenting
 	}
 	return reasons.FreeingClients

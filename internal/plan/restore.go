@@ -102,7 +102,7 @@ func awaitRestore(c Cluster) (Decision, bool) {
 	if c.Standby.Wanted {
 		return awaitPromotion(c)
 	}
-	if d, ok := renewStandby(c); ok {
+	if d, ok := updateStandby(c); ok {
 		return d, ok
 	}
 	message := fmt.Sprintf("waiting until %s has started from %s%s%s", memberNames(c.Members), cmp.Or(c.Restore.Name, "the snapshot"),

@@ -13,16 +13,16 @@ import (
 // good one, which all members have run with. The target is the template that members get now: the spec's, or the recorded one if the spec's
 // was refused or has failed.
 type Rollout struct {
-	HasRecord        bool   // status records a template
-	IsNew            bool   // the target is not the recorded template
-	ChangesPlacement bool   // the target changes on which nodes members can run
-	MayExhaustMemory bool   // the target has less memory, or may need more
-	Unrecorded       bool   // all members have the same template, and it is not recorded yet
-	OnDelete         bool   // updateStrategy: members get new settings when a user deletes their Pods
-	Failed           string // the member that failed with the template of the spec, and how; empty if none has
-	WillRetry        bool   // the operator retries that template by itself
-	RetryDue         bool   // it is time to retry
-	RetryAddsMember  bool   // only a new member can have that template
+	HasRecord          bool   // status records a template
+	IsUntested         bool   // the target is not the recorded template
+	ChangesPlacement   bool   // the target changes on which nodes members can run
+	MightExhaustMemory bool   // the target has less memory, or may need more
+	Unrecorded         bool   // all members have the same template, and it is not recorded yet
+	OnDelete           bool   // updateStrategy: members get new settings when a user deletes their Pods
+	FailureMessage     string // the member that failed with the template of the spec, and how; empty if none has
+	WillRetry          bool   // the operator retries that template by itself
+	RetryDue           bool   // it is time to retry
+	RetryAddsMember    bool   // only a new member can have that template
 }
 
 const (
@@ -100,24 +100,24 @@ func lacksQuorumToStart(c Cluster, m Member) bool {
 		isLate := o.UpFor < lastingFailureTimeout && m.UpFor > o.UpFor && m.LossReason == ""
 		awaitsIt := m.Down && !o.Down && o.UpFor >= lastingFailureTimeout // after its own restart, o responds only once m is back
 		isUp := (isResponding(o) && !isLate) || awaitsIt
-		failsAlike := hasUnprovenTemplate(o) && hasFailedToStart(c, o)
+		failsAlike := hasUntestedTemplate(o) && hasFailedToStart(c, o)
 		return o.Name != m.Name && o.Role != Learner && (isUp || failsAlike)
 	})
 	return m.Role == Voter && others+1 < quorum.Size(c.Voters())
 }
 
-func hasUnprovenTemplate(m Member) bool { return m.HasNewTemplate || m.HasPartOfNew }
+func hasUntestedTemplate(m Member) bool { return m.HasNewTemplate || m.HasNewExceptStorage }
 
 // failedWithNewTemplate finds a member that fails to start with a new template, or whose next Pod Kubernetes refuses.
 func failedWithNewTemplate(c Cluster) (Member, bool) {
 	return c.firstMember(func(m Member) bool {
-		if isOutOfMemory(m) && !c.Rollout.MayExhaustMemory {
+		if isOutOfMemory(m) && !c.Rollout.MightExhaustMemory {
 			return false
 		}
 		isRefused := m.PodRefusedFor >= lastingFailureTimeout
 		failsAlone := hasFailedToStart(c, m) && !lacksQuorumToStart(c, m)
 		isStuck := (isLearnerStuck(c, m) || isUnschedulableWithoutQuorum(c, m)) && !isNotTemplateFault(c, m)
-		return hasUnprovenTemplate(m) && (isRefused || failsAlone || isStuck)
+		return hasUntestedTemplate(m) && (isRefused || failsAlone || isStuck)
 	})
 }
 
@@ -146,7 +146,7 @@ func rollBack(c Cluster) (Decision, bool) {
 
 // tryTemplateAgain deletes the record of a failure if its cause may have passed, or if the previous settings fail as well.
 func tryTemplateAgain(c Cluster) (Decision, bool) {
-	if c.Rollout.Failed == "" {
+	if c.Rollout.FailureMessage == "" {
 		return noDecision()
 	}
 	if m, ok := c.firstMember(isRefusedAfterRollback); ok {
@@ -165,7 +165,7 @@ func tryTemplateAgain(c Cluster) (Decision, bool) {
 // isRefusedAfterRollback reports whether Kubernetes still refuses the Pod of m after the rollback. A learner with failed immutable settings
 // does not count: it keeps them until it is removed.
 func isRefusedAfterRollback(m Member) bool {
-	return m.PodRefusedFor >= lastingFailureTimeout && m.NeedsRestart == "" && (isVoter(m) || m.NeedsReplacement == "")
+	return m.PodRefusedFor >= lastingFailureTimeout && m.RestartChanges == "" && (isVoter(m) || m.ReplacementChanges == "")
 }
 
 func rolloutFailureReason(m Member) string {
@@ -205,25 +205,25 @@ func recordTemplate(c Cluster) (Decision, bool) {
 
 // updateLive gives a member the settings that need no restart.
 func updateLive(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return m.NeedsLiveUpdate != "" && !m.Leaving() })
+	m, ok := c.firstMember(func(m Member) bool { return m.LiveChanges != "" && !m.Leaving() })
 	if !ok {
 		return noDecision()
 	}
 	return takeStep(UpdateLiveFields{m.Name}, reasons.AdaptingMember,
-		fmt.Sprintf("updating %s without a restart: %s", m.Name, m.NeedsLiveUpdate))
+		fmt.Sprintf("updating %s without a restart: %s", m.Name, m.LiveChanges))
 }
 
 // rollbackMessage returns why members have their previous settings, to be appended to a message.
 func (r Rollout) rollbackMessage() string {
-	if r.Failed == "" {
+	if r.FailureMessage == "" {
 		return ""
 	}
-	return "; rolled back to the previous configuration, because the rollout failed: " + r.Failed
+	return "; rolled back to the previous configuration, because the rollout failed: " + r.FailureMessage
 }
 
 // reportRolloutFailure reports a rollback. It comes late among the rules, because a failed template stops no other step.
 func reportRolloutFailure(c Cluster) (Decision, bool) {
-	if c.Rollout.Failed == "" {
+	if c.Rollout.FailureMessage == "" {
 		return noDecision()
 	}
 	outcome := "rolled back to the previous configuration"
@@ -235,5 +235,5 @@ func reportRolloutFailure(c Cluster) (Decision, bool) {
 		how = fmt.Sprintf("the operator retries the rollout every %s, and when the spec changes", RefusedRetry)
 	}
 	return stall(reasons.RolloutFailed,
-		fmt.Sprintf("rollout failed (%s); %s; %s", c.Rollout.Failed, outcome, how))
+		fmt.Sprintf("rollout failed (%s); %s; %s", c.Rollout.FailureMessage, outcome, how))
 }

@@ -7,30 +7,30 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// mayFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
+// mightFindNoNode reports whether a restart of m could cause a long outage: its node is cordoned, so its next Pod may find no node, and a
 // cluster of one or two members needs all of them. Such a member keeps its Pod until it has moved, or until its node is uncordoned.
-func mayFindNoNode(c Cluster, m Member) bool {
-	return c.Want <= 2 && m.Cordoned == Yes && isHealthyVoter(m) && isStaying(m) && !m.Urgent && !c.Rollout.OnDelete
+func mightFindNoNode(c Cluster, m Member) bool {
+	return c.Want <= 2 && m.Cordoned == Yes && isHealthyVoter(m) && isStaying(m) && !m.OverridesOnDelete && !c.Rollout.OnDelete
 }
 
-// mayNotReturn reports whether m would stay down after a restart, because it finds no node or because its certificate was deleted.
-func mayNotReturn(c Cluster, m Member) bool { return m.LacksCertificate || mayFindNoNode(c, m) }
+// mightStayDown reports whether m would stay down after a restart, because it finds no node or because its certificate was deleted.
+func mightStayDown(c Cluster, m Member) bool { return m.LacksCertificate || mightFindNoNode(c, m) }
 
 // awaitNode reports a restart that waits because of a cordoned node. It comes after the rule that moves members: a move creates a new
 // member with the current settings, which makes the restart unnecessary.
 func awaitNode(c Cluster) (Decision, bool) {
-	m, ok := c.firstMember(func(m Member) bool { return c.needsRoll(m) && mayFindNoNode(c, m) })
+	m, ok := c.firstMember(func(m Member) bool { return c.needsRoll(m) && mightFindNoNode(c, m) })
 	if !ok {
 		return noDecision()
 	}
 	return waitFor(reasons.RestartRefused, fmt.Sprintf("cannot restart %s to update its %s: its new Pod might be unschedulable, "+
-		"which would cause an outage%s", m.Name, m.NeedsRestart, cordonNote(c)), progress.RepairDelay)
+		"which would cause an outage%s", m.Name, m.RestartChanges, cordonNote(c)), progress.RepairDelay)
 }
 
 // moveAfterDowngrade returns a reason to cancel a downgrade if a member cannot restart on its cordoned node, but could move to another
 // node. A move adds a member, which is impossible during a downgrade. Otherwise it returns an empty string.
 func (c Cluster) moveAfterDowngrade() string {
-	m, ok := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) })
+	m, ok := c.firstMember(func(m Member) bool { return mightFindNoNode(c, m) })
 	if !ok || forbidsMoves(c) || len(c.FreeNodes) == 0 {
 		return ""
 	}

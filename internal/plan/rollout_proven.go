@@ -19,9 +19,9 @@ type SwitchSettings struct{ ToProven bool }
 
 func (SwitchSettings) step() {}
 
-// IsTargetProven reports whether a healthy voter runs with the target template, or the target is the recorded template.
-func IsTargetProven(c Cluster) bool {
-	return !c.Rollout.IsNew || c.count(func(m Member) bool { return isHealthyVoter(m) && m.HasNewTemplate && !hasUntriedSettings(m) }) > 0
+// IsTargetTested reports whether a healthy voter runs with the target template, or the target is the recorded template.
+func IsTargetTested(c Cluster) bool {
+	return !c.Rollout.IsUntested || c.count(func(m Member) bool { return isHealthyVoter(m) && m.HasNewTemplate && !hasUntriedSettings(m) }) > 0
 }
 
 // GetsFormerSettings reports whether the next new member gets the recorded settings instead of the target. The target goes to a surge
@@ -31,12 +31,12 @@ func GetsFormerSettings(c Cluster) bool {
 	case reasons.FormerSettingsFail, reasons.Requested, reasons.NodeCordoned:
 		return false
 	}
-	return !IsTargetProven(c) && c.count(isStaying)-c.count(isReplacementPending) < c.Want
+	return !IsTargetTested(c) && c.count(isStaying)-c.count(isReplacementPending) < c.Want
 }
 
 // triesNewSettings reports whether all voters serve, and the next member is meant to get settings that a spare does not have yet.
 func triesNewSettings(c Cluster) bool {
-	return c.HealthyVoters() >= c.Want && !IsTargetProven(c) && !GetsFormerSettings(c)
+	return c.HealthyVoters() >= c.Want && !IsTargetTested(c) && !GetsFormerSettings(c)
 }
 
 func (c Cluster) lastReplacementReason() string {
@@ -68,7 +68,7 @@ func changeLearner(c Cluster) (Decision, bool) {
 // failsToStart reports whether m has failed to start. A slow disk or image pull gets more time if the settings of m have worked before.
 func failsToStart(c Cluster, m Member) bool {
 	switch {
-	case m.Responded(), m.Pending && m.HasRecordedTemplate && m.UnreadyFor < startTimeout:
+	case m.Responded(), m.Pending && m.HasLastGoodTemplate && m.UnreadyFor < startTimeout:
 		return false
 	case m.PodRefusedFor >= lastingFailureTimeout:
 		return true
@@ -83,12 +83,12 @@ func failsToStart(c Cluster, m Member) bool {
 func otherSettings(c Cluster, m Member) (reason, next string) {
 	switch {
 	case m.HasNewTemplate:
-		if !IsTargetProven(c) && c.lastReplacementReason() != reasons.FormerSettingsFail {
+		if !IsTargetTested(c) && c.lastReplacementReason() != reasons.FormerSettingsFail {
 			return reasons.LearnerStuck, "the same configuration as the voters"
 		}
-	case m.HasRecordedTemplate:
+	case m.HasLastGoodTemplate:
 		if needsReplacement(m) {
-			return reasons.FormerSettingsFail, "the new " + m.NeedsReplacement
+			return reasons.FormerSettingsFail, "the new " + m.ReplacementChanges
 		}
 	case needsReplacement(m), c.Rollout.HasRecord && !needsRestart(m): // the latter: its volume size was reverted in the spec
 		return reasons.LearnerStuck, "the current configuration"
@@ -96,9 +96,9 @@ func otherSettings(c Cluster, m Member) (reason, next string) {
 	return "", ""
 }
 
-// MayRecoverWithProven reports whether a successor may get the recorded settings. Their version may be too old for the data, and a user
+// MayRecoverWithLastGood reports whether a successor may get the recorded settings. Their version may be too old for the data, and a user
 // may restore a snapshot to go back to an older one.
-func MayRecoverWithProven(c Cluster) bool {
+func MayRecoverWithLastGood(c Cluster) bool {
 	return c.Rollout.HasRecord && !c.Versions.needsNewerEtcd() && !isNewerMinor(c.Versions.LastCommon, c.Versions.Wanted)
 }
 
@@ -118,7 +118,7 @@ func orOtherSettings(decide func(Cluster, DataSource) (Decision, bool)) func(Clu
 		case n.UsesLastGoodSettings && (ok || stuck):
 			return takeStep(SwitchSettings{}, reasons.Recovering,
 				n.Name+" fails to start with the last known good configuration"+n.problemNote()+": trying the current spec")
-		case !ok && stuck && MayRecoverWithProven(c):
+		case !ok && stuck && MayRecoverWithLastGood(c):
 			return takeStep(SwitchSettings{ToProven: true}, reasons.Recovering,
 				n.Name+" fails to start with the current spec"+n.problemNote()+": trying the last known good configuration")
 		}

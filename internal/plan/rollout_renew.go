@@ -7,27 +7,27 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// A renewal is a rolling replacement. It applies settings that an existing member cannot change, such as the StorageClass.
+// A rolling replacement applies settings that an existing member cannot change, such as the StorageClass.
 
 // needsReplacement reports whether m lacks settings that only a new member can have.
-func needsReplacement(m Member) bool { return m.NeedsReplacement != "" && !m.Leaving() }
+func needsReplacement(m Member) bool { return m.ReplacementChanges != "" && !m.Leaving() }
 
-// mayRenew reports whether the operator may renew m, that is, replace it by a new member to apply settings. With the update strategy
-// OnDelete, a user decides that, except for urgent settings that a restart cannot apply.
-func (c Cluster) mayRenew(m Member) bool {
-	return needsReplacement(m) && (!c.Rollout.OnDelete || (m.Urgent && m.NeedsRestart == ""))
+// mayReplaceForSettings reports whether the operator may replace m by a new member to apply settings. With the update
+// strategy OnDelete, a user decides that, except for urgent settings that a restart cannot apply.
+func (c Cluster) mayReplaceForSettings(m Member) bool {
+	return needsReplacement(m) && (!c.Rollout.OnDelete || (m.OverridesOnDelete && m.RestartChanges == ""))
 }
 
-// isRenewing reports whether a member joins that will replace a voter because of its settings.
-func isRenewing(c Cluster) bool {
+// isReplacingForSettings reports whether a member joins that will replace a voter because of its settings.
+func isReplacingForSettings(c Cluster) bool {
 	joining := c.count(func(m Member) bool { return isJoiner(m) && !needsReplacement(m) && !isReplacementPending(m) })
 	return joining > 0 && c.count(func(m Member) bool { return isVoter(m) && needsReplacement(m) && !isReplacementPending(m) }) > 0
 }
 
-// renewMembers adds one surge member. Then the rule "shrink" removes one with old settings. This rule is reached only while
+// replaceForSettings adds one surge member. Then the rule "shrink" removes one with old settings. This rule is reached only while
 // every member is healthy and ready, so if a new member fails to start, no other one is created.
-func renewMembers(c Cluster) (Decision, bool) {
-	old := c.membersThat(c.mayRenew)
+func replaceForSettings(c Cluster) (Decision, bool) {
+	old := c.membersThat(c.mayReplaceForSettings)
 	if len(old) == 0 {
 		return noDecision()
 	}
@@ -43,5 +43,5 @@ func renewMembers(c Cluster) (Decision, bool) {
 		return d, ok
 	}
 	return takeStep(CreateMember{}, reasons.RenewingMembers,
-		fmt.Sprintf("%s; creating a member with the new %s to replace an old one", done, old[0].NeedsReplacement))
+		fmt.Sprintf("%s; creating a member with the new %s to replace an old one", done, old[0].ReplacementChanges))
 }

@@ -9,11 +9,11 @@ import (
 
 // clusterToRoll returns a healthy cluster of n voters that all need a restart. leader is the index of the one that leads.
 func clusterToRoll(n, leader int) Cluster {
-	c := Cluster{Want: n, ClusterID: 1, ObservedID: 1, Listed: true, OrdinalsRecorded: true}
+	c := Cluster{Want: n, ClusterID: 1, ObservedID: 1, HasMemberList: true, OrdinalsRecorded: true}
 	for i := range n {
 		m := Member{Name: string(rune('a' + i)), ID: uint64(i + 1)}
 		words["well"](&m)
-		m.NeedsRestart = "options"
+		m.RestartChanges = "options"
 		c.Members = append(c.Members, m)
 	}
 	c.Members[leader].Health = Leads
@@ -49,7 +49,7 @@ func TestRollKeepsQuorumAndUpdatesAllMembers(t *testing.T) {
 				c := clusterToRoll(n, leader)
 				for i := range c.Members {
 					words["needs-peer-url"](&c.Members[i])
-					c.Members[i].NeedsRestart = ""
+					c.Members[i].RestartChanges = ""
 				}
 				playRoll(t, c)
 			})
@@ -66,19 +66,19 @@ func playRoll(t *testing.T, c Cluster) {
 		if healthy := c.HealthyVoters(); n > 2 && (healthy < n-1 || healthy < quorum.Size(n)) {
 			t.Fatalf("%d of %d voters are healthy", healthy, n)
 		}
-		if misplaced := c.count(func(m Member) bool { return m.ListedPeerURL != m.NextPeerURL }); misplaced > 1 {
+		if misplaced := c.count(func(m Member) bool { return m.ListedPeerURL != m.ConfiguredPeerURL }); misplaced > 1 {
 			t.Fatalf("etcd lists %d members under a URL where they do not listen", misplaced)
 		}
 		switch s := Next(c).Step.(type) {
 		case UpdatePeerURL:
 			m := &c.Members[s.Member.ID-1]
-			m.ListedPeerURL, m.NeedsRestart = s.URL, "peerURL"
+			m.ListedPeerURL, m.RestartChanges = s.URL, "peerURL"
 		case UpdateMember:
 			m := &c.Members[s.Name[0]-'a']
 			if m.Leader() && n > 1 {
 				t.Fatalf("%s restarts while it leads", m.Name)
 			}
-			m.NeedsRestart, m.PodOutdated, m.NextPeerURL = "", true, m.WantedPeerURL
+			m.RestartChanges, m.PodOutdated, m.ConfiguredPeerURL = "", true, m.WantedPeerURL
 			restarts++
 		case MoveLeader:
 			c.Members[s.From.ID-1].Health, c.Members[s.To.ID-1].Health = Serves, Leads
@@ -99,8 +99,8 @@ func playRoll(t *testing.T, c Cluster) {
 
 func TestTheOnlyVoterRestartsBeforeAJoinThatNeedsItsNewPeerURL(t *testing.T) {
 	for _, old := range []bool{true, false} {
-		c := Cluster{Want: 3, ClusterID: 1, Listed: true,
-			Members: []Member{{Name: "a", PeerURLs: PeerURLs{OldPeerURL: old}}, {Name: "b", Role: Learner}}}
+		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true,
+			Members: []Member{{Name: "a", PeerURLs: PeerURLs{ListensOnOldURL: old}}, {Name: "b", Role: Learner}}}
 		words["well"](&c.Members[0])
 		if got := MayStillRestart(c, "a"); got.Allowed() != old {
 			t.Errorf("it listens on its old URL: %t; the refusal is %q", old, got)

@@ -9,9 +9,9 @@ func (w *world) isWhole() bool {
 	return w.count(isStayingMember) == w.want && w.count(isWell) == w.n
 }
 
-// mayRenew reports whether the operator may create one member more than wanted, to replace a member that cannot get the target template
-// by a restart.
-func (w *world) mayRenew() bool {
+// mayReplaceForSettings reports whether the operator may create one member more than wanted, to replace a member that cannot get the target
+// template by a restart.
+func (w *world) mayReplaceForSettings() bool {
 	return w.isWhole() && (w.needsNewMembers || w.memory) && w.any(func(m realMember) bool { return m.template != w.target() })
 }
 

@@ -42,7 +42,7 @@ func undeclared(d Decision) string {
 
 func clusterOf(t *testing.T, members ...string) Cluster {
 	t.Helper()
-	c := Cluster{Want: 3, ClusterID: 1, Listed: true, OrdinalsRecorded: true}
+	c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
 	for i, line := range members {
 		c.Members = append(c.Members, parseMember(t, nil, i, line))
 	}

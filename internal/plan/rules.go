@@ -239,7 +239,7 @@ var changeRules = []rule{
 		doc: "CPU and memory change in the running Pod of one member at a time, the leader last."},
 	{name: "roll", decide: rollMembers, does: rollouts, blocks: plannedWork, interrupts: Restart, slot: RolloutSlot,
 		doc: "Settings that need a restart are applied to one member at a time, the leader last, while all members are healthy."},
-	{name: "renew", decide: renewMembers, does: rollouts, blocks: plannedWork, slot: RolloutSlot,
+	{name: "renew", decide: replaceForSettings, does: rollouts, blocks: plannedWork, slot: RolloutSlot,
 		doc: "Settings that only a new member can have are applied by adding one and then removing an old one, the leader last."},
 	{name: "move", decide: moveMembers, does: upkeep, blocks: upkeep, slot: MoveSlot,
 		doc: "A member moves if its node cannot be drained otherwise, or if too many members share a node or zone while another one is free."},

@@ -105,7 +105,8 @@ func stepViolation(w *world, s Step) string {
 			unless(s.Voter == (m.role == Voter), "records the wrong role"))
 	case CreateMember:
 		return first(w.listKnown,
-			unless(w.count(isStayingMember)-w.count(isReplacementRecorded) < w.want || w.mayRenew(), "creates more members than wanted"),
+			unless(w.count(isStayingMember)-w.count(isReplacementRecorded) < w.want || w.mayReplaceForSettings(),
+				"creates more members than wanted"),
 			unless(!w.any(func(m realMember) bool { return isReplacementRecorded(m) && !healthyVoter(m) }) || w.voters() >= 5 && !w.oldEtcd,
 				"creates a replacement first although etcd could not add it"),
 			unless(!w.any(func(m realMember) bool { return !m.leaving && m.role != Voter }), "another member is joining"),

@@ -49,7 +49,7 @@ func describeNewMember(c Cluster, d Decision) string {
 func parseCluster(t *testing.T, d *datadriven.TestData) Cluster {
 	t.Helper()
 	c := Cluster{
-		Want: 3, ClusterID: 0xc1, Listed: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
+		Want: 3, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute, MaxReplacementsPerHour: 5,
 		KeepSetAsideFor: 24 * time.Hour, NodeLossGrace: 5 * time.Minute, Activities: Activities{SnapshotRunning: No},
 	}
 	for _, a := range d.CmdArgs {
@@ -84,9 +84,9 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "want":
 		c.Want, _ = strconv.Atoi(a.Vals[0])
 	case "unformed":
-		c.ClusterID, c.Listed = 0, false
+		c.ClusterID, c.HasMemberList = 0, false
 	case "unlisted":
-		c.Listed = false
+		c.HasMemberList = false
 	case "observed":
 		c.ObservedID = 0xc1
 	case "initial":
@@ -96,7 +96,7 @@ func parseArg(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven.Cmd
 	case "disabled":
 		c.Disabled = true
 	case "take-over": // the phase and how long ago it began, or nothing before the first step
-		c.LegacyAdoption.Open, c.LegacyAdoption.HasCertificates = true, true
+		c.LegacyAdoption.InProgress, c.LegacyAdoption.HasCertificates = true, true
 		if len(a.Vals) > 1 {
 			c.LegacyAdoption.Phase = LegacyAdoptionPhase(a.Vals[0])
 			c.LegacyAdoption.PhaseFor, _ = time.ParseDuration(a.Vals[1])
@@ -174,7 +174,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "last-replaced":
 		c.RecentReplacements = append(c.RecentReplacements, RecentReplacement{Reason: a.Vals[0], Ago: 3 * time.Minute})
 	case "may-exhaust-memory":
-		c.Rollout.MayExhaustMemory = true
+		c.Rollout.MightExhaustMemory = true
 	case "idle":
 		c.SinceLastStep, _ = time.ParseDuration(a.Vals[0])
 	case "db":
@@ -199,7 +199,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "template-recorded":
 		c.Rollout.HasRecord = true
 	case "new-template":
-		c.Rollout.HasRecord, c.Rollout.IsNew = true, true
+		c.Rollout.HasRecord, c.Rollout.IsUntested = true, true
 	case "changes-placement":
 		c.Rollout.ChangesPlacement = true
 	case "template-unrecorded":
@@ -217,15 +217,15 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 	case "retry-adds-member":
 		c.Rollout.RetryAddsMember = true
 	case "rollout-failed":
-		c.Rollout.Failed = "b: Crashing: exit 1"
+		c.Rollout.FailureMessage = "b: Crashing: exit 1"
 	case "trust-unknown":
 		c.TrustUnknown = true
 	case "root-unprepared":
-		c.RootUnprepared, c.AuthPending = true, "waiting for the Secret with the password of root"
+		c.RootUnprepared, c.AuthPendingReason = true, "waiting for the Secret with the password of root"
 	case "tls-problem":
 		c.TLSProblem = "client: the Secret web is missing"
 	case "auth":
-		c.AuthPending = "enabling authentication"
+		c.AuthPendingReason = "enabling authentication"
 	case "no-mutual-trust":
 		c.LacksMutualTrust = true
 	case "corrupt":
@@ -238,7 +238,7 @@ func parseHealing(t *testing.T, d *datadriven.TestData, c *Cluster, a datadriven
 		c.History.Revision, _ = strconv.ParseInt(a.Vals[0], 10, 64)
 	case "compaction": // its revision and when it was planned
 		revision, since, _ := strings.Cut(a.Vals[0], "/")
-		c.History.Planned, _ = strconv.ParseInt(revision, 10, 64)
+		c.History.PlannedRevision, _ = strconv.ParseInt(revision, 10, 64)
 		c.History.Since, _ = time.ParseDuration(since)
 	case "dropped":
 		c.History.Compacted = true
@@ -349,9 +349,9 @@ var words = map[string]func(*Member){
 	"sidecar-failing":       func(m *Member) { m.LossReason, m.RecoversItself, m.Ready = "SidecarFailing", true, false },
 	"cordoned":              func(m *Member) { m.Cordoned = Yes },
 	"node-unknown":          func(m *Member) { m.Cordoned = Unknown },
-	"moving-apart":          func(m *Member) { m.Moving = "NodeCrowded" },
-	"moving-off":            func(m *Member) { m.Moving = "NodeCordoned" },
-	"spreading":             func(m *Member) { m.Moving = "NodeCrowded" },
+	"moving-apart":          func(m *Member) { m.MoveReason = "NodeCrowded" },
+	"moving-off":            func(m *Member) { m.MoveReason = "NodeCordoned" },
+	"spreading":             func(m *Member) { m.MoveReason = "NodeCrowded" },
 	"replacement-requested": func(m *Member) { m.ReplacementRequested = true },
 	"just-unschedulable":    func(m *Member) { m.LossReason, m.RecoversItself, m.LacksCapacity = "Unschedulable", true, true },
 	"pod-refused": func(m *Member) {
@@ -371,29 +371,29 @@ var words = map[string]func(*Member){
 	"snapshot-too-new":     func(m *Member) { m.LossReason, m.RecoversItself = "SnapshotTooNew", true },
 	"not-answering":        func(m *Member) { m.SilentFor = progress.RepairDelay },
 	"recovers-itself":      func(m *Member) { m.RecoversItself = true },
-	"failing":              func(m *Member) { m.AwaitsFirst = "will be replaced if this happens 2 times in a row" },
+	"failing":              func(m *Member) { m.ReplacementCondition = "will be replaced if this happens 2 times in a row" },
 	"broken":               func(m *Member) { m.Damage = DataUnusable },
 	"as-requested":         func(m *Member) { m.HasRequested = true },
 	"lacks-memory":         func(m *Member) { m.LossReason, m.RecoversItself = "OutOfMemory", true },
 	"memory-offered":       func(m *Member) { m.Memory.Offered = true },
 	"too-much-memory":      func(m *Member) { m.Memory.TooMuch = true },
-	"killed-again":         func(m *Member) { m.Memory.Relapsed = true },
+	"killed-again":         func(m *Member) { m.Memory.RestartedRepeatedly = true },
 	"memory-lowered":       func(m *Member) { m.Memory.Lowered = true },
-	"part-of-new":          func(m *Member) { m.HasPartOfNew = true },
+	"part-of-new":          func(m *Member) { m.HasNewExceptStorage = true },
 	"memory-marked":        func(m *Member) { m.Memory.Marked = true },
 	"mark-outdated":        func(m *Member) { m.Memory.Outdated = true },
-	"resize-unasked":       func(m *Member) { m.Memory.Unasked = true },
+	"resize-unasked":       func(m *Member) { m.Memory.ResizeNotRequested = true },
 	"resize-wanted":        func(m *Member) { m.Resize.Phase = ResizeWanted },
 	"resize-begun":         resizing(ResizeBegun, ""),
 	"resize-deferred":      resizing(ResizeAsked, "Deferred"),
 	"resize-applied":       resizing(ResizeApplied, ""),
 	"resize-held":          resizing(ResizeDeferred, ""),
 	"resize-refused":       resizing(ResizeDeferred, "Infeasible"),
-	"needs-restart":        func(m *Member) { m.NeedsRestart = "options" },
-	"needs-urgent-restart": func(m *Member) { m.NeedsRestart, m.Urgent = "tls", true },
-	"needs-downgrade":      func(m *Member) { m.NeedsRestart, m.DowngradesTo = "version", "3.6" },
-	"strategy-changed":     func(m *Member) { m.NeedsRestart, m.Urgent = "updateStrategy", true },
-	"recorded-template":    func(m *Member) { m.HasRecordedTemplate = true },
+	"needs-restart":        func(m *Member) { m.RestartChanges = "options" },
+	"needs-urgent-restart": func(m *Member) { m.RestartChanges, m.OverridesOnDelete = "tls", true },
+	"needs-downgrade":      func(m *Member) { m.RestartChanges, m.DowngradesTo = "version", "3.6" },
+	"strategy-changed":     func(m *Member) { m.RestartChanges, m.OverridesOnDelete = "updateStrategy", true },
+	"recorded-template":    func(m *Member) { m.HasLastGoodTemplate = true },
 	"new-template":         func(m *Member) { m.HasNewTemplate = true },
 	"crashing-30s":         func(m *Member) { m.UnreadyFor, m.LossReason = lastingFailureTimeout, "Crashing" },
 	"unready-2m":           func(m *Member) { m.UnreadyFor = unreadyTimeout },
@@ -418,14 +418,14 @@ var words = map[string]func(*Member){
 	"defrag-requested":    func(m *Member) { m.Defragmentation.Requested = true },
 	"defragmenting":       func(m *Member) { m.Defragmentation = Defragmentation{Running: true, Since: 10 * time.Second} },
 	"just-restarted":      func(m *Member) { m.UpFor = time.Second },
-	"needs-live-update":   func(m *Member) { m.NeedsLiveUpdate = "additionalMetadata" },
-	"peer-url-right":      func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "http" },
-	"needs-peer-url":      func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "https" },
+	"needs-live-update":   func(m *Member) { m.LiveChanges = "additionalMetadata" },
+	"peer-url-right":      func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "http" },
+	"needs-peer-url":      func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "http", "https" },
 	"peer-url-listed": func(m *Member) {
-		m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL, m.NeedsRestart = "http", "https", "https", "peerURL"
+		m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL, m.RestartChanges = "http", "https", "https", "peerURL"
 	},
-	"peer-url-changed": func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https" },
-	"peer-url-wrong":   func(m *Member) { m.NextPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http" },
+	"peer-url-changed": func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "https", "https", "https" },
+	"peer-url-wrong":   func(m *Member) { m.ConfiguredPeerURL, m.ListedPeerURL, m.WantedPeerURL = "http", "elsewhere", "http" },
 	"certificate-gone": func(m *Member) { m.LacksCertificate = true },
 	"cannot-restart":   func(m *Member) { m.CannotRestart = true },
 	"pod-outdated":     func(m *Member) { m.PodOutdated = true },
@@ -435,14 +435,14 @@ var words = map[string]func(*Member){
 	"size-unrequested": func(m *Member) { m.Disk.NotRequested = true },
 	"expanding":        func(m *Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
 	"expanding-1m":     func(m *Member) { m.Disk.RequestedFor = expansionTimeout },
-	"not-expandable":   func(m *Member) { m.Disk.Fixed, m.NeedsReplacement = true, "storage.size" },
+	"not-expandable":   func(m *Member) { m.Disk.Fixed, m.ReplacementChanges = true, "storage.size" },
 	"volume-full":      func(m *Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
 	"expansion-refused": func(m *Member) {
 		m.Disk.Refused, m.Disk.Progress = true, "it has 1Gi of 2Gi; Refused: exceeded quota"
 	},
 	"class-gone": func(m *Member) { m.Disk.Obstacle = "the StorageClass fast is gone" },
 	"expands-at-restart": func(m *Member) {
-		m.Disk.ExpandsAtRestart, m.Disk.RequestedFor, m.NeedsRestart = true, expansionTimeout, "volume"
+		m.Disk.ExpandsAtRestart, m.Disk.RequestedFor, m.RestartChanges = true, expansionTimeout, "volume"
 	},
 	"inherited": func(m *Member) {
 		m.Inherited, m.Role, m.Admitted, m.RecordedVoter, m.Health, m.Ready = true, Voter, true, true, Serves, true
@@ -450,8 +450,8 @@ var words = map[string]func(*Member){
 	"shared":              func(m *Member) { m.VolumeShared = true },
 	"labelled":            func(m *Member) { m.Labelled = true },
 	"being-deleted":       func(m *Member) { m.BeingDeleted = true },
-	"needs-medium":        func(m *Member) { m.NeedsReplacement = "storage.medium" },
-	"needs-tls-in-memory": func(m *Member) { m.NeedsReplacement, m.Urgent = "tls", true },
+	"needs-medium":        func(m *Member) { m.ReplacementChanges = "storage.medium" },
+	"needs-tls-in-memory": func(m *Member) { m.ReplacementChanges, m.OverridesOnDelete = "tls", true },
 }
 
 // lead makes m the leader. The operator does not see an unhealthy member as one.

@@ -86,10 +86,10 @@ func canRolloutWait(c Cluster) bool {
 // hasLimitedRollout reports whether the operator has a new template or minor version of the spec to roll out. Restarts for certificates
 // and volumes change no template, so they have no limit.
 func hasLimitedRollout(c Cluster) bool {
-	if c.Rollout.OnDelete || c.Rollout.Failed != "" || (c.Autoscaling != nil && c.Autoscaling.Untried) {
+	if c.Rollout.OnDelete || c.Rollout.FailureMessage != "" || (c.Autoscaling != nil && c.Autoscaling.Untried) {
 		return false
 	}
-	return c.Rollout.IsNew || c.Versions.Downgrade.Target != "" || isChangingMinor(c)
+	return c.Rollout.IsUntested || c.Versions.Downgrade.Target != "" || isChangingMinor(c)
 }
 
 func isChangingMinor(c Cluster) bool {
@@ -98,7 +98,7 @@ func isChangingMinor(c Cluster) bool {
 }
 
 func hasRolloutBegun(c Cluster) bool {
-	return c.Versions.Downgrade.Target != "" || c.count(func(m Member) bool { return isStaying(m) && !m.HasRecordedTemplate }) > 0
+	return c.Versions.Downgrade.Target != "" || c.count(func(m Member) bool { return isStaying(m) && !m.HasLastGoodTemplate }) > 0
 }
 
 // isRolloutUrgent reports whether a repair needs the rollout's restarts, or is blocked behind them, as a move off a cordoned node is.
@@ -108,7 +108,8 @@ func isRolloutUrgent(c Cluster) bool {
 }
 
 func needsRepair(m Member) bool {
-	return isStaying(m) && (m.Urgent || m.NextPeerURL != m.WantedPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
+	needsPeerURL := m.ConfiguredPeerURL != m.WantedPeerURL
+	return isStaying(m) && (m.OverridesOnDelete || needsPeerURL || m.LossReason != "" || m.Disk.TooSmall || isFull(m))
 }
 
 // IsRollingOut reports whether the cluster counts towards the limit of rollouts after d. was is the result of the previous reconcile.

@@ -93,7 +93,7 @@ func fullMembers(c Cluster) string {
 func spaceAdvice(c Cluster, m Member) string {
 	most := m.Quota / 100 * maxUsedShare
 	if c.Space.Volume > 0 {
-		most = min(most, spaceForCopy(c, m))
+		most = min(most, spaceForDefrag(c, m))
 	}
 	deleteKeys := fmt.Sprintf("delete keys until at most %d MiB are in use: the operator then frees their space", most>>20)
 	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)

@@ -28,10 +28,10 @@ const (
 type History struct {
 	Revision int64 // the newest revision
 
-	// Planned is the revision up to which the operator compacts once Since has reached keptHistory; 0 if nothing is planned.
-	Planned   int64
-	Compacted bool          // the operator has compacted up to Planned
-	Since     time.Duration // time since the compaction was planned or, once it is done, since it was done
+	// PlannedRevision is the revision up to which the operator compacts once Since has reached keptHistory; 0 if nothing is planned.
+	PlannedRevision int64
+	Compacted       bool          // the operator has compacted up to PlannedRevision
+	Since           time.Duration // time since the compaction was planned or, once it is done, since it was done
 
 	// These concern compactions before the database is full: see space_compact_early.go.
 	UsedAtMark   int64 // bytes in use when the compaction was planned
@@ -45,7 +45,7 @@ type History struct {
 
 // isDue reports whether a compaction must be scheduled, or the free space recomputed.
 func (h History) isDue() bool {
-	return h.Planned == 0 || (h.Compacted && (h.Since >= recountInterval || h.Revision > h.Planned))
+	return h.PlannedRevision == 0 || (h.Compacted && (h.Since >= recountInterval || h.Revision > h.PlannedRevision))
 }
 
 // compactHistory compacts a full database, because deleted keys use space until then. etcd's own compaction is no help: it waits for hours,
@@ -54,7 +54,7 @@ func compactHistory(c Cluster) (Decision, bool) {
 	h := c.History
 	full := c.membersThat(isFull)
 	lacksFreeSpace := func(m Member) bool { return !hasFreeSpace(c, m) }
-	if len(c.Alarms) == 0 || isCorrupt(c) || !c.Listed || h.Revision == 0 || !slices.ContainsFunc(full, lacksFreeSpace) {
+	if len(c.Alarms) == 0 || isCorrupt(c) || !c.HasMemberList || h.Revision == 0 || !slices.ContainsFunc(full, lacksFreeSpace) {
 		return noDecision()
 	}
 	switch {
@@ -66,8 +66,8 @@ func compactHistory(c Cluster) (Decision, bool) {
 	case h.Since < c.compactionDelay():
 		return noDecision()
 	}
-	return takeStep(Compact{h.Planned}, reasons.DroppingHistory,
-		fmt.Sprintf("the database is full; compacting up to revision %d", h.Planned))
+	return takeStep(Compact{h.PlannedRevision}, reasons.DroppingHistory,
+		fmt.Sprintf("the database is full; compacting up to revision %d", h.PlannedRevision))
 }
 
 // countFreeSpace makes every member write to its database, because a member counts the space that a compaction has freed only at its next
@@ -79,7 +79,7 @@ func countFreeSpace(c Cluster, full []Member) (Decision, bool) {
 		timeout = countingTimeout
 	}
 	// UpdatePeerURL can write only a single URL.
-	m, ok := c.firstMember(func(m Member) bool { return isListed(m) && !strings.Contains(m.ListedPeerURL, ",") })
+	m, ok := c.firstMember(func(m Member) bool { return hasListedPeerURL(m) && !strings.Contains(m.ListedPeerURL, ",") })
 	if !ok || c.History.Since >= timeout {
 		return noDecision()
 	}

@@ -97,7 +97,7 @@ func (c Cluster) willOutgrow(quota int64) bool {
 
 // hasMark reports whether a mark is set. A planned compaction without UsedAtMark is not a mark: it was planned for a NOSPACE alarm, or an
 // older CRD pruned the field.
-func (h History) hasMark() bool { return h.Planned > 0 && !h.Compacted && h.UsedAtMark > 0 }
+func (h History) hasMark() bool { return h.PlannedRevision > 0 && !h.Compacted && h.UsedAtMark > 0 }
 
 // NextMark decides whether to set, keep or drop the mark. This is not a Step, so that the cluster stays ready. During an alarm,
 // compactHistory decides.
@@ -105,7 +105,7 @@ func NextMark(c Cluster) MarkChange {
 	h := c.History
 	u := c.databaseUse()
 	isYoung := h.Since < 2*progress.IdleDelay
-	lacksUse := h.Planned > 0 && !h.Compacted && h.UsedAtMark == 0
+	lacksUse := h.PlannedRevision > 0 && !h.Compacted && h.UsedAtMark == 0
 	switch {
 	case c.ObservedID == 0, len(c.Alarms) > 0:
 		return KeepMark
@@ -131,8 +131,8 @@ func (h History) hasOutgrownMark(u databaseUse) bool {
 // isMarkUseless reports whether the mark has to move on, because there is nothing to free before it.
 func (h History) isMarkUseless(u databaseUse) bool {
 	hasShrunk := u.used < h.UsedAtMark-u.share(noticedShare) // by a compaction, which a client might have requested
-	hasOnlyNewKeys := h.Planned <= h.NewKeysUpTo && u.used < u.share(lastShare)
-	return hasShrunk || ((h.Planned <= h.CompactRevision || hasOnlyNewKeys) && h.hasOutgrownMark(u))
+	hasOnlyNewKeys := h.PlannedRevision <= h.NewKeysUpTo && u.used < u.share(lastShare)
+	return hasShrunk || ((h.PlannedRevision <= h.CompactRevision || hasOnlyNewKeys) && h.hasOutgrownMark(u))
 }
 
 // canWait reports whether clients may still need the revisions before the mark, and the database has space for them.
@@ -153,7 +153,7 @@ func (h History) canWait(u databaseUse) bool {
 func compactEarly(c Cluster) (Decision, bool) {
 	h := c.History
 	u := c.databaseUse()
-	if !c.Listed || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() || !c.mayTry(compactionRemediation) {
+	if !c.HasMemberList || len(c.Alarms) > 0 || !h.hasMark() || !c.wouldLoseHistory() || !c.mayTry(compactionRemediation) {
 		return noDecision()
 	}
 	awaitsArchiver := (c.Archiving.Unsynced || c.Archiving.Down) && u.used < u.share(archiverShare)
@@ -161,9 +161,10 @@ func compactEarly(c Cluster) (Decision, bool) {
 	if !h.hasOutgrownMark(u) || h.isMarkUseless(u) || h.canWait(u) || awaitsArchiver || h.SendsSnapshot {
 		return noDecision()
 	}
-	return takeStep(CompactEarly{h.Planned}, reasons.DroppingHistory, fmt.Sprintf("the database uses %d of its %d MiB; compacting up to "+
-		"revision %d, so that it does not fill up. To control how much history is kept, set options.autoCompactionRetention",
-		u.used>>20, u.quota>>20, h.Planned))
+	return takeStep(CompactEarly{h.PlannedRevision}, reasons.DroppingHistory,
+		fmt.Sprintf("the database uses %d of its %d MiB; compacting up to "+
+			"revision %d, so that it does not fill up. To control how much history is kept, set options.autoCompactionRetention",
+			u.used>>20, u.quota>>20, h.PlannedRevision))
 }
 
 // requeueAfter returns when to check the database size again: the newer the mark, the sooner. No watch event reports growth.

@@ -25,8 +25,8 @@ func init() {
 	}
 	words["large-and-fragmented"] = func(m *Member) { m.DBSize, m.DBInUse, m.Quota = 8000<<20, 5000<<20, 8192<<20 }
 	words["probe-too-short"] = func(m *Member) { m.ProbeTooShort = true }
-	words["cleared"] = func(m *Member) { m.Withheld, m.WithheldFor = forDefragmentation, 1e9 }
-	words["cleared-1m"] = func(m *Member) { m.Withheld, m.WithheldFor = forDefragmentation, 60e9 }
+	words["cleared"] = func(m *Member) { m.WithheldReason, m.WithheldFor = forDefragmentation, 1e9 }
+	words["cleared-1m"] = func(m *Member) { m.WithheldReason, m.WithheldFor = forDefragmentation, 60e9 }
 }
 
 func (c *Cluster) parseHistory(a datadriven.CmdArg) bool {
@@ -71,7 +71,7 @@ type compactions struct {
 
 func (w workload) run() compactions {
 	got := compactions{youngest: time.Hour}
-	c := Cluster{Listed: true, ObservedID: 1, Members: make([]Member, 1)}
+	c := Cluster{HasMemberList: true, ObservedID: 1, Members: make([]Member, 1)}
 	h, m := &c.History, compaction.Metrics{}
 	var tracker compaction.Tracker
 	for now := int64(1); now < 3*3600; now++ {
@@ -86,7 +86,7 @@ func (w workload) run() compactions {
 		used := int64(share * testQuota / 100)
 		got.peak = max(got.peak, share)
 		tracker = tracker.Next(compaction.Round{
-			Time: time.Unix(now, 0), Revision: m.Revision, InUse: used, PlannedRevision: h.Planned,
+			Time: time.Unix(now, 0), Revision: m.Revision, InUse: used, PlannedRevision: h.PlannedRevision,
 			Members: []compaction.Member{{Name: "a", Leads: true, Responds: true, Metrics: new(m)}},
 		})
 		c.Members[0].DBInUse, c.Members[0].Quota = used, testQuota
@@ -94,12 +94,12 @@ func (w workload) run() compactions {
 		if _, compacts := compactEarly(c); compacts {
 			got.count++
 			got.youngest = min(got.youngest, h.Since)
-			if h.Planned <= firstOld {
+			if h.PlannedRevision <= firstOld {
 				got.useless++
 			}
-			m.CompactRevision, h.Compacted, h.Since = max(m.CompactRevision, h.Planned), true, 0
+			m.CompactRevision, h.Compacted, h.Since = max(m.CompactRevision, h.PlannedRevision), true, 0
 		} else if NextMark(c) == SetMark {
-			h.Planned, h.UsedAtMark, h.Compacted, h.Since = h.Revision, used, false, 0
+			h.PlannedRevision, h.UsedAtMark, h.Compacted, h.Since = h.Revision, used, false, 0
 		}
 	}
 	return got

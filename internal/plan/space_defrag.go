@@ -39,16 +39,16 @@ func usedSpace(c Cluster, m Member) int64 {
 
 // canDefragment reports whether a defragmentation would free enough space in m, and the volume can hold the temporary copy.
 func canDefragment(c Cluster, m Member) bool {
-	return hasFreeSpace(c, m) && hasSpaceForCopy(c, m)
+	return hasFreeSpace(c, m) && hasSpaceForDefrag(c, m)
 }
 
-// hasSpaceForCopy reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.
-func hasSpaceForCopy(c Cluster, m Member) bool {
-	return c.Space.Volume == 0 || dataSize(c) <= spaceForCopy(c, m)
+// hasSpaceForDefrag reports whether the volume of m can hold a copy of its data, in addition to the database and the WAL.
+func hasSpaceForDefrag(c Cluster, m Member) bool {
+	return c.Space.Volume == 0 || dataSize(c) <= spaceForDefrag(c, m)
 }
 
-// spaceForCopy estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
-func spaceForCopy(c Cluster, m Member) int64 {
+// spaceForDefrag estimates the free space on the volume of m. A short WAL counts only during an alarm: otherwise writes let it grow.
+func spaceForDefrag(c Cluster, m Member) int64 {
 	if m.ShortWAL && len(c.Alarms) > 0 {
 		return c.Space.Volume - m.DBSize - shortWALSize
 	}
@@ -74,7 +74,7 @@ func needsLongerProbe(c Cluster, m Member) bool {
 // getsMoreSpace reports whether m is about to get a larger quota or volume. That comes first, because a repeatedly failing defragmentation
 // would block it.
 func getsMoreSpace(c Cluster, m Member) bool {
-	return (needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota)) || (c.mayRenew(m) && m.Disk.TooSmall)
+	return (needsRestart(m) && FitsQuota(m.DBSize, c.Space.Quota)) || (c.mayReplaceForSettings(m) && m.Disk.TooSmall)
 }
 
 // nextFullMember finds the member whose full database is defragmented next, the leader last. etcd refuses writes until every member has

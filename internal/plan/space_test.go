@@ -56,7 +56,7 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 		"the message says when the alarm ends":    {"database-fits", "disarms the alarm when every member responds and is below its quota"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster{Want: 2, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 2}}, Members: []Member{{Name: "a"}, {Name: "b"}}}
+			c := Cluster{Want: 2, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 2}}, Members: []Member{{Name: "a"}, {Name: "b"}}}
 			for i := range c.Members {
 				words["well"](&c.Members[i])
 				words["database-fits"](&c.Members[i])
@@ -80,7 +80,7 @@ func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 		"deleting keys is not enough": func(c *Cluster) { c.Space.Volume = 8200 * mib },
 	} {
 		m := Member{Name: "a", Storage: Storage{DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}}
-		c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
+		c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}
 		words["well"](&c.Members[0])
 		change(&c)
 		if d := Next(c); d.Step == (Defragment{c.Members[0].Ref()}) {
@@ -96,8 +96,9 @@ func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 // compact reports the freed space. Before 3.5.20, the others cannot be made to report it (see usedSpace), so its number counts for all.
 func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 	for version, begins := range map[string]bool{"3.5.11": true, "3.5.19": true, "3.5.20": false, "3.6.17": false} {
-		c := Cluster{Want: 3, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
-		c.History = History{Revision: 9, Planned: 9, Compacted: true, Since: countingTimeout}
+		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}},
+			Members: []Member{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
+		c.History = History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: countingTimeout}
 		for i := range c.Members {
 			words["well"](&c.Members[i])
 			words["database-full"](&c.Members[i])
@@ -112,7 +113,7 @@ func TestOldEtcdIsDefragmentedIfAnyMemberReportsFreeSpace(t *testing.T) {
 
 // The default volume has 1 GiB, and the quota is half of it. A user has deleted two thirds of a full database.
 func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
-	c := Cluster{Want: 1, ClusterID: 1, Listed: true, Alarms: []Alarm{{ID: 1}}, Space: Space{Quota: 512 << 20, Volume: 1 << 30},
+	c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Space: Space{Quota: 512 << 20, Volume: 1 << 30},
 		Members: []Member{{Name: "a", Storage: Storage{DBSize: 512 << 20, DBInUse: 170 << 20, Quota: 512 << 20, CanShortenWAL: true}}}}
 	m := &c.Members[0]
 	words["well"](m)
@@ -123,7 +124,7 @@ func TestAFullDatabaseOfTheDefaultSizeIsDefragmented(t *testing.T) {
 	if d := Next(c); d.Rule != "defragment" || needsShorterWAL(c, *m) {
 		t.Errorf("with a short log: %+v", d)
 	}
-	m.NeedsRestart, c.Space.Quota = "options", 600<<20
+	m.RestartChanges, c.Space.Quota = "options", 600<<20
 	if d := Next(c); d.Rule != "roll" {
 		t.Errorf("with a larger quota in the spec: %+v", d)
 	}

@@ -98,7 +98,8 @@ func dropSpare(c Cluster) (Decision, bool) {
 	for _, m := range c.Spare.Members {
 		switch {
 		case !MayRemove(c, m).Allowed():
-			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mayNeedCapacityOfSpare(o) }) > 0 // that voter may bring the quorum back
+			// Such a voter might bring the quorum back.
+			needsRoom := c.count(func(o Member) bool { return isVoter(o) && mightNeedCapacityOfSpare(o) }) > 0
 			if (c.Want == 0 || needsRoom) && isNotPaused(m) && !c.Recovery.isUnpausable(m) {
 				return takeStep(PauseMember{m.Name}, reasons.Pausing, "pausing the spare "+m.Name)
 			}
@@ -172,7 +173,7 @@ func spareMismatch(c Cluster, m Member) string {
 }
 
 func lacksSettings(m Member) bool {
-	return m.NeedsRestart+m.NeedsReplacement != "" || m.PodOutdated || m.NextPeerURL != m.WantedPeerURL
+	return m.RestartChanges+m.ReplacementChanges != "" || m.PodOutdated || m.ConfiguredPeerURL != m.WantedPeerURL
 }
 
 // HasNeverRun reports whether a new member still waits for its first node.
@@ -238,8 +239,8 @@ func spareObstacle(c Cluster) string {
 // getsSettingsSoon reports whether m is part of an active rollout, which would soon make a new spare outdated. A rollout that waits for a
 // slot, a snapshot or a user does not count: that may take days.
 func (c Cluster) getsSettingsSoon(m Member) bool {
-	isDue := m.Urgent || m.NextPeerURL != m.WantedPeerURL || c.count(isSettling) > 0
-	return isRestarting(m) || m.Resize.Phase > ResizeWanted || (isDue && (lacksSettings(m) || awaitsResize(m)))
+	isDue := m.OverridesOnDelete || m.ConfiguredPeerURL != m.WantedPeerURL || c.count(isSettling) > 0
+	return isRestartImminent(m) || m.Resize.Phase > ResizeWanted || (isDue && (lacksSettings(m) || awaitsResize(m)))
 }
 
 // SpareReady reports whether a spare could take the place of a lost voter at once. It has no reason if the cluster should have none.

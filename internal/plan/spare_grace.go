@@ -40,7 +40,7 @@ func withVanishedLost(c Cluster) []Member {
 		case c.Spare.hasVanished(*m):
 			m.Lost = true
 			m.MaybeEnvironment = true
-			m.AwaitsFirst = ""
+			m.ReplacementCondition = ""
 		default:
 			m.explainWait(", or after spareGracePeriodSeconds unless it is only restarting")
 		}
@@ -49,8 +49,8 @@ func withVanishedLost(c Cluster) []Member {
 }
 
 func (f *Failure) explainWait(more string) {
-	if f.AwaitsFirst != "" {
-		f.AwaitsFirst += more
+	if f.ReplacementCondition != "" {
+		f.ReplacementCondition += more
 	}
 }
 

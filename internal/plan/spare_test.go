@@ -42,7 +42,7 @@ func vanish(m *Member) {
 var spareWords = map[string]func(*Member){
 	"vanished": func(m *Member) {
 		vanish(m)
-		m.AwaitsFirst = "will be replaced if this lasts 5m0s"
+		m.ReplacementCondition = "will be replaced if this lasts 5m0s"
 	},
 	"just-silent":      func(m *Member) { m.UnhealthyFor = time.Second },
 	"heard-for-1h":     func(m *Member) { m.Unreachability = Unreachability{UnhealthyFor: time.Hour, HasServed: true} },

@@ -64,19 +64,19 @@ func isWellPlaced(c Cluster, spare Member) bool {
 	return keepsZones(c, stay, c.FreeNodes, c.HealthyVoters() < c.Want)
 }
 
-// mayNeedCapacityOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
-func mayNeedCapacityOfSpare(m Member) bool {
+// mightNeedCapacityOfSpare reports whether m does not run, and might if the spare left. A quota counts the spare wherever it is.
+func mightNeedCapacityOfSpare(m Member) bool {
 	return m.LacksCapacity && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
-// shouldPreemptSpare is like mayNeedCapacityOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and are
-// then rolled back.
+// shouldPreemptSpare is like mightNeedCapacityOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and
+// are then rolled back.
 func shouldPreemptSpare(m Member) bool {
 	timeout := unschedulableTimeout
 	if m.HinderedBySpare == Yes && !m.HasNewTemplate {
 		timeout = scheduleTimeout
 	}
-	return mayNeedCapacityOfSpare(m) && (m.UnreadyFor >= timeout || m.PodRefusedFor > 0)
+	return mightNeedCapacityOfSpare(m) && (m.UnreadyFor >= timeout || m.PodRefusedFor > 0)
 }
 
 func (s Spare) requiredDomain() string {

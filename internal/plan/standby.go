@@ -44,8 +44,8 @@ const (
 // IsBehind reports whether a standby has lagged behind the archive for a while.
 func (s Standby) IsBehind() bool { return s.Wanted && s.Lag >= standbyGracePeriod }
 
-// Unfit returns why the standby could not serve the primary's clients after a promotion, or an empty string.
-func (s Standby) Unfit() string {
+// UnfitReason returns why the standby could not serve the primary's clients after a promotion, or an empty string.
+func (s Standby) UnfitReason() string {
 	switch {
 	case !s.Wanted:
 		return ""
@@ -69,7 +69,7 @@ func (s Standby) Unfit() string {
 
 // awaitPromotion keeps the standby member in sync with the spec, and promotes it on request once it is ready.
 func awaitPromotion(c Cluster) (Decision, bool) {
-	if d, ok := renewStandby(c); ok {
+	if d, ok := updateStandby(c); ok {
 		return d, ok
 	}
 	problems := memberProblems(c.Members)
@@ -82,8 +82,8 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 		return waitFor(reasons.Restoring, "the standby has no data yet: "+s.Problem+problems, progress.RetryDelay)
 	case s.IsBehind():
 		return waitFor(reasons.StandbyBehind, "the standby is behind: "+cmp.Or(s.Problem, "it is catching up")+problems, progress.RepairDelay)
-	case s.Unfit() != "":
-		return waitFor(reasons.StandbyUnfit, "the standby is not ready for promotion: "+s.Unfit(), progress.RepairDelay)
+	case s.UnfitReason() != "":
+		return waitFor(reasons.StandbyUnfit, "the standby is not ready for promotion: "+s.UnfitReason(), progress.RepairDelay)
 	case c.count(isOutdatedPod) > 0:
 		return waitFor(reasons.Restoring, "waiting for the standby Pod to restart with the new configuration"+problems, progress.RetryDelay)
 	}
@@ -94,9 +94,9 @@ func awaitPromotion(c Cluster) (Decision, bool) {
 
 func isOutdatedPod(m Member) bool { return m.PodOutdated }
 
-// renewStandby applies all pending settings to a member that has not started etcd. The restart affects no clients, and the volume keeps the
-// data.
-func renewStandby(c Cluster) (Decision, bool) {
+// updateStandby applies all pending settings to a member that has not started etcd. The restart affects no clients, and the volume keeps
+// the data.
+func updateStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	if !s.Unstarted || len(c.Members) != 1 {
 		return noDecision()
@@ -105,7 +105,7 @@ func renewStandby(c Cluster) (Decision, bool) {
 	if m.CannotRestart {
 		return replaceStandbyInMemory(c, m)
 	}
-	if lacks := cmp.Or(m.NeedsRestart, s.PendingSettings); lacks != "" {
+	if lacks := cmp.Or(m.RestartChanges, s.PendingSettings); lacks != "" {
 		return takeStep(RenewStandby{m.Name}, reasons.Standby, fmt.Sprintf("updating %s to match the spec: %s", m.Name, lacks))
 	}
 	if s.PromotionRequested && s.OldPod && !m.PodOutdated {
@@ -118,7 +118,7 @@ func renewStandby(c Cluster) (Decision, bool) {
 // the change itself concerns access to the archive.
 func replaceStandbyInMemory(c Cluster, m Member) (Decision, bool) {
 	s := c.Standby
-	lacks := cmp.Or(m.NeedsReplacement, s.PendingSettings)
+	lacks := cmp.Or(m.ReplacementChanges, s.PendingSettings)
 	mayReload := !s.HasData || s.ReachesStore || s.SourceChanged
 	switch next := (NameInitialMembers{1}); {
 	case !s.Wanted:
@@ -146,7 +146,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 	s := c.Standby
 	switch locksOut := s.Obstacle != "" && !s.AuthOff; {
 	case s.TLSPending, s.PendingSettings != "", s.Distrusts, locksOut:
-		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.Unfit(), progress.RetryDelay)
+		return waitFor(reasons.StandbyUnfit, "the promotion is blocked: "+s.UnfitReason(), progress.RetryDelay)
 	case s.Loading:
 		return waitFor(reasons.Restoring, "the promotion is waiting for the initial data: "+s.Problem, progress.RetryDelay)
 	case c.count(isOutdatedPod) > 0, !s.Compared && c.SinceLastStep < standbyGracePeriod:
@@ -158,7 +158,7 @@ func promoteStandby(c Cluster) (Decision, bool) {
 // laterSettings returns a message suffix about changed settings that need a new member, and so must wait until the cluster serves.
 func laterSettings(c Cluster) string {
 	if m, ok := c.firstMember(needsReplacement); ok {
-		return fmt.Sprintf("; the change of %s is applied once the cluster is serving", m.NeedsReplacement)
+		return fmt.Sprintf("; the change of %s is applied once the cluster is serving", m.ReplacementChanges)
 	}
 	return ""
 }

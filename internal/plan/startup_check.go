@@ -40,17 +40,17 @@ type StartupCheck struct {
 
 // StartupCheckPod is the startup check Pod.
 type StartupCheckPod struct {
-	Exists        bool
-	Deleting      bool          // it is being deleted
-	EndOverdueFor time.Duration // time since it should have stopped; 0 once it has been force-deleted
-	Current       bool          // it was created for the current template
-	EndedByNode   bool          // it was stopped from outside, for example by an eviction
-	Result        StartupResult
-	Message       string
-	Obstacle      string // why it does not start, as the kubelet reports it
-	Unscheduled   string // why it is unschedulable, as the scheduler reports it
-	Repelled      bool   // the required anti-affinity of the members may keep it off their nodes
-	Age           time.Duration
+	Exists           bool
+	Deleting         bool          // it is being deleted
+	EndOverdueFor    time.Duration // time since it should have stopped; 0 once it has been force-deleted
+	Current          bool          // it was created for the current template
+	EndedByNode      bool          // it was stopped from outside, for example by an eviction
+	Result           StartupResult
+	Message          string
+	Obstacle         string // why it does not start, as the kubelet reports it
+	SchedulerMessage string // why it is unschedulable, as the scheduler reports it
+	Repelled         bool   // the required anti-affinity of the members may keep it off their nodes
+	Age              time.Duration
 }
 
 const (
@@ -77,8 +77,8 @@ func (p StartupCheckPod) outcome() (StartupResult, string) {
 	if p.Result == StartupUnknown && p.Obstacle != "" && p.Age >= pullTimeout {
 		return StartupPrevented, p.Obstacle
 	}
-	if p.Result == StartupUnknown && p.Unscheduled != "" && p.Repelled && p.Age >= schedulingTimeout {
-		return StartupPassed, "the startup check was skipped, because its Pod is unschedulable: " + p.Unscheduled
+	if p.Result == StartupUnknown && p.SchedulerMessage != "" && p.Repelled && p.Age >= schedulingTimeout {
+		return StartupPassed, "the startup check was skipped, because its Pod is unschedulable: " + p.SchedulerMessage
 	}
 	return p.Result, p.Message
 }
@@ -154,8 +154,8 @@ func reportStartupCheck(c Cluster) (Decision, bool) {
 	}
 	message := fmt.Sprintf("waiting for the startup check of etcd %s with the new configuration", r.Version)
 	switch {
-	case r.Pod.Unscheduled != "":
-		message += ": its Pod is unschedulable: " + r.Pod.Unscheduled
+	case r.Pod.SchedulerMessage != "":
+		message += ": its Pod is unschedulable: " + r.Pod.SchedulerMessage
 	case r.Pod.Obstacle != "":
 		message += ": " + r.Pod.Obstacle
 	}

@@ -35,7 +35,7 @@ var startupCheckWords = map[string]func(*StartupCheck){
 	},
 	"image-unavailable": func(r *StartupCheck) { r.Pod.Obstacle = "ErrImagePull: not found" },
 	"anti-affinity":     func(r *StartupCheck) { r.Pod.Repelled = true },
-	"unschedulable":     func(r *StartupCheck) { r.Pod.Unscheduled = "0/3 nodes are available: 3 Insufficient memory." },
+	"unschedulable":     func(r *StartupCheck) { r.Pod.SchedulerMessage = "0/3 nodes are available: 3 Insufficient memory." },
 	"waiting-20s":       func(r *StartupCheck) { r.Pod.Age = pullTimeout },
 	"waiting-30s":       func(r *StartupCheck) { r.Pod.Age = startupCheckHold },
 }

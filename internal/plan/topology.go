@@ -50,7 +50,7 @@ func predecessor(c Cluster) (Member, bool) {
 		return m, true
 	}
 	staying := c.membersThat(isStaying)
-	if len(staying) >= c.Want && c.count(c.mayRenew) > 0 {
+	if len(staying) >= c.Want && c.count(c.mayReplaceForSettings) > 0 {
 		return leastNeeded(staying), true
 	}
 	return c.firstMember(Member.Leaving)
@@ -65,7 +65,7 @@ func crowdedDomains(c Cluster) AvoidedDomains {
 	}
 	others := c
 	others.Members = c.membersThat(func(m Member) bool { return m.Name != old.Name && isStaying(m) && !isReplacementPending(m) })
-	if old.Moving == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
+	if old.MoveReason == reasons.NodeCrowded && !old.Leaving() { // once it is leaving, its replacement has joined
 		return noBetterDomains(others, old.Topology)
 	}
 	return AvoidedDomains{Nodes: fullerDomains(others, old.Topology, nodeOf), Zones: fullerDomains(others, old.Topology, zoneOf)}

@@ -53,12 +53,12 @@ func TestMembersStaySpreadThroughoutARenewal(t *testing.T) {
 		"seven on three nodes": {used: []string{"n1", "n2", "n3", "n1", "n2", "n3", "n1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster{Want: len(tc.used), ClusterID: 1, Listed: true, Members: votersAt(tc.used...)}
+			c := Cluster{Want: len(tc.used), ClusterID: 1, HasMemberList: true, Members: votersAt(tc.used...)}
 			for _, place := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(tc.used, tc.empty)))) {
 				c.FreeNodes = append(c.FreeNodes, parsePlace(place))
 			}
 			for i := range c.Members {
-				c.Members[i].NeedsReplacement = "storage.medium"
+				c.Members[i].ReplacementChanges = "storage.medium"
 			}
 			renewAll(t, c)
 		})
@@ -78,11 +78,11 @@ func TestAReplacementAmongFiveAvoidsOnlyTheFullZone(t *testing.T) {
 func TestARemovedMemberWhosePodRemainsDoesNotHideWhoLeavesNext(t *testing.T) {
 	c := Cluster{Want: 3, Members: votersAt("n4", "n1", "n2", "n2")}
 	c.Members[0].Removal = RemovalConfirmed
-	c.Members[1].NeedsReplacement = "storage.medium"
+	c.Members[1].ReplacementChanges = "storage.medium"
 	if got := DomainsToAvoid(c); !slices.Equal(got.Nodes, []string{"n2"}) {
 		t.Errorf("in a renewal: %+v", got)
 	}
-	c.Members[3].Moving, c.Members[3].ReplacementRecorded = "NodeCrowded", true
+	c.Members[3].MoveReason, c.Members[3].ReplacementRecorded = "NodeCrowded", true
 	if got := DomainsToAvoid(c); !got.Strict {
 		t.Errorf("in a move: %+v", got)
 	}

@@ -35,7 +35,8 @@ func cancelDowngrade(c Cluster) (Decision, bool) {
 // hasToAddMembers reports whether a member has to join, now or once all others are healthy. It is also true for a restored cluster that has
 // only one voter so far, because a snapshot may contain an enabled downgrade.
 func (c Cluster) hasToAddMembers() bool {
-	return (c.Restore.Wanted && c.Voters() == 1) || c.joinReason() != "" || c.moveAfterDowngrade() != "" || c.count(c.mayRenew) > 0
+	isJustRestored := c.Restore.Wanted && c.Voters() == 1
+	return isJustRestored || c.joinReason() != "" || c.moveAfterDowngrade() != "" || c.count(c.mayReplaceForSettings) > 0
 }
 
 // downgradeObstacle returns why the current downgrade has to be cancelled, or an empty string if it can continue.

@@ -74,7 +74,7 @@ func checkMembers(c Cluster) Check {
 		return m.Role == Voter && m.Healthy() && m.Ready && !m.Leaving() && !m.ShouldPause
 	})
 	hasItsSize := c.countPresent() == c.Want && c.Voters() == c.Want && c.countLearners() == 0
-	ok := c.isFormed() && c.Listed && hasItsSize && healthy == c.Want
+	ok := c.isFormed() && c.HasMemberList && hasItsSize && healthy == c.Want
 	check := checkOf(MembersHealthy, ok, fmt.Sprintf("%d of %d members are healthy and ready voters", healthy, c.Want),
 		fmt.Sprintf("%d of %d members are healthy and ready voters; all must be, and no member may be joining or leaving", healthy, c.Want))
 	if check.OK {
@@ -86,7 +86,7 @@ func checkMembers(c Cluster) Check {
 
 // checkNodes makes check fail if a member might find no node after its restart. Otherwise it returns check unchanged.
 func checkNodes(c Cluster, check Check) Check {
-	if m, cordoned := c.firstMember(func(m Member) bool { return mayFindNoNode(c, m) }); cordoned {
+	if m, cordoned := c.firstMember(func(m Member) bool { return mightFindNoNode(c, m) }); cordoned {
 		check.OK = false
 		check.Message = m.Name + " cannot restart: its new Pod might be unschedulable, which would cause an outage" + cordonNote(c)
 	}

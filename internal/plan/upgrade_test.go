@@ -50,7 +50,7 @@ func (c *Cluster) parseVersion(f []string) {
 // healthyCluster returns a cluster that passes all checks, with one member for each version in given. wanted is the version of the spec.
 // recorded is the last version that all members had, according to the status; it is empty if there is no record.
 func healthyCluster(wanted, recorded string, given ...string) Cluster {
-	c := Cluster{Want: len(given), ClusterID: 1, Listed: true, OrdinalsRecorded: true, Versions: Versions{
+	c := Cluster{Want: len(given), ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, Versions: Versions{
 		Wanted: wanted, LastCommon: recorded, Compared: Condition{Holds: true}, Enabled: No,
 	}}
 	for i, v := range given {
@@ -305,7 +305,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 			c.Versions.UpgradeSnapshot.Failed = "s failed"
 		}), "preflight", "SnapshotFailed", "Nothing{}"},
 		{"then the members restart", before(func(c *Cluster) {
-			c.Versions.UpgradeSnapshot.Taken, c.Members[0].NeedsRestart = "s", "version"
+			c.Versions.UpgradeSnapshot.Taken, c.Members[0].RestartChanges = "s", "version"
 		}), "roll", "UpdatingMember", "UpdateMember{a false}"},
 		{"then etcd has to agree on the cluster version", after(func(c *Cluster) {
 			c.Versions.Cluster = "3.5.0"
@@ -316,7 +316,7 @@ func TestStepsOfAnUpgrade(t *testing.T) {
 		{"then the new settings are recorded", after(func(*Cluster) {}), "record-template", "RecordingTemplate", "RecordTemplate{}"},
 		{"no member restarts with a version below the cluster version", after(func(c *Cluster) {
 			c.Versions.Wanted, c.Versions.LastCommon, c.Rollout.Unrecorded = "3.6.16", "3.6.16", false
-			c.Members[0].NeedsRestart, c.Members[0].DowngradesTo, c.Members[0].UpFor = "version", "3.5", healthInterval
+			c.Members[0].RestartChanges, c.Members[0].DowngradesTo, c.Members[0].UpFor = "version", "3.5", healthInterval
 			c.Members[1].UpFor, c.Members[2].UpFor = healthInterval, healthInterval
 		}), "roll", "RestartRefused", "Nothing{}"},
 	} {

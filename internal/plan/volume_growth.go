@@ -124,7 +124,7 @@ func (v GrowingVolume) blocked(c Cluster) Condition {
 	case v.Refusal != "":
 		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s cannot be expanded to %s: %s",
 			v.Member, sizeText(v.Requested), v.Refusal)}
-	case v.NeedsRestart && c.Listed && !mayRestartForGrowth(c):
+	case v.NeedsRestart && c.HasMemberList && !mayRestartForGrowth(c):
 		return Condition{true, reasons.GrowthNeedsRestart, fmt.Sprintf("%s needs a restart to use its larger volume, "+
 			"which causes a short outage with one or two members: at a convenient time, run kubectl delete pod %[1]s", v.Member)}
 	case v.Usable >= limit && neededVolumeSize(c) > v.Usable:

@@ -12,7 +12,7 @@ import (
 // healthy, and a comparison has found the same data on them.
 func makeRoom(c Cluster) (Decision, bool) {
 	m, short := c.firstMember(func(m Member) bool { return m.LacksVolumeQuota && !m.Leaving() })
-	if !short || !c.Listed || c.Voters() < 2 || c.HealthyVoters() < c.Voters() || len(c.UnknownMembers) > 0 {
+	if !short || !c.HasMemberList || c.Voters() < 2 || c.HealthyVoters() < c.Voters() || len(c.UnknownMembers) > 0 {
 		return noDecision()
 	}
 	for _, a := range c.SetAside {

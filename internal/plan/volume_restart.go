@@ -6,13 +6,13 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// WithRestartsForSpace sets NeedsRestart on each member that needs a new Pod to gain disk space. It is applied to every observation, and
+// WithRestartsForSpace sets RestartChanges on each member that needs a new Pod to gain disk space. It is applied to every observation, and
 // not only in Next, because other controllers also wait for restarts.
 func (c Cluster) WithRestartsForSpace() Cluster {
 	for i, m := range c.Members {
 		if why := restartForSpace(c, m); why != "" {
 			c.Members = slices.Clone(c.Members)
-			c.Members[i].NeedsRestart = why
+			c.Members[i].RestartChanges = why
 		}
 	}
 	return c
@@ -23,7 +23,7 @@ func restartForSpace(c Cluster, m Member) string {
 	hasGrown := slices.ContainsFunc(c.VolumeGrowth.Volumes, func(v GrowingVolume) bool { return v.Member == m.Name && v.NeedsRestart })
 	isIdle := c.Standby.Wanted || (m.LossReason == reasons.DiskFull && m.Down) // a new Pod interrupts nothing
 	switch {
-	case m.NeedsRestart != "", m.PodOutdated: // it restarts anyway
+	case m.RestartChanges != "", m.PodOutdated: // it restarts anyway
 	case needsShorterWAL(c, m):
 		return "WAL (too large for a defragmentation)"
 	case needsLongerProbe(c, m):

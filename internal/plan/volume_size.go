@@ -44,14 +44,14 @@ const expansionTimeout = time.Minute
 
 // needsExpansion reports whether the volume of m has to be expanded, and this was not requested yet.
 func needsExpansion(m Member) bool {
-	return m.Disk.NotRequested && m.Disk.Obstacle == "" && !m.Disk.Fixed && m.NeedsReplacement == "" && !m.Leaving()
+	return m.Disk.NotRequested && m.Disk.Obstacle == "" && !m.Disk.Fixed && m.ReplacementChanges == "" && !m.Leaving()
 }
 
 // isExpanding reports whether the expansion of m's volume is about to finish.
 func isExpanding(m Member) bool {
 	d := m.Disk
 	return d.TooSmall && !d.NotRequested && !d.Refused && !d.ExpandsAtRestart && d.RequestedFor < expansionTimeout &&
-		m.Healthy() && m.NeedsReplacement == "" && !m.Leaving()
+		m.Healthy() && m.ReplacementChanges == "" && !m.Leaving()
 }
 
 // ensureVolumeRetention corrects the owner reference of a volume, which decides whether the volume is deleted with the cluster. It comes
@@ -90,7 +90,7 @@ func awaitExpansion(c Cluster) (Decision, bool) {
 
 // awaitVolumes reports why volumes are still smaller than desired. Nothing else waits for that.
 func awaitVolumes(c Cluster) (Decision, bool) {
-	short := c.membersThat(func(m Member) bool { return m.Disk.TooSmall && m.NeedsReplacement == "" && !m.Leaving() })
+	short := c.membersThat(func(m Member) bool { return m.Disk.TooSmall && m.ReplacementChanges == "" && !m.Leaving() })
 	if len(short) == 0 || c.Want == 0 {
 		return noDecision()
 	}

@@ -22,7 +22,7 @@ func TestAllVolumesAreExpandedOneByOne(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	// The lowest three bits of mix say which members are unhealthy. The rest, read in base numDrivers, gives each member its driver.
 	for mix := range int(numDrivers * numDrivers * numDrivers * 8) {
-		c := Cluster{Want: 3, ClusterID: 1, Listed: true, OrdinalsRecorded: true}
+		c := Cluster{Want: 3, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true}
 		var drivers [3]storageDriver
 		for i, name := range []string{"a", "b", "c"} {
 			drivers[i] = storageDriver(mix / 8 / []int{1, int(numDrivers), int(numDrivers * numDrivers)}[i] % int(numDrivers))

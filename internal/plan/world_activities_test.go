@@ -43,7 +43,7 @@ func (w *world) observeActivities(c *Cluster) {
 		c.Activities.SnapshotRunning = Yes
 	}
 	if w.noSpace {
-		c.Alarms, c.History = []Alarm{{}}, History{Revision: 9, Planned: 9, Compacted: true, Since: countingTimeout}
+		c.Alarms, c.History = []Alarm{{}}, History{Revision: 9, PlannedRevision: 9, Compacted: true, Since: countingTimeout}
 	}
 }
 

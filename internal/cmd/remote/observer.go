@@ -98,7 +98,7 @@ func assumeStillStuck(members []plan.Member) {
 // unreachableReason returns why no member could be reached, although some are running. It returns nil if at least one
 // was reached, regardless of etcd's response.
 func (obs *Observer) unreachableReason(o *Observation) error {
-	if o.PlannerInput.Join != nil && !o.PlannerInput.Listed {
+	if o.PlannerInput.Join != nil && !o.PlannerInput.HasMemberList {
 		return errors.New("the cluster is joining an external etcd, and none of its own members is serving yet")
 	}
 	blocked := o.State.TLSError()

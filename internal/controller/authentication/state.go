@@ -41,7 +41,7 @@ func (r *Reconciler) readState(ctx context.Context, observed *observe.State, all
 	}}
 	if p := c.Status.Promotion; p != nil {
 		s.auth.Promoted = true
-		s.auth.KeepsAccess = p.KeepsAccess
+		s.auth.KeepsPrimaryAuth = p.KeepsAccess
 		s.auth.Overwrites = resource.OverwriteOf(c) == v1alpha2.OverwriteAll
 	}
 	var err error

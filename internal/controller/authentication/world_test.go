@@ -209,7 +209,7 @@ func (w *world) mustNotLoseMembers() {
 		if m.AccessDenied() && !w.mayBeDenied {
 			w.t.Fatalf("after %v: %s rejects the operator", w.writes.Log[max(0, len(w.writes.Log)-3):], m.Name)
 		}
-		if m.Lost || m.AwaitsFirst != "" || m.DataUnusable() || !m.Healthy() && !m.AccessDenied() {
+		if m.Lost || m.ReplacementCondition != "" || m.DataUnusable() || !m.Healthy() && !m.AccessDenied() {
 			w.t.Fatalf("after %v: %+v", w.writes.Log[max(0, len(w.writes.Log)-3):], m)
 		}
 	}

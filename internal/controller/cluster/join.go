@@ -38,7 +38,7 @@ func (r *Reconciler) finishJoin(ctx context.Context, s *observe.State) error {
 // of them: a recovery has to count their votes, and the join resumes if they return.
 func setJoin(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now metav1.Time) {
 	hasExternal := slices.ContainsFunc(observed.UnknownMembers, func(m plan.UnknownMember) bool { return m.External })
-	isAlone := (observed.Listed && !hasExternal) || st.ClusterID == ""
+	isAlone := (observed.HasMemberList && !hasExternal) || st.ClusterID == ""
 	switch c := s.Cluster; {
 	case resource.IsJoining(c):
 		before := ptr.Deref(st.Join, v1alpha2.JoinStatus{})

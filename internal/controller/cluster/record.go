@@ -32,7 +32,7 @@ func (r *Reconciler) recordStatus(ctx context.Context, s *observe.State, change 
 // stays: it serves the same purpose, and may come from Git. This is not a step, because a policy that rejects the annotation must not block
 // the cluster. The next reconcile retries.
 func (r *Reconciler) annotateWithUID(ctx context.Context, c *v1alpha2.EtcdCluster, observed plan.Cluster) {
-	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.Open || c.Annotations[v1alpha2.AnnotationUID] != "" {
+	if observed.ClusterID == 0 || observed.Disabled || observed.LegacyAdoption.InProgress || c.Annotations[v1alpha2.AnnotationUID] != "" {
 		return
 	}
 	marked := c.DeepCopy()

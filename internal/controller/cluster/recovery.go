@@ -29,7 +29,7 @@ func (r *Reconciler) beginRecovery(ctx context.Context, s *observe.State, phase 
 		// If true, removing spec.recovery cancels the request.
 		FollowsSpec: removalCancels,
 		// If true, the successor starts with the last known good settings instead of the spec.
-		ProvenSettings: plan.MayRecoverWithProven(observe.BuildCluster(s, r.Now())),
+		ProvenSettings: plan.MayRecoverWithLastGood(observe.BuildCluster(s, r.Now())),
 	}
 	if phase == plan.RecoveryChecking {
 		recovery.ExpiresAt = &metav1.Time{Time: askedAt.Add(observe.RecoveryTimeout(c, recovery.Request))}
@@ -53,12 +53,12 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		recovery := st.Recovery
 		seen := observed.Recovery
-		if planned, ok := observed.PlannedData(); ok && seen.IsWithinPromise(seen.Agreed, planned) {
-			recovery.Data = observe.DescribeData(planned, seen.PromiseOf(planned).Complete)
+		if planned, ok := observed.PlannedData(); ok && seen.IsWithinLossBound(seen.ConfirmedLoss, planned) {
+			recovery.Data = observe.DescribeData(planned, seen.LossBoundOf(planned).Complete)
 		}
 		limit := max(plan.StopTimeout, observed.ProgressDeadline)
 		recovery.LostSince = nil
-		if st.QuorumLoss != nil && !observed.Listed {
+		if st.QuorumLoss != nil && !observed.HasMemberList {
 			recovery.LostSince = &st.QuorumLoss.Since
 			limit = max(limit, observe.RecoveryTimeout(s.Cluster, recovery.Request))
 		}
@@ -68,8 +68,9 @@ func (r *Reconciler) beginStop(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// recordRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its successor.
-func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
+// abortOrRestartRecovery records that a recovery has failed (which includes canceled and expired), or starts over. Both discard its
+// successor.
+func (r *Reconciler) abortOrRestartRecovery(ctx context.Context, s *observe.State, step plan.RecordRecovery) error {
 	return r.changeRecovery(ctx, s, func(recovery *v1alpha2.RecoveryStatus) {
 		recovery.Phase = v1alpha2.RecoveryPhase(step.Phase)
 		recovery.Message = step.Why
@@ -78,8 +79,8 @@ func (r *Reconciler) recordRecovery(ctx context.Context, s *observe.State, step 
 	})
 }
 
-// chooseData records the point of no return, and the data that the successor has.
-func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name string) error {
+// commitToSource records the point of no return, and the data that the successor has.
+func (r *Reconciler) commitToSource(ctx context.Context, s *observe.State, name string) error {
 	source := s.Recovery().FindRecoverySource(name)
 	observed := observe.BuildCluster(s, r.Now())
 	given, _ := resource.SuccessorPlanOf(s.Recovery().SuccessorPod())
@@ -89,7 +90,7 @@ func (r *Reconciler) chooseData(ctx context.Context, s *observe.State, name stri
 		recovery.Phase = v1alpha2.RecoveryReplacing
 		recovery.Restore = restore
 		recovery.ExpiresAt = nil
-		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.PromiseOf(source.DataSource).Complete)
+		recovery.Data = observe.DescribeData(source.DataSource, observed.Recovery.LossBoundOf(source.DataSource).Complete)
 		if point := observe.FetchedPoint(s.Recovery().SuccessorPod()); point != nil && restore.Until != nil {
 			pinArchivePoint(recovery, point)
 		}
@@ -133,10 +134,11 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		st.RestoredFrom, st.Ancestors = observe.FetchedLineage(pod)
 		recovery := st.Recovery
 		recovery.Phase = v1alpha2.RecoveryForming
-		recovery.ReusesVolumes = recovery.Successor.Beside != ""                                // Beside names the old PVC that the successor shares
+		// Beside names the old PVC that the successor shares.
+		recovery.ReusesVolumes = recovery.Successor.Beside != ""
 		recovery.StoppedAt = &metav1.Time{Time: r.Now().Truncate(time.Second).Add(time.Second)} // the status has whole seconds
 		// These describe the previous members.
-		st.Auth = deferredAuth(st.Auth)
+		st.Auth = heldAuth(st.Auth)
 		st.Consistency = nil
 		st.CopiedFrom = nil
 		st.CorruptSince = nil
@@ -151,9 +153,9 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 	})
 }
 
-// deferredAuth returns what a recovery keeps of status.auth, or nil. Held lists the entries of spec.auth that a promoted standby
+// heldAuth returns what a recovery keeps of status.auth, or nil. Held lists the entries of spec.auth that a promoted standby
 // does not apply, because the primary's users and roles are newer.
-func deferredAuth(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
+func heldAuth(auth *v1alpha2.AuthStatus) *v1alpha2.AuthStatus {
 	if auth == nil || len(auth.Held) == 0 {
 		return nil
 	}

@@ -125,12 +125,12 @@ func isQuorumLost(observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClust
 // setPlannedData lists the data sources in loss. It reports whether the best source is as good as the one that the status showed
 // before. If not, the token must change, so that the user has to confirm the larger data loss.
 func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.QuorumLossStatus) bool {
-	shown := observe.PromiseOf(loss.Data)
+	shown := observe.LossBoundOf(loss.Data)
 	planned, ok := observed.PlannedData()
 	loss.Data = nil
 	loss.Others = nil
 	if ok {
-		loss.Data = observe.DescribeData(planned, observed.Recovery.PromiseOf(planned).Complete)
+		loss.Data = observe.DescribeData(planned, observed.Recovery.LossBoundOf(planned).Complete)
 	}
 	for _, source := range observed.Recovery.Sources {
 		if source.Name != planned.Name {
@@ -138,5 +138,5 @@ func setPlannedData(s *observe.State, observed plan.Cluster, loss *v1alpha2.Quor
 		}
 	}
 	loss.Others = append(loss.Others, s.Recovery().OtherSnapshots...)
-	return observed.Recovery.IsWithinPromise(shown, planned)
+	return observed.Recovery.IsWithinLossBound(shown, planned)
 }

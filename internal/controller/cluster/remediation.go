@@ -31,7 +31,7 @@ func remediationRecords(attempts []plan.Attempt) (records []v1alpha2.RemedyRecor
 	for _, a := range attempts {
 		record := v1alpha2.RemedyRecord{
 			Step: string(a.Step), Member: a.Member, Time: metav1.NewTime(a.At.Truncate(time.Second)), Attempts: int32(a.Times),
-			Figure: a.Step.Metric(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.Limits, BytesInUse: a.Data,
+			Figure: a.Step.Metric(), Before: a.Before, Outcome: string(a.Outcome), LimitsHash: a.LimitsHash, BytesInUse: a.BytesInUse,
 		}
 		if a.Outcome != plan.OutcomePending {
 			record.After = &a.After

@@ -78,7 +78,7 @@ func (r *Reconciler) takeRecommendation(ctx context.Context, s *observe.State, s
 func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.State, why string) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
 		a := st.Autoscaling
-		keepProvenMemory(a, st.Template)
+		keepTestedMemory(a, st.Template)
 		a.Current = *a.Previous.DeepCopy()
 		a.Time = &metav1.Time{Time: r.Now()}
 		a.Failure = why
@@ -86,8 +86,8 @@ func (r *Reconciler) withdrawRecommendation(ctx context.Context, s *observe.Stat
 	})
 }
 
-// keepProvenMemory keeps the recommended memory when a recommendation is withdrawn, if all members have already run with that memory.
-func keepProvenMemory(a *v1alpha2.AutoscalingStatus, recorded *v1alpha2.MemberTemplate) {
+// keepTestedMemory keeps the recommended memory when a recommendation is withdrawn, if all members have already run with that memory.
+func keepTestedMemory(a *v1alpha2.AutoscalingStatus, recorded *v1alpha2.MemberTemplate) {
 	memory, recommended := a.Current.Requests[corev1.ResourceMemory]
 	if !recommended || recorded == nil || !recorded.Resources.Requests.Memory().Equal(memory) {
 		return

@@ -17,7 +17,7 @@ import (
 // setRisks sets the condition AtRisk and its metric. It runs those checks of "kubectl etcd doctor" that need no further calls of etcd. The
 // condition has only the names of the checks that warn, because their details change all the time. It also sets WriteSizeLimited.
 func (r *Reconciler) setRisks(ctx context.Context, s *observe.State, observed plan.Cluster) {
-	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, Planned: observed}
+	subject := &doctor.Subject{Now: r.Now(), Cluster: s.Cluster, State: s, PlannerInput: observed}
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	subject.SchedulesKnown = r.Client.List(ctx, &schedules, client.InNamespace(s.Cluster.Namespace), kube.OfCluster(s.Cluster.Name)) == nil
 	for i := range schedules.Items {

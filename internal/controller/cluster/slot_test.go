@@ -66,11 +66,11 @@ func (f *fleet) record(i int, reason string) {
 }
 
 func healthyVoters(n int) plan.Cluster {
-	c := plan.Cluster{Want: n, ClusterID: 1, Listed: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
+	c := plan.Cluster{Want: n, ClusterID: 1, HasMemberList: true, OrdinalsRecorded: true, MaxReplacementsPerHour: 5}
 	for i := range n {
 		m := plan.Member{Name: fmt.Sprint("m", i), ID: uint64(i + 1), Role: plan.Voter, Health: plan.Serves, Ready: true}
 		m.Membership = plan.Membership{Admitted: true, Recorded: true, RecordedVoter: true, VolumeMarked: true}
-		m.UpFor, m.Quota, m.HasRecordedTemplate = time.Hour, 1000, true
+		m.UpFor, m.Quota, m.HasLastGoodTemplate = time.Hour, 1000, true
 		c.Members = append(c.Members, m)
 	}
 	c.Members[0].Health = plan.Leads
@@ -86,9 +86,9 @@ func afterNodeLoss(voters int) plan.Cluster {
 
 func beforeRollout(database int64) plan.Cluster {
 	c := healthyVoters(3)
-	c.Rollout = plan.Rollout{HasRecord: true, IsNew: true}
+	c.Rollout = plan.Rollout{HasRecord: true, IsUntested: true}
 	for i := range c.Members {
-		c.Members[i].NeedsRestart, c.Members[i].DBSize = "options", database
+		c.Members[i].RestartChanges, c.Members[i].DBSize = "options", database
 	}
 	return c
 }
@@ -124,7 +124,7 @@ func TestHundredsOfClustersTakeSlotsWithTheEndangeredFirst(t *testing.T) {
 
 func TestRolloutThatHangsOrFailsGivesUpItsPlace(t *testing.T) {
 	hangs, fails := beforeRollout(0), healthyVoters(3)
-	hangs.Members[1].Lag, fails.Rollout.Failed = 1e6, "m1: Crashing"
+	hangs.Members[1].Lag, fails.Rollout.FailureMessage = 1e6, "m1: Crashing"
 	for after, first := range map[int]plan.Cluster{10: hangs, 1: fails} {
 		f := newFleet(t, 2, 1)
 		f.pass(0, beforeRollout(0))
@@ -183,7 +183,7 @@ func withoutNode(c plan.Cluster, role plan.Role) plan.Cluster {
 	m.Health = plan.Silent
 	m.Ready = false
 	m.Down = true
-	m.NeedsRestart = ""
+	m.RestartChanges = ""
 	m.Failure = plan.Failure{LossReason: "Unschedulable", LacksCapacity: true, RecoversItself: true}
 	if role == plan.Learner {
 		m.Membership = plan.Membership{Admitted: true, StartGranted: true}
@@ -201,7 +201,7 @@ func beforeDrain() plan.Cluster {
 func TestClusterThatWaitsForANodeHasNoPlace(t *testing.T) {
 	moving := withoutNode(healthyVoters(2), plan.Learner)
 	moving.Want = 1
-	moving.Members[0].Moving = "NodeCordoned"
+	moving.Members[0].MoveReason = "NodeCordoned"
 	moving.Members[0].ReplacementRecorded = true
 	for name, tc := range map[string]struct{ before, stuck plan.Cluster }{
 		"replacement": {afterNodeLoss(3), withoutNode(healthyVoters(3), plan.Learner)},

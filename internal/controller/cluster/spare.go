@@ -29,7 +29,7 @@ func setSpare(s *observe.State, observed plan.Cluster, st *v1alpha2.EtcdClusterS
 		return
 	}
 	st.Spare = new(memberSummary(s, s.Find(p.Name), p, before, now))
-	if observed.Listed && !observed.Spare.IsReady() && !plan.HasNeverRun(p) {
+	if observed.HasMemberList && !observed.Spare.IsReady() && !plan.HasNeverRun(p) {
 		st.Spare.UnhealthySince = before.UnhealthySince
 		if before.UnhealthySince == nil || before.UnhealthySince.After(now) {
 			st.Spare.UnhealthySince = &metav1.Time{Time: now.Truncate(time.Second)}

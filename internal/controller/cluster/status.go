@@ -62,7 +62,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 	conditions.SetKStatus(d.Status.Because(d.Reason, d.Message))
 	st.WantedVersion = s.Cluster.Spec.Version
 	st.Recovery = recoveryAfterStatusLoss(s.Cluster, metav1.NewTime(now.Truncate(time.Second)))
-	if observed.LegacyAdoption.Open && !observed.LegacyAdoption.HasCertificates {
+	if observed.LegacyAdoption.InProgress && !observed.LegacyAdoption.HasCertificates {
 		return st // the members of version 0.5 of the operator cannot be queried yet, so keep the status that it wrote
 	}
 	st.Observed = resource.ObservedSpec(s.Cluster)
@@ -121,7 +121,7 @@ func buildStatus(s *observe.State, observed plan.Cluster, d plan.Decision, now t
 // selectorOf returns the selector for the Pods of the members. While a cluster of version 0.5 of the operator is being adopted, some Pods
 // may lack the new labels, so the old selector stays.
 func selectorOf(c *v1alpha2.EtcdCluster, observed plan.Cluster) string {
-	if observed.LegacyAdoption.Open {
+	if observed.LegacyAdoption.InProgress {
 		return c.Status.Selector
 	}
 	return resource.Selector(c)

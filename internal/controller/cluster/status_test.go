@@ -30,7 +30,7 @@ func voter(name string) plan.Member {
 // the member list from a quorum.
 func healthyCluster(want int) plan.Cluster {
 	return plan.Cluster{
-		Want: want, ClusterID: 0xc1, Listed: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute,
+		Want: want, ClusterID: 0xc1, HasMemberList: true, OrdinalsRecorded: true, ProgressDeadline: 10 * time.Minute,
 		Members: []plan.Member{voter("a"), voter("b"), voter("c")},
 	}
 }
@@ -60,7 +60,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 		},
 		"a paused cluster is current but not available": {
 			with(healthyCluster(0), func(c *plan.Cluster) {
-				c.Listed = false
+				c.HasMemberList = false
 				for i := range c.Members {
 					c.Members[i] = plan.Member{Name: "x", Role: plan.Voter, ShouldPause: true, Presence: plan.PodStopped}
 				}
@@ -74,7 +74,7 @@ func TestConditionsAreReadCorrectlyByKstatus(t *testing.T) {
 		},
 		"a cluster without quorum is in progress, because it may recover by itself": {
 			with(healthyCluster(3), func(c *plan.Cluster) {
-				c.Listed = false
+				c.HasMemberList = false
 				for i := range c.Members {
 					c.Members[i].Health, c.Members[i].Ready = []plan.Health{plan.Responds, plan.Silent, plan.Silent}[i], false
 				}
@@ -241,7 +241,7 @@ func TestMissedSinceIsKeptOnlyWhileAMemberAnswersNeitherOperatorNorLeader(t *tes
 
 func TestDeniedAccessIsNotReportedAsALostQuorum(t *testing.T) {
 	observed := with(healthyCluster(3), func(c *plan.Cluster) {
-		c.Listed = false
+		c.HasMemberList = false
 		for i := range c.Members {
 			c.Members[i].Health, c.Members[i].Access = plan.Silent, plan.AuthRejected
 		}

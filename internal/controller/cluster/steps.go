@@ -85,7 +85,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.BeginRecovery:
 		return r.beginRecovery(ctx, s, step.Phase)
 	case plan.RecordRecovery:
-		return r.recordRecovery(ctx, s, step)
+		return r.abortOrRestartRecovery(ctx, s, step)
 	case plan.ReadData:
 		return r.createInspectionPod(ctx, s, step.Source)
 	case plan.DeleteLeftover:
@@ -110,7 +110,7 @@ func (r *Reconciler) applyStep(ctx context.Context, s *observe.State, observed p
 	case plan.BeginStop:
 		return r.beginStop(ctx, s)
 	case plan.ChooseData:
-		return r.chooseData(ctx, s, step.Source)
+		return r.commitToSource(ctx, s, step.Source)
 	case plan.RetireMember:
 		return r.retireMember(ctx, s, step.Name)
 	case plan.FormAgain:

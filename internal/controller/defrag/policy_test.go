@@ -37,7 +37,7 @@ func newWorld(t *testing.T, policy v1alpha2.EtcdDefragPolicySpec) *world {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "tidy", UID: "u", CreationTimestamp: metav1.NewTime(two.Add(-time.Hour))},
 		Spec:       policy,
 	}
-	w := &world{t: t, now: two, cluster: plan.Cluster{Want: 1, ClusterID: 1, Listed: true,
+	w := &world{t: t, now: two, cluster: plan.Cluster{Want: 1, ClusterID: 1, HasMemberList: true,
 		Members: []plan.Member{{Name: "a", Health: plan.Serves}}}}
 	w.fragment()
 	w.store = kubetest.NewClientBuilder().WithStatusSubresource(&v1alpha2.EtcdDefrag{}, &v1alpha2.EtcdDefragPolicy{}).

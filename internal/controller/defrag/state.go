@@ -107,7 +107,7 @@ func (r *Reconciler) readObstacles(ctx context.Context, key client.ObjectKey, ru
 		return
 	}
 	if c := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha2.ConditionReady); c != nil && c.Status != metav1.ConditionTrue {
-		run.Unready = c.Reason
+		run.UnreadyReason = c.Reason
 	} else if c != nil {
 		run.ReadyMessage = c.Message
 	}

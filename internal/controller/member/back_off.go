@@ -51,9 +51,9 @@ func (r *Reconciler) deletePod(ctx context.Context, s *memberState, next provisi
 	if next.IfReplaceable {
 		trial := *s // a refusal of the next Pod must not hide the failure of this one
 		err := r.dryRunNextPod(ctx, &trial)
-		if refusal := trial.podRefused + trial.webhookDown; refusal != "" {
+		if refusal := trial.podRefusal + trial.webhookProblem; refusal != "" {
 			s.nextPodRefused = true
-			s.deletionBlocked = "not deleting the Pod, because Kubernetes rejects the Pod that would replace it: " + refusal
+			s.deletionObstacle = "not deleting the Pod, because Kubernetes rejects the Pod that would replace it: " + refusal
 			return nil
 		}
 		if err != nil {

@@ -23,10 +23,10 @@ func (s *memberState) findFailure(next provision.Decision) *finding {
 	switch {
 	case next.Failure != "":
 		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: next.Failure, Message: next.Message}}
-	case s.podRefused != "":
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailurePodRefused, Message: s.podRefused}}
-	case s.webhookDown != "":
-		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailureWebhookUnavailable, Message: s.webhookDown}}
+	case s.podRefusal != "":
+		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailurePodRefused, Message: s.podRefusal}}
+	case s.webhookProblem != "":
+		return &finding{MemberFailure: v1alpha2.MemberFailure{Reason: v1alpha2.FailureWebhookUnavailable, Message: s.webhookProblem}}
 	}
 	f := s.blameCustomization(podFailure(s.pod))
 	if node := s.nodeFailure(); node != nil && !requiresReplacement(f) {
@@ -47,7 +47,7 @@ func (s *memberState) findFailure(next provision.Decision) *finding {
 // requiresReplacement reports whether the failure alone proves that the member has to be replaced, whatever happens
 // to its node.
 func requiresReplacement(f *finding) bool {
-	return f != nil && plan.Judge(plan.Finding{Reason: f.Reason, Proven: f.Proven}).Lost
+	return f != nil && plan.Judge(plan.Finding{Reason: f.Reason, Conclusive: f.Proven}).Lost
 }
 
 // finding is a failure as this reconcile observes it, before it is merged with the recorded one. Its field Times counts the exits that the
@@ -136,11 +136,12 @@ func podFailure(pod *corev1.Pod) *finding {
 
 // unscheduledMessage returns why no node accepts the Pod.
 func (s *memberState) unscheduledMessage() string {
-	if s.placement.cordoned == "" {
-		return s.unscheduled
+	if s.placement.cordonedNode == "" {
+		return s.schedulingProblem
 	}
 	return fmt.Sprintf("the member's volume is on the node %s, which is cordoned: uncordon the node, or replace the member with "+
-		"\"kubectl -n %s annotate etcdmember %s %s=true\"", s.placement.cordoned, s.member.Namespace, s.member.Name, v1alpha2.AnnotationReplace)
+		"\"kubectl -n %s annotate etcdmember %s %s=true\"",
+		s.placement.cordonedNode, s.member.Namespace, s.member.Name, v1alpha2.AnnotationReplace)
 }
 
 // unscheduledCondition returns the condition that reports that no node can run the Pod, nil if there is none.

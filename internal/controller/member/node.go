@@ -38,7 +38,7 @@ type placement struct {
 	dataUnreachable bool      // no node that is up can reach the member's data
 	dataOff         bool      // dataUnreachable, and the nodes that could reach it are deleted or shut down
 	zonal           bool      // the volume belongs to a zone or region, which can get new nodes
-	cordoned        string    // the node that has the data, if every node that is up and can reach the data is cordoned
+	cordonedNode    string    // the node that has the data, if every node that is up and can reach the data is cordoned
 }
 
 // isNodeDead reports whether it is certain that nothing runs on the node.
@@ -185,7 +185,7 @@ func (r *Reconciler) readDataPlacement(ctx context.Context, s *memberState) erro
 	if err := r.Client.List(ctx, &nodes); err != nil {
 		return r.ignoreForbidden(ctx, "list Nodes", err)
 	}
-	s.placement.cordoned = cordonedNode(nodes.Items, volume)
+	s.placement.cordonedNode = cordonedNode(nodes.Items, volume)
 	reaches := func(state nodeState) bool {
 		return slices.ContainsFunc(nodes.Items, func(n corev1.Node) bool { return s.stateOf(&n) == state && isReachable(&n, volume) })
 	}

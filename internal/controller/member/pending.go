@@ -52,8 +52,8 @@ func (s *memberState) pendingPod(events []corev1.Event, now time.Time) provision
 		ScaleUp:  quoteEvent(lastEvent(events, "TriggeredScaleUp", "Nominated")),
 		LastStep: quoteEvent(step), SandboxFailed: step.Reason == sandboxEvent,
 	}
-	if strings.Contains(s.unscheduled, "unbound immediate PersistentVolumeClaims") {
-		p.Unbound = s.unscheduled
+	if strings.Contains(s.schedulingProblem, "unbound immediate PersistentVolumeClaims") {
+		p.Unbound = s.schedulingProblem
 	}
 	return p
 }

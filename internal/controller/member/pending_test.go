@@ -33,7 +33,7 @@ func TestWaitOfAPodIsExplainedByItsNewestEvent(t *testing.T) {
 		"no node is on its way": {unscheduled: full, events: "NotTriggerScaleUp"},
 	} {
 		now := time.Unix(1_700_000_000, 0)
-		s := &memberState{pod: &corev1.Pod{Spec: corev1.PodSpec{NodeName: "node1"}}, unscheduled: c.unscheduled}
+		s := &memberState{pod: &corev1.Pod{Spec: corev1.PodSpec{NodeName: "node1"}}, schedulingProblem: c.unscheduled}
 		s.pod.CreationTimestamp = metav1.NewTime(now.Add(-c.age))
 		if c.unscheduled != "" {
 			s.pod.Status.Conditions = []corev1.PodCondition{

@@ -93,7 +93,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // isStepBlocked reports whether the step of this reconcile was rejected or deferred. The status then has to say why.
 func (s *memberState) isStepBlocked() bool {
-	return s.expansionRefused != "" || s.podRefused != "" || s.deletionBlocked != ""
+	return s.expansionRefusal != "" || s.podRefusal != "" || s.deletionObstacle != ""
 }
 
 // takeStep takes a step. The member can run with the wrong labels, so if Kubernetes refuses to correct them, takeStep goes
@@ -148,7 +148,7 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
 	if c := unscheduledCondition(s.pod); c != nil {
-		s.unscheduled = prerequisite.ExplainUnscheduled(ctx, r.APIReader, s.pod, c.Message)
+		s.schedulingProblem = prerequisite.ExplainUnscheduled(ctx, r.APIReader, s.pod, c.Message)
 	}
 	if err := s.readFetchInputs(ctx, r.APIReader); err != nil {
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
@@ -164,7 +164,7 @@ func (s *memberState) requeueAfter(next provision.Decision) time.Duration {
 	switch {
 	case next.RequeueAfter != 0:
 		return next.RequeueAfter
-	case s.podRefused != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
+	case s.podRefusal != "" || s.placement.state == nodeGone || s.placement.awaitsZone() || resource.AwaitsRemoval(s.member):
 		return requeue.MaxDelay / 2
 	case s.isPending(), s.backOff.Awaits != provision.NoRepair:
 		return pendingInterval

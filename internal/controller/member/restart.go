@@ -27,12 +27,12 @@ const evictionTimeout = 2 * time.Second
 // that was decided. So restartPod first checks that Kubernetes accepts the next Pod, and that the other members can
 // do without this one now.
 func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next provision.Decision) error {
-	if err := r.dryRunNextPod(ctx, s); err != nil || s.podRefused != "" {
+	if err := r.dryRunNextPod(ctx, s); err != nil || s.podRefusal != "" {
 		return err
 	}
 	clusterUID := resource.ClusterUID(s.member)
 	if _, busy := r.restarting.LoadOrStore(clusterUID, nil); busy { // two checks at the same time would both find the other member healthy
-		s.deletionBlocked = "not restarting the Pod: another member is being restarted"
+		s.deletionObstacle = "not restarting the Pod: another member is being restarted"
 		return nil
 	}
 	defer r.restarting.Delete(clusterUID)
@@ -53,14 +53,14 @@ func (r *Reconciler) restartPod(ctx context.Context, s *memberState, next provis
 	return nil
 }
 
-// canStop reports whether the cluster can do without this member now. If not, it records the reason in s.deletionBlocked.
+// canStop reports whether the cluster can do without this member now. If not, it records the reason in s.deletionObstacle.
 func (r *Reconciler) canStop(ctx context.Context, s *memberState) (bool, error) {
 	cluster, err := r.observeCluster(ctx, s)
 	if err != nil {
 		return false, err
 	}
 	if refusal := plan.MayStillRestart(cluster, s.member.Name); !refusal.Allowed() {
-		s.deletionBlocked = "not restarting the Pod: " + refusal.String()
+		s.deletionObstacle = "not restarting the Pod: " + refusal.String()
 		return false, nil
 	}
 	return true, nil
@@ -99,7 +99,7 @@ func (r *Reconciler) deleteLostPod(ctx context.Context, s *memberState, next pro
 		return err
 	}
 	if cluster.IsResponding(s.member.Name) {
-		s.deletionBlocked = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
+		s.deletionObstacle = "not deleting the Pod: its node is gone or shut down, but etcd still responds"
 		return nil
 	}
 	return r.deleteObject(ctx, s.member, s.pod, next, client.GracePeriodSeconds(0))
@@ -113,7 +113,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *memberState) (plan.C
 	return cluster, nil
 }
 
-// dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod, and records a rejection in s.podRefused. It uses
+// dryRunNextPod checks with a dry run whether Kubernetes would accept the next Pod, and records a rejection in s.podRefusal. It uses
 // another name, because the current Pod still exists.
 func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	pod := r.nextPod(s, resource.GrantNone)
@@ -121,7 +121,7 @@ func (r *Reconciler) dryRunNextPod(ctx context.Context, s *memberState) error {
 	err := r.Client.Create(ctx, pod, client.DryRunAll)
 	if kube.IsRefusal(err) && !kube.FitsInPlaceOf(s.pod, kube.Message(err)) {
 		message := strings.ReplaceAll(kube.Message(err), pod.Name, s.pod.Name) // users never see a Pod with the name of the dry run
-		s.podRefused = message + resource.RefusalHint(message)
+		s.podRefusal = message + resource.RefusalHint(message)
 		return nil
 	}
 	s.recordMissingWebhook(err)

@@ -28,11 +28,11 @@ type memberState struct {
 	peers     map[string]string // addresses of the other members, by their DNS names
 	peerNodes []string          // nodes of the other members
 
-	expansionRefused string // why the API server refused to expand the volume
-	podRefused       string // why the API server rejected the next Pod or the volume
-	webhookDown      string // which admission webhook is unavailable, so that the next Pod or the volume cannot be created
-	deletionBlocked  string // why the current Pod was not deleted
-	unscheduled      string // why no node accepts the current Pod
+	expansionRefusal  string // why the API server refused to expand the volume
+	podRefusal        string // why the API server rejected the next Pod or the volume
+	webhookProblem    string // which admission webhook is unavailable, so that the next Pod or the volume cannot be created
+	deletionObstacle  string // why the current Pod was not deleted
+	schedulingProblem string // why no node accepts the current Pod
 
 	wait    provision.Wait // why the current Pod has not started; only read for the status
 	backOff provision.BackOff

@@ -99,13 +99,13 @@ func (s *memberState) readyCondition(st *v1alpha2.EtcdMemberStatus, next provisi
 		c.Message = s.servingMessage()
 	case st.Failure != nil:
 		c.Reason = st.Failure.Reason
-		c.Message = strings.TrimSuffix(st.Failure.Message+"; "+s.deletionBlocked, "; ")
+		c.Message = strings.TrimSuffix(st.Failure.Message+"; "+s.deletionObstacle, "; ")
 	case stepErr != nil:
 		c.Reason = v1alpha2.ReasonMemberStarting
 		c.Message = stepErr.Error()
 	case next.Message != "":
 		c.Reason = v1alpha2.ReasonMemberStarting
-		c.Message = cmp.Or(s.deletionBlocked, next.Message)
+		c.Message = cmp.Or(s.deletionObstacle, next.Message)
 	case !hasEtcdStarted(s.pod):
 		c.Reason = v1alpha2.ReasonMemberStarting
 		c.Message = cmp.Or(s.wait.Message, s.fetchProgress, "etcd is starting")
@@ -135,11 +135,11 @@ func concernsNextPod(reason string) bool {
 
 func (s *memberState) servingMessage() string {
 	text := "etcd serves linearizable reads"
-	if s.podRefused != "" {
-		text += "; the Pod is not restarted, because Kubernetes rejects the Pod that would replace it: " + s.podRefused
+	if s.podRefusal != "" {
+		text += "; the Pod is not restarted, because Kubernetes rejects the Pod that would replace it: " + s.podRefusal
 	}
-	if s.deletionBlocked != "" {
-		text += "; " + s.deletionBlocked
+	if s.deletionObstacle != "" {
+		text += "; " + s.deletionObstacle
 	}
 	return text
 }

@@ -122,7 +122,7 @@ func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant resour
 // recordRejection turns a rejection by Kubernetes into a failure of the member, and returns other errors.
 func (s *memberState) recordRejection(err error) error {
 	if kube.IsRefusal(err) {
-		s.podRefused = kube.Message(err) + resource.RefusalHint(kube.Message(err))
+		s.podRefusal = kube.Message(err) + resource.RefusalHint(kube.Message(err))
 		return nil
 	}
 	s.recordMissingWebhook(err)
@@ -133,7 +133,7 @@ func (s *memberState) recordRejection(err error) error {
 // error, so that the request is retried: the webhook may recover.
 func (s *memberState) recordMissingWebhook(err error) {
 	if kube.IsWebhookDown(err) {
-		s.webhookDown = kube.Message(err)
+		s.webhookProblem = kube.Message(err)
 	}
 }
 

@@ -29,7 +29,7 @@ func (s *memberState) volumeSize() resource.VolumeSize {
 func (r *Reconciler) expandVolume(ctx context.Context, s *memberState) error {
 	err := r.patchObject(ctx, s.pvc, func(o client.Object) { resource.Expand(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	if kube.IsRefusal(err) {
-		s.expansionRefused = kube.Message(err)
+		s.expansionRefusal = kube.Message(err)
 		return nil
 	}
 	return err
@@ -46,9 +46,9 @@ func (s *memberState) setExpanding(conditions condition.Writer) {
 	}
 	c := metav1.Condition{Type: v1alpha2.ConditionVolumeExpanding, Status: metav1.ConditionTrue}
 	switch {
-	case s.expansionRefused != "":
+	case s.expansionRefusal != "":
 		c.Reason = v1alpha2.ReasonExpansionRefused
-		c.Message = s.expansionRefused
+		c.Message = s.expansionRefusal
 	case size.NeedsRequest() && before != nil && before.Reason == v1alpha2.ReasonExpansionRefused:
 		c.Reason = before.Reason
 		c.Message = before.Message

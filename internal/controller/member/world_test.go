@@ -88,7 +88,7 @@ func (w *world) observeCluster(context.Context, types.NamespacedName) (plan.Clus
 	if w.observed != nil {
 		return *w.observed, nil
 	}
-	c := plan.Cluster{ClusterID: 1, Listed: true}
+	c := plan.Cluster{ClusterID: 1, HasMemberList: true}
 	for _, name := range []string{w.key.Name, "b", "c"} {
 		m := plan.Member{Name: name, Role: plan.Voter, Ready: true}
 		if name != w.key.Name {

@@ -101,7 +101,7 @@ func (a State) holds(item string) bool {
 
 // isInheriting reports whether the operator still compares the spec with the users of a former primary.
 func (a State) isInheriting() bool {
-	return a.KeepsAccess && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
+	return a.KeepsPrimaryAuth && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
 }
 
 // holdDifferences places and releases holds. It must run before all rules that change etcd.

@@ -17,19 +17,19 @@ const rootName = "root"
 type State struct {
 	Name, Namespace, UID string // of the cluster, for commands in messages
 
-	AllHealthy   bool   // every member exists and is healthy
-	PlainClients bool   // at least one member serves clients without TLS: no password is sent until that changes
-	Forming      bool   // the cluster has not formed yet
-	Restored     bool   // the cluster was created from a snapshot
-	WasOn        bool   // authentication was on when etcd was last observed
-	Promoted     bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
-	KeepsAccess  bool   // after a promotion, the users in etcd take precedence over the spec: see held.go
-	Overwrites   bool   // the user has asked to apply the spec anyway
-	KeyID        string // identifies the key with which the password fingerprints are computed
-	Want         Want
-	Record       Record
-	History      History
-	Observed     Observed
+	AllHealthy       bool   // every member exists and is healthy
+	PlainClients     bool   // at least one member serves clients without TLS: no password is sent until that changes
+	Forming          bool   // the cluster has not formed yet
+	Restored         bool   // the cluster was created from a snapshot
+	WasOn            bool   // authentication was on when etcd was last observed
+	Promoted         bool   // the cluster was a standby: the spec may declare its primary's users and roles at any time
+	KeepsPrimaryAuth bool   // after a promotion, the users in etcd take precedence over the spec: see held.go
+	Overwrites       bool   // the user has asked to apply the spec anyway
+	KeyID            string // identifies the key with which the password fingerprints are computed
+	Want             Want
+	Record           Record
+	History          History
+	Observed         Observed
 }
 
 // Want is what the spec declares. A standby's Pod reads it as JSON, so the names of its fields must stay.

@@ -187,8 +187,8 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 // ensurePassword sets a password unless the user has it. Setting the same one would revoke the JWTs of all clients.
 func (a State) ensurePassword(want, have User) (Decision, bool) {
 	// After a promotion, the user may have a password from the primary that the standby's older spec does not declare. It is kept.
-	mayHaveNewer := want.ByCertificate && a.isInheriting()
-	if have.Password == want.Password || mayHaveNewer {
+	mightHaveNewer := want.ByCertificate && a.isInheriting()
+	if have.Password == want.Password || mightHaveNewer {
 		return takeStep(RecordPassword{want.Name, want.Password}, reasons.KeepingUsers, "recording that user %s has its password", want.Name)
 	}
 	return takeStep(SetPassword{want.Name, want.Password}, reasons.KeepingUsers, "setting the password of user %s", want.Name)

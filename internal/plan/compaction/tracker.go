@@ -70,8 +70,8 @@ type Findings struct {
 	ClientCompacts bool  // a client, such as kube-apiserver, has compacted recently
 	SendsSnapshot  bool  // a member is sending a Raft snapshot
 
-	LacksHash string // a member without the hash of the last compaction, which the leader will probably query
-	Rehashes  string // a member that has hashed its whole database for such a query
+	MemberWithoutHash string // a member without the hash of the last compaction, which the leader will probably query
+	RehashingMember   string // a member that has hashed its whole database for such a query
 }
 
 // Tracker accumulates Findings over successive rounds. The zero value is ready to use.
@@ -100,7 +100,7 @@ func (t Tracker) NeedsMetrics(r Round) bool {
 		return m.Name == before.Name && m.Leads == before.Leads && m.Responds == before.Responds && m.UpFor >= before.UpFor
 	}
 	switch {
-	case t.LacksHash != "", r.PlannedRevision != t.read.PlannedRevision, !slices.EqualFunc(t.read.Members, r.Members, isSame):
+	case t.MemberWithoutHash != "", r.PlannedRevision != t.read.PlannedRevision, !slices.EqualFunc(t.read.Members, r.Members, isSame):
 		return true
 	case r.PlannedRevision > 0:
 		return since >= plannedInterval
@@ -114,13 +114,13 @@ func (t Tracker) Next(r Round) Tracker {
 	if !t.NeedsMetrics(r) {
 		return t
 	}
-	t.LacksHash = ""
-	t.Rehashes = ""
+	t.MemberWithoutHash = ""
+	t.RehashingMember = ""
 	if now := r.leader().Metrics; now != nil {
 		t.noteCompaction(r, *now)
 		t.noteNewKeys(*now)
-		t.LacksHash = t.check.follow(r)
-		t.Rehashes = t.check.rehashes
+		t.MemberWithoutHash = t.check.follow(r)
+		t.RehashingMember = t.check.rehashes
 		t.CompactRevision = now.CompactRevision
 		t.Keys = now.Keys
 		t.leader = *now

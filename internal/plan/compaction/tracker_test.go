@@ -74,7 +74,7 @@ func TestOnlyAMemberThatTheLeaderAsksLacksAHash(t *testing.T) {
 		"a member compacts slowly":    {func(s *scene) { s.members["b"].CompactionsEnded--; s.compact(200); s.hash("b") }, "", ""},
 	} {
 		s := newScene()
-		if tc.play(s); s.LacksHash != tc.lacks || s.Rehashes != tc.rehashes {
+		if tc.play(s); s.MemberWithoutHash != tc.lacks || s.RehashingMember != tc.rehashes {
 			t.Errorf("%s: got %+v", name, s.Findings)
 		}
 	}

@@ -26,10 +26,10 @@ type Run struct {
 	Cluster     *plan.Cluster // observed only if MayStart; nil if it does not exist
 
 	// These are read once the EtcdDefrag has started.
-	Members      map[string]Progress // the members that are not leaving, by name
-	Unready      string              // reason of the cluster's condition Ready, unless that is true
-	ReadyMessage string              // its message if it is true; it mentions a deferred restart
-	Activities   plan.Activities
+	Members       map[string]Progress // the members that are not leaving, by name
+	UnreadyReason string              // reason of the cluster's condition Ready, unless that is true
+	ReadyMessage  string              // its message if it is true; it mentions a deferred restart
+	Activities    plan.Activities
 }
 
 // Ref identifies an EtcdDefrag. Those of one cluster run in the order of their creation.
@@ -165,8 +165,8 @@ func (r Run) advance() Decision {
 	d.Condition = summarize(d.MemberRuns)
 	switch {
 	case d.Request == "" || r.Members[d.Request].Begun:
-	case r.Unready != "" && r.Unready != reasons.Defragmenting:
-		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.Unready
+	case r.UnreadyReason != "" && r.UnreadyReason != reasons.Defragmenting:
+		d.Message += "; the next member waits until the EtcdCluster is ready; its condition Ready has the reason " + r.UnreadyReason
 	case r.Activities.SnapshotRunning == plan.Yes:
 		d.Message += "; the next member waits for EtcdSnapshot " + r.Activities.Snapshot + " to finish"
 	case r.ReadyMessage != "":

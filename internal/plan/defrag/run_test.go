@@ -44,7 +44,7 @@ func TestWhenAnEtcdDefragStarts(t *testing.T) {
 		`names "c", but the members are a, b`:              func(r *Run) { r.Rule.Only = []string{"a", "c"} },
 		"stuck DefragFailed b=Failed a=Failed":             func(r *Run) { r.Cluster.Space.Volume = 2 << 30 },
 	} {
-		r := Run{Ref: Ref{"tidy", testNow}, Now: testNow, Cluster: &plan.Cluster{Want: 2, ClusterID: 1, Listed: true}}
+		r := Run{Ref: Ref{"tidy", testNow}, Now: testNow, Cluster: &plan.Cluster{Want: 2, ClusterID: 1, HasMemberList: true}}
 		r.Cluster.Members = []plan.Member{fragmented("a", 1, plan.Leads), fragmented("b", 2, plan.Serves)}
 		change(&r)
 		if got := describe(Next(r)); !strings.Contains(got, want) {
@@ -69,8 +69,8 @@ func TestMembersTakeTurnsInAnEtcdDefrag(t *testing.T) {
 		"a=Pending b=Pending next=a":      {Members: members{"a": {Begun: true}, "b": {}}, Deadline: past},
 		"a=Defragmented b=Failed next=:":  {Members: members{"a": done, "b": {}}, Deadline: past},
 		"the restart of a waits":          {Members: members{"a": {}}, ReadyMessage: "the restart of a waits"},
-		"has the reason QuorumLost":       {Members: members{"a": {}}, Unready: "QuorumLost"},
-		"EtcdSnapshot nightly to finish":  {Members: members{"a": {}}, Unready: "Defragmenting", Activities: saving},
+		"has the reason QuorumLost":       {Members: members{"a": {}}, UnreadyReason: "QuorumLost"},
+		"EtcdSnapshot nightly to finish":  {Members: members{"a": {}}, UnreadyReason: "Defragmenting", Activities: saving},
 	} {
 		r.Now = testNow
 		for _, name := range []string{"a", "b"} {

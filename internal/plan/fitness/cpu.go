@@ -75,14 +75,14 @@ func (v reading) hasDelays() bool {
 	return v.syncs().significantMean() >= limits.LogSync || v.commits().significantMean() >= limits.Commit || v.roundTrip() >= limits.RoundTrip
 }
 
-// mayWaitForCPU reports whether v is starved, or still has that verdict: etcd's round-trip average takes as long to recover.
-func (r round) mayWaitForCPU(v reading) bool {
+// mightWaitForCPU reports whether v is starved, or still has that verdict: etcd's round-trip average takes as long to recover.
+func (r round) mightWaitForCPU(v reading) bool {
 	return v.wasStarved || r.whyStarved(v) != ""
 }
 
 // hasReliableTrips reports whether v has round trips in which neither side has waited for CPU.
 func (r round) hasReliableTrips(v reading) bool {
-	return !r.mayWaitForCPU(v) && r.countOthers(v, r.mayWaitForCPU) < len(r.voters)-1
+	return !r.mightWaitForCPU(v) && r.countOthers(v, r.mightWaitForCPU) < len(r.voters)-1
 }
 
 // hasOnlySlowSyncs tells a slow disk from a lack of CPU, which delays some fsyncs a lot, and others not at all.
@@ -114,8 +114,8 @@ func (t *memberHistory) hasSlowDiskAnyway() bool {
 	return t.slowSyncs.count >= enoughSyncs && t.slowSyncs.span >= SlowAfter
 }
 
-// mayRespondLate reports whether the next scrape of v's metrics deserves a longer timeout. A hung member gets none.
-func (r round) mayRespondLate(v reading) bool {
-	mayBeThrottled := v.before == nil && v.CPULimit > 0
-	return !r.isUnheard(v) && (mayBeThrottled || r.mayWaitForCPU(v))
+// mightRespondLate reports whether the next scrape of v's metrics deserves a longer timeout. A hung member gets none.
+func (r round) mightRespondLate(v reading) bool {
+	mightBeThrottled := v.before == nil && v.CPULimit > 0
+	return !r.isUnheard(v) && (mightBeThrottled || r.mightWaitForCPU(v))
 }

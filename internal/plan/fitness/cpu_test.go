@@ -106,8 +106,8 @@ func TestMetricsGetMoreTimeOnlyWhileTheLeaderHearsTheMember(t *testing.T) {
 	c := newCluster()
 	c.b.CPULimit, c.b.hasNoMetrics = 0.1, true
 	for _, c.b.isUnheard = range []bool{false, true} {
-		if c.play(Interval); c.MayRespondLate("b") == c.b.isUnheard || c.MayRespondLate("c") {
-			t.Errorf("unheard: %t; more time: %t", c.b.isUnheard, c.MayRespondLate("b"))
+		if c.play(Interval); c.MightRespondLate("b") == c.b.isUnheard || c.MightRespondLate("c") {
+			t.Errorf("unheard: %t; more time: %t", c.b.isUnheard, c.MightRespondLate("b"))
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (t *memberHistory) noteDelays(r round, v reading) {
 		}
 		*shown = reportedValue(a, r.span, *shown, time.Duration(a.value).Round(time.Millisecond), limit)
 	}
-	isOfDisk := !r.mayWaitForCPU(v) || t.hasSlowDiskAnyway()
+	isOfDisk := !r.mightWaitForCPU(v) || t.hasSlowDiskAnyway()
 	note(&t.Delays.LogSync, &t.averages.logSync, v.syncs().significantMean(), limits.LogSync, isOfDisk)
 	note(&t.Delays.Commit, &t.averages.commit, v.commits().significantMean(), limits.Commit, isOfDisk)
 	note(&t.Delays.RoundTrip, &t.averages.roundTrip, v.roundTrip(), limits.RoundTrip, r.hasReliableTrips(v))

@@ -144,8 +144,8 @@ func Resume(verdicts map[string]Verdict) History {
 // Of returns the verdict on a member.
 func (h History) Of(name string) Verdict { return h.members[name].Verdict }
 
-// MayRespondLate reports whether a member may lack the CPU to send its metrics in the usual time.
-func (h History) MayRespondLate(name string) bool { return h.members[name].respondsLate }
+// MightRespondLate reports whether a member may lack the CPU to send its metrics in the usual time.
+func (h History) MightRespondLate(name string) bool { return h.members[name].respondsLate }
 
 // Urgency says whether a round is due.
 type Urgency uint8
@@ -171,8 +171,8 @@ func (h History) Due(now time.Time, probes []Probe) Urgency {
 	return NotDue
 }
 
-// IsOpen reports whether the next round should follow within Interval, because a step may depend on it.
-func (h History) IsOpen() bool {
+// NeedsRoundSoon reports whether the next round should follow within Interval, because a step may depend on it.
+func (h History) NeedsRoundSoon() bool {
 	return h.needsMore || h.has(func(t memberHistory) bool { return t.stuckFor > 0 || (t.outlierFor > 0 && t.outlierFor < StaysSlow) })
 }
 
@@ -218,7 +218,7 @@ func (h History) Next(now time.Time, probes []Probe) History {
 		t.judgeService(r, v)
 		t.judgeSpeed(r, v)
 		t.noteDelays(r, v)
-		t.respondsLate = r.mayRespondLate(v)
+		t.respondsLate = r.mightRespondLate(v)
 		if v.Sample != nil {
 			t.last = v.Sample.restrictedTo(probes)
 			t.lastAt = now

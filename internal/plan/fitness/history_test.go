@@ -170,7 +170,7 @@ func TestAMemberStaysStuckAcrossARestartUntilItServes(t *testing.T) {
 		t.Errorf("with a process that has no leader either: %+v", c.Of("b"))
 	}
 	c.b.Serves, c.b.counted.HasLeader = true, true
-	if c.play(maxStuckFor); c.Of("b") != (Verdict{}) || c.IsOpen() {
+	if c.play(maxStuckFor); c.Of("b") != (Verdict{}) || c.NeedsRoundSoon() {
 		t.Errorf("after it has served: %+v", c.Of("b"))
 	}
 }
@@ -208,12 +208,12 @@ func TestOnlyAMemberThatIsFarSlowerThanAMajorityIsAnOutlier(t *testing.T) {
 	} {
 		c := newCluster()
 		tc.fault(c)
-		if c.play(SlowAfter - Interval); c.Of("a").Slow != "" || c.IsOpen() != (tc.isOutlier || c.Of("b").OutlierFor > 0) {
-			t.Errorf("%s: too early, %+v; open: %t", name, c.Of("a"), c.IsOpen())
+		if c.play(SlowAfter - Interval); c.Of("a").Slow != "" || c.NeedsRoundSoon() != (tc.isOutlier || c.Of("b").OutlierFor > 0) {
+			t.Errorf("%s: too early, %+v; open: %t", name, c.Of("a"), c.NeedsRoundSoon())
 		}
 		c.play(StaysSlow)
-		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= SlowAfter) != tc.isOutlier || c.IsOpen() {
-			t.Errorf("%s: got %+v; open: %t", name, got, c.IsOpen())
+		if got := c.Of("a"); got.Slow != tc.want || (got.OutlierFor >= SlowAfter) != tc.isOutlier || c.NeedsRoundSoon() {
+			t.Errorf("%s: got %+v; open: %t", name, got, c.NeedsRoundSoon())
 		}
 	}
 }
@@ -260,8 +260,8 @@ func TestAFormerLeaderIsMeasuredAsAFollowerBeforeItStaysSlow(t *testing.T) {
 		t.Errorf("until the first round after a handover: %+v", c.Of("a"))
 	}
 	c.a.Leads, c.b.Leads = false, true
-	if c.play(StaysSlow - SlowAfter - Interval); c.Of("a").OutlierFor >= StaysSlow || !c.IsOpen() {
-		t.Errorf("too early, %+v; open: %t", c.Of("a"), c.IsOpen())
+	if c.play(StaysSlow - SlowAfter - Interval); c.Of("a").OutlierFor >= StaysSlow || !c.NeedsRoundSoon() {
+		t.Errorf("too early, %+v; open: %t", c.Of("a"), c.NeedsRoundSoon())
 	}
 	if c.play(Interval); c.Of("a").OutlierFor != StaysSlow {
 		t.Errorf("got %+v", c.Of("a"))
@@ -348,7 +348,7 @@ func TestASlowReadGetsOneMoreRound(t *testing.T) {
 	c.now = c.now.Add(time.Minute)
 	c.a.ReadTook = time.Second
 	for _, want := range []bool{true, false} {
-		if c.play(Interval); c.IsOpen() != want {
+		if c.play(Interval); c.NeedsRoundSoon() != want {
 			t.Errorf("another round follows: %t", !want)
 		}
 	}

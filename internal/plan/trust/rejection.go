@@ -95,9 +95,9 @@ func (t Plane) isOperatorRejected(d Decision) bool {
 	}
 	given := t.Clients[i].Given
 	running, need := t.runningVoters()
-	mayAccept := func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) }
+	mightAccept := func(m Member) bool { return len(m.Has.Bundle) == 0 || m.Has.Bundle.accepts(given) }
 	isRight := t.isValid(given) && d.Bundle.accepts(given)
-	return isRight && len(running) >= need && !slices.ContainsFunc(running, mayAccept)
+	return isRight && len(running) >= need && !slices.ContainsFunc(running, mightAccept)
 }
 
 // runningVoters returns the members that run, and how many of them a quorum needs. Neither counts the spare.

@@ -65,7 +65,7 @@ var bugs = []bug{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
 		edits: []edit{{planner + "member_remove.go",
-			`!m.RemovalConfirmed() && c.Listed && m.Role == Unlisted }`, `!m.RemovalConfirmed() && m.Role == Unlisted }`}},
+			`!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted }`, `!m.RemovalConfirmed() && m.Role == Unlisted }`}},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
@@ -180,8 +180,8 @@ var bugs = []bug{
 		name:   "memory-awaits-changes",
 		breaks: "A member that ran out of memory gets no more while another change is open.",
 		edits: []edit{
-			{planner + "resize_autoscaling.go", "if c.count(c.mayLackMemory) > 0 {",
-				"if c.count(c.mayLackMemory) > 0 && c.count(func(m Member) bool { return !m.HasRequested }) == 0 {"},
+			{planner + "resize_autoscaling.go", "if c.count(c.mightLackMemory) > 0 {",
+				"if c.count(c.mightLackMemory) > 0 && c.count(func(m Member) bool { return !m.HasRequested }) == 0 {"},
 		},
 		suite: trials("46"), caughtBy: "test/simulation: a property of random histories",
 		message: `a possible repair ends.*`,
@@ -210,7 +210,7 @@ var bugs = []bug{
 		name:   "repair-with-untried-settings",
 		breaks: "A replacement gets a mistyped StorageClass, and is waited for.",
 		edits: []edit{
-			{planner + "rollout_proven.go", "return !IsTargetProven(c) && c.count(isStaying)",
+			{planner + "rollout_proven.go", "return !IsTargetTested(c) && c.count(isStaying)",
 				"return false && c.count(isStaying)"},
 			{planner + "rollout_proven.go", "if reason == \"\" || !mayStart",
 				"if true || !mayStart"},

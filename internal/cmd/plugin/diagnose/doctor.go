@@ -61,11 +61,11 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 	if err != nil {
 		return d, err
 	}
-	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, Planned: o.PlannerInput}
-	subject.Planned.Want = remote.DesiredMembers(o.Cluster)
+	subject := &doctor.Subject{Now: o.At, Cluster: o.Cluster, OperatorAbsentFor: o.OperatorAbsentFor, PlannerInput: o.PlannerInput}
+	subject.PlannerInput.Want = remote.DesiredMembers(o.Cluster)
 	d.noteError("reach the members", o.Unreachable)
 	d.unreachable = o.Unreachable != nil
-	if subject.Planned.Want == 0 {
+	if subject.PlannerInput.Want == 0 {
 		d.Notes = append(d.Notes, "the cluster is paused: its members were not checked")
 	}
 	if o.Unreachable == nil {

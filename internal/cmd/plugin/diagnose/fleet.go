@@ -107,7 +107,7 @@ func (l *ReportList) addRecorded(ctx context.Context, lists client.Reader, clust
 		} else {
 			c.Spec.Version = resource.WantedVersion(c)
 			subject := &doctor.Subject{Now: now, Cluster: c, OperatorAbsentFor: remote.OperatorAbsence(ctx, lists, c, now)}
-			subject.Planned.Want = remote.DesiredMembers(c)
+			subject.PlannerInput.Want = remote.DesiredMembers(c)
 			d.readRelatedObjects(ctx, lists, subject)
 			d.Findings = doctor.ExamineRecorded(subject)
 		}

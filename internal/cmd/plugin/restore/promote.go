@@ -102,9 +102,9 @@ func (r *promoteOptions) run(ctx context.Context) error {
 	p.Ended = p.Ended && r.Clock.Since(p.Reached.Time.Time) <= archive.EndLifetime // the status is stale if the operator is down
 	p.overwrite = cmp.Or(v1alpha2.Overwrite(r.overwrite), resource.OverwriteOf(c))
 	ofSpec := plan.Standby{Wanted: true, TLSPending: !resource.HasReachedTLSStage(c), Paused: remote.DesiredMembers(c) == 0}
-	p.Comparison.Obstacle = cmp.Or(ofSpec.Unfit(), p.Comparison.Obstacle)
+	p.Comparison.Obstacle = cmp.Or(ofSpec.UnfitReason(), p.Comparison.Obstacle)
 	check := plan.PromotionCheck{Standby: observe.SiteOf(c), AuthOn: !p.Comparison.AuthOff}
-	p.overwritingRootSuffices = ofSpec.Unfit() == "" && check.OverwritingRootSuffices()
+	p.overwritingRootSuffices = ofSpec.UnfitReason() == "" && check.OverwritingRootSuffices()
 	r.findNewer(ctx, c, &p)
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
