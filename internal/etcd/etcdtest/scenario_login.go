@@ -140,7 +140,7 @@ func rightsOfUsers(t *testing.T, c *cluster) {
 		c.checkRights(t, early, root, nil)
 		c.checkRights(t, c.dial(t, "a"), root, nil)
 	})
-	step(t, "a client without a username has no permissions", func(t *testing.T) { c.checkRights(t, anonymous, noRight, etcd.ErrAuthRequired) })
+	step(t, "an anonymous client has no permissions", func(t *testing.T) { c.checkRights(t, anonymous, noRight, etcd.ErrAuthRequired) })
 	step(t, "a client with a wrong password has no permissions", func(t *testing.T) {
 		c.checkRights(t, c.dialAs(t, "a", etcd.Root, appPassword), noRight, etcd.ErrAuthFailed)
 		c.checkRights(t, c.dialAs(t, "a", "unknown", appPassword), noRight, etcd.ErrAuthFailed)
