@@ -780,7 +780,8 @@ spec:
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
                   unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
                   restore.until while it has no data.
-                  Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
+                  Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
+                  again.
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
@@ -1167,9 +1168,9 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several timelines match.
-                              "kubectl etcd archive" lists them.
+                            description: |-
+                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                              match. "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -2058,11 +2059,11 @@ spec:
                 type: integer
               recovery:
                 description: |-
-                  Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
+                  Recovery re-bootstraps the cluster from one copy of its data: after quorum loss, or to restore a snapshot in place.
                   It needs a token, and each token works once. "kubectl etcd recover" writes this field.
                 properties:
                   cancel:
-                    description: Cancel withdraws the request with this token, like
+                    description: Cancel cancels the request with this token, like
                       its removal.
                     type: boolean
                   force:
@@ -2460,9 +2461,9 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several timelines match. "kubectl
-                          etcd archive" lists them.
+                        description: |-
+                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                          match. "kubectl etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2511,7 +2512,7 @@ spec:
                 description: |-
                   Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 
-                  Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has formed.
+                  Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has bootstrapped.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
@@ -3471,7 +3472,8 @@ spec:
                       format: date-time
                       type: string
                     timeline:
-                      description: Timeline is the cluster ID of the history.
+                      description: Timeline is the ID of the etcd cluster that had
+                        this revision.
                       type: string
                   required:
                   - revision
@@ -3491,8 +3493,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
-                      time. The operator does not reconcile an entry until its declaration changes.
+                      Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
+                      Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
                     type: object
                   keptOn:
                     description: |-
@@ -3536,8 +3538,8 @@ spec:
                   back with a restore.
                 properties:
                   clusterID:
-                    description: ClusterID is the cluster that was last checked for
-                      them.
+                    description: ClusterID is the etcd cluster that was last checked
+                      for removed users and roles.
                     type: string
                   roles:
                     description: Roles that the operator manages or has removed.
@@ -3632,7 +3634,8 @@ spec:
                 type: integer
               clusterID:
                 description: ClusterID is etcd's cluster ID in hexadecimal. It is
-                  recorded when the cluster has formed. Only a recovery changes it.
+                  recorded when the cluster has bootstrapped. Only a recovery changes
+                  it.
                 type: string
               clusterToken:
                 description: |-
@@ -3843,7 +3846,7 @@ spec:
                 x-kubernetes-list-type: atomic
               firstData:
                 description: FirstData is the choice in the annotation start-with,
-                  as it was when the cluster began to form.
+                  as it was when the cluster began to bootstrap.
                 properties:
                   restore:
                     description: Restore is the snapshot or archive. Without it, the
@@ -4129,9 +4132,9 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several timelines match.
-                              "kubectl etcd archive" lists them.
+                            description: |-
+                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                              match. "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
@@ -4176,7 +4179,7 @@ spec:
                     type: object
                   uid:
                     description: UID of the EtcdCluster, so that the choice does not
-                      apply to a copy.
+                      apply to an EtcdCluster that a backup tool recreates.
                     type: string
                   version:
                     description: Version is the initial etcd version, if the spec
@@ -4210,7 +4213,7 @@ spec:
                 type: integer
               initialMembers:
                 description: |-
-                  InitialMembers are the names of the members that form the cluster. They are recorded before the first of them is
+                  InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
                   created. Only a recovery changes them.
                 items:
                   type: string
@@ -4434,8 +4437,9 @@ spec:
                       description: NotServing is set while a voter runs without serving.
                       properties:
                         cause:
-                          description: Cause is NoLeader, Unheard, LogStands, LosesPackets
-                            or Hangs.
+                          description: Cause is NoLeader, Unheard (the leader does
+                            not hear it), LogStands (its Raft log is not advancing),
+                            LosesPackets or Hangs.
                           type: string
                         since:
                           description: Since is when the operator detected the failure.
@@ -4591,10 +4595,10 @@ spec:
                     x-kubernetes-list-type: map
                   others:
                     description: Others are the other copies, and the newest snapshots.
-                      Those that cannot be used have a problem.
+                      The field problem marks those that cannot be used.
                     items:
                       description: RecoveryData is a copy of the data from which the
-                        cluster can form again.
+                        cluster can be re-bootstrapped.
                       properties:
                         clusterID:
                           description: ClusterID of the etcd cluster that wrote the
@@ -4639,8 +4643,8 @@ spec:
                     type: string
                   token:
                     description: |-
-                      Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
-                      gets worse.
+                      Token is the value for spec.recovery.token that permits a recovery from this quorum loss. It changes after use, and when a
+                      recovery would lose more data than before.
                     type: string
                 required:
                 - since
@@ -4654,8 +4658,9 @@ spec:
                 description: Recovery is the progress of the last recovery.
                 properties:
                   data:
-                    description: Data is the copy that was confirmed and, from the
-                      phase Replacing on, the one that the operator has used.
+                    description: 'Data is the data source: first the copy that the
+                      user confirmed, and from the phase Replacing on, the copy that
+                      was used.'
                     properties:
                       clusterID:
                         description: ClusterID of the etcd cluster that wrote the
@@ -4695,9 +4700,9 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: FollowsSpec is true if the removal of spec.recovery
-                      withdraws the request. Earlier versions of kubectl etcd remove
-                      it at once.
+                    description: |-
+                      FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
+                      which remove the field while the recovery runs.
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -4717,7 +4722,7 @@ spec:
                       otherwise None.
                     type: string
                   origin:
-                    description: Origin is the copy that an earlier recovery has used.
+                    description: Origin is the data source of an earlier recovery.
                       The cluster keeps that data if this recovery fails.
                     properties:
                       clusterID:
@@ -4773,7 +4778,7 @@ spec:
                       of the spec.
                     type: boolean
                   request:
-                    description: Request is the part of the spec that the operator
+                    description: Request is the copy of spec.recovery that the operator
                       carries out.
                     properties:
                       cancel:
@@ -5179,7 +5184,8 @@ spec:
                       volumes of the previous ones, because no others are available.
                     type: boolean
                   servingSince:
-                    description: ServingSince is when the cluster had formed again.
+                    description: ServingSince is when the re-bootstrapped cluster
+                      began to serve.
                     format: date-time
                     type: string
                   startedAt:
@@ -5200,7 +5206,8 @@ spec:
                           PVC.
                         type: string
                       grant:
-                        description: Grant names its Pod and the volume with its data.
+                        description: Grant permits the first start of etcd, in one
+                          Pod and on the volume with the restored data.
                         properties:
                           podUID:
                             description: PodUID is the UID of the Pod that the grant
@@ -5347,7 +5354,8 @@ spec:
                     format: date-time
                     type: string
                   timeline:
-                    description: Timeline is the cluster ID of the history.
+                    description: Timeline is the ID of the etcd cluster that had this
+                      revision.
                     type: string
                 required:
                 - revision
@@ -5556,7 +5564,8 @@ spec:
                     description: NotServing is set while a voter runs without serving.
                     properties:
                       cause:
-                        description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                        description: Cause is NoLeader, Unheard (the leader does not
+                          hear it), LogStands (its Raft log is not advancing), LosesPackets
                           or Hangs.
                         type: string
                       since:
@@ -5605,7 +5614,7 @@ spec:
               spreadWithNodeAffinity:
                 description: |-
                   SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-                  is created. Clusters that an earlier operator created do not have it.
+                  is created. Clusters that older operator versions created do not have it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -5635,7 +5644,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -5648,7 +5658,8 @@ spec:
                           on the primary.
                         type: boolean
                       differences:
-                        description: Differences do not prevent a promotion.
+                        description: Differences lists the differences that do not
+                          prevent a promotion.
                         items:
                           type: string
                         type: array
@@ -5671,7 +5682,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -5714,7 +5726,8 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history.
+                        description: Timeline is the ID of the etcd cluster that had
+                          this revision.
                         type: string
                     required:
                     - revision
@@ -5723,7 +5736,7 @@ spec:
                 type: object
               takeOver:
                 description: |-
-                  TakeOver is the progress of taking over a cluster that version 0.5 of the operator created, and what its members ran
+                  TakeOver is the progress of adopting a cluster that version 0.5 of the operator created, and what its members ran
                   with. It is unset for all other clusters.
                 properties:
                   options:
@@ -5963,7 +5976,7 @@ spec:
                     type: object
                   phase:
                     description: Phase is the progress. Until it is Complete, only
-                      the steps of the take-over change the cluster.
+                      the steps of the adoption change the cluster.
                     enum:
                     - Preparing
                     - Settling
@@ -6828,7 +6841,7 @@ spec:
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
                             - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
+                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6911,7 +6924,7 @@ spec:
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
                             - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
+                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -8768,7 +8781,7 @@ spec:
                     type: array
                 type: object
               bootstrap:
-                description: Bootstrap is true for an initial member, which forms
+                description: Bootstrap is true for an initial member, which bootstraps
                   the cluster, and false for a member that joins later.
                 type: boolean
               claimName:
@@ -8796,8 +8809,9 @@ spec:
                     format: int32
                     type: integer
                   withdrawn:
-                    description: Withdrawn is true if the member served again before
-                      its Pod was replaced. That Pod stays.
+                    description: Withdrawn is true if the restart was canceled, because
+                      the member served again before its Pod was replaced. That Pod
+                      stays.
                     type: boolean
                 required:
                 - time
@@ -9400,7 +9414,7 @@ spec:
                     type: object
                   memberData:
                     description: MemberData is true if source is the data directory
-                      of an earlier member, not a snapshot.
+                      of a former member, not a snapshot.
                     type: boolean
                   minRevision:
                     description: MinRevision is the lowest revision at which the restored
@@ -9766,9 +9780,9 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several timelines match. "kubectl
-                          etcd archive" lists them.
+                        description: |-
+                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                          match. "kubectl etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -9981,7 +9995,8 @@ spec:
                   peerAutoTLS:
                     description: |-
                       PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-                      member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
+                      member. It is set only if the cluster was inherited that way from operator 0.5 or through etcd-migrate, and only until spec.tls.peer is
+                      set.
                     type: boolean
                   peerSecretRef:
                     description: |-
@@ -10496,7 +10511,7 @@ spec:
                 type: object
               incarnation:
                 description: |-
-                  Incarnation binds the member ID to the volume that holds the member's vote. It is recorded once, before the member
+                  Incarnation binds the member ID to the volume that holds the member's Raft state. It is recorded once, before the member
                   can vote on writes of clients.
                 properties:
                   memberID:
@@ -11300,8 +11315,8 @@ spec:
                 - Failed
                 type: string
               prefixKeys:
-                description: PrefixKeys are the public keys that the snapshots in
-                  the prefix needed when this one was saved.
+                description: PrefixKeys are the age public keys that the snapshots
+                  under the same prefix were encrypted for when this one was saved.
                 items:
                   type: string
                 type: array
@@ -12107,7 +12122,8 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history.
+                        description: Timeline is the ID of the etcd cluster that had
+                          this revision.
                         type: string
                     required:
                     - revision
@@ -12133,7 +12149,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -12165,7 +12182,8 @@ spec:
                           description: PublicKey is the age public key.
                           type: string
                         timeline:
-                          description: Timeline is the cluster ID of the changes.
+                          description: Timeline is the cluster ID of the changes that
+                            this key encrypts.
                           type: string
                         usedUntil:
                           description: UsedUntil is when the last archiver with this
@@ -12210,8 +12228,8 @@ spec:
                     format: date-time
                     type: string
                   sealed:
-                    description: Sealed is true if the cluster is paused, and the
-                      archive records that it has all changes.
+                    description: Sealed is true if the cluster is paused, and an end
+                      record in the archive proves that no change is missing.
                     type: boolean
                   timeline:
                     description: Timeline is the cluster ID under which changes are

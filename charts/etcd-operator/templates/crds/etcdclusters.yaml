@@ -731,7 +731,8 @@ spec:
                   Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
                   unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
                   restore.until while it has no data.
-                  Remove a snapshot from it once the cluster has formed: otherwise, deleting and recreating the EtcdCluster restores the old data again.
+                  Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
+                  again.
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
@@ -1118,9 +1119,9 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several timelines match.
-                              "kubectl etcd archive" lists them.
+                            description: |-
+                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                              match. "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -2009,11 +2010,11 @@ spec:
                 type: integer
               recovery:
                 description: |-
-                  Recovery forms the cluster again from one copy of its data: after quorum loss, or to restore a snapshot in place.
+                  Recovery re-bootstraps the cluster from one copy of its data: after quorum loss, or to restore a snapshot in place.
                   It needs a token, and each token works once. "kubectl etcd recover" writes this field.
                 properties:
                   cancel:
-                    description: Cancel withdraws the request with this token, like
+                    description: Cancel cancels the request with this token, like
                       its removal.
                     type: boolean
                   force:
@@ -2411,9 +2412,9 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several timelines match. "kubectl
-                          etcd archive" lists them.
+                        description: |-
+                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                          match. "kubectl etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2462,7 +2463,7 @@ spec:
                 description: |-
                   Replicas is the number of members. 0 pauses the cluster: all members stop, their volumes and identities stay.
 
-                  Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has formed.
+                  Use an odd number: 4 members tolerate one failure, as 3 do. Changes wait until the cluster has bootstrapped.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
@@ -3422,7 +3423,8 @@ spec:
                       format: date-time
                       type: string
                     timeline:
-                      description: Timeline is the cluster ID of the history.
+                      description: Timeline is the ID of the etcd cluster that had
+                        this revision.
                       type: string
                   required:
                   - revision
@@ -3442,8 +3444,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Held maps the users, roles and passwords in which spec.auth differed from the primary at promotion to their declaration at that
-                      time. The operator does not reconcile an entry until its declaration changes.
+                      Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
+                      Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
                     type: object
                   keptOn:
                     description: |-
@@ -3487,8 +3489,8 @@ spec:
                   back with a restore.
                 properties:
                   clusterID:
-                    description: ClusterID is the cluster that was last checked for
-                      them.
+                    description: ClusterID is the etcd cluster that was last checked
+                      for removed users and roles.
                     type: string
                   roles:
                     description: Roles that the operator manages or has removed.
@@ -3583,7 +3585,8 @@ spec:
                 type: integer
               clusterID:
                 description: ClusterID is etcd's cluster ID in hexadecimal. It is
-                  recorded when the cluster has formed. Only a recovery changes it.
+                  recorded when the cluster has bootstrapped. Only a recovery changes
+                  it.
                 type: string
               clusterToken:
                 description: |-
@@ -3794,7 +3797,7 @@ spec:
                 x-kubernetes-list-type: atomic
               firstData:
                 description: FirstData is the choice in the annotation start-with,
-                  as it was when the cluster began to form.
+                  as it was when the cluster began to bootstrap.
                 properties:
                   restore:
                     description: Restore is the snapshot or archive. Without it, the
@@ -4080,9 +4083,9 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: Timeline is the cluster ID of the history
-                              to use. It is needed only if several timelines match.
-                              "kubectl etcd archive" lists them.
+                            description: |-
+                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                              match. "kubectl etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
@@ -4127,7 +4130,7 @@ spec:
                     type: object
                   uid:
                     description: UID of the EtcdCluster, so that the choice does not
-                      apply to a copy.
+                      apply to an EtcdCluster that a backup tool recreates.
                     type: string
                   version:
                     description: Version is the initial etcd version, if the spec
@@ -4161,7 +4164,7 @@ spec:
                 type: integer
               initialMembers:
                 description: |-
-                  InitialMembers are the names of the members that form the cluster. They are recorded before the first of them is
+                  InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
                   created. Only a recovery changes them.
                 items:
                   type: string
@@ -4385,8 +4388,9 @@ spec:
                       description: NotServing is set while a voter runs without serving.
                       properties:
                         cause:
-                          description: Cause is NoLeader, Unheard, LogStands, LosesPackets
-                            or Hangs.
+                          description: Cause is NoLeader, Unheard (the leader does
+                            not hear it), LogStands (its Raft log is not advancing),
+                            LosesPackets or Hangs.
                           type: string
                         since:
                           description: Since is when the operator detected the failure.
@@ -4542,10 +4546,10 @@ spec:
                     x-kubernetes-list-type: map
                   others:
                     description: Others are the other copies, and the newest snapshots.
-                      Those that cannot be used have a problem.
+                      The field problem marks those that cannot be used.
                     items:
                       description: RecoveryData is a copy of the data from which the
-                        cluster can form again.
+                        cluster can be re-bootstrapped.
                       properties:
                         clusterID:
                           description: ClusterID of the etcd cluster that wrote the
@@ -4590,8 +4594,8 @@ spec:
                     type: string
                   token:
                     description: |-
-                      Token permits the recovery from this loss, as spec.recovery.token. It changes after use, and when the recoverable data
-                      gets worse.
+                      Token is the value for spec.recovery.token that permits a recovery from this quorum loss. It changes after use, and when a
+                      recovery would lose more data than before.
                     type: string
                 required:
                 - since
@@ -4605,8 +4609,9 @@ spec:
                 description: Recovery is the progress of the last recovery.
                 properties:
                   data:
-                    description: Data is the copy that was confirmed and, from the
-                      phase Replacing on, the one that the operator has used.
+                    description: 'Data is the data source: first the copy that the
+                      user confirmed, and from the phase Replacing on, the copy that
+                      was used.'
                     properties:
                       clusterID:
                         description: ClusterID of the etcd cluster that wrote the
@@ -4646,9 +4651,9 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: FollowsSpec is true if the removal of spec.recovery
-                      withdraws the request. Earlier versions of kubectl etcd remove
-                      it at once.
+                    description: |-
+                      FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
+                      which remove the field while the recovery runs.
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -4668,7 +4673,7 @@ spec:
                       otherwise None.
                     type: string
                   origin:
-                    description: Origin is the copy that an earlier recovery has used.
+                    description: Origin is the data source of an earlier recovery.
                       The cluster keeps that data if this recovery fails.
                     properties:
                       clusterID:
@@ -4724,7 +4729,7 @@ spec:
                       of the spec.
                     type: boolean
                   request:
-                    description: Request is the part of the spec that the operator
+                    description: Request is the copy of spec.recovery that the operator
                       carries out.
                     properties:
                       cancel:
@@ -5130,7 +5135,8 @@ spec:
                       volumes of the previous ones, because no others are available.
                     type: boolean
                   servingSince:
-                    description: ServingSince is when the cluster had formed again.
+                    description: ServingSince is when the re-bootstrapped cluster
+                      began to serve.
                     format: date-time
                     type: string
                   startedAt:
@@ -5151,7 +5157,8 @@ spec:
                           PVC.
                         type: string
                       grant:
-                        description: Grant names its Pod and the volume with its data.
+                        description: Grant permits the first start of etcd, in one
+                          Pod and on the volume with the restored data.
                         properties:
                           podUID:
                             description: PodUID is the UID of the Pod that the grant
@@ -5298,7 +5305,8 @@ spec:
                     format: date-time
                     type: string
                   timeline:
-                    description: Timeline is the cluster ID of the history.
+                    description: Timeline is the ID of the etcd cluster that had this
+                      revision.
                     type: string
                 required:
                 - revision
@@ -5507,7 +5515,8 @@ spec:
                     description: NotServing is set while a voter runs without serving.
                     properties:
                       cause:
-                        description: Cause is NoLeader, Unheard, LogStands, LosesPackets
+                        description: Cause is NoLeader, Unheard (the leader does not
+                          hear it), LogStands (its Raft log is not advancing), LosesPackets
                           or Hangs.
                         type: string
                       since:
@@ -5556,7 +5565,7 @@ spec:
               spreadWithNodeAffinity:
                 description: |-
                   SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-                  is created. Clusters that an earlier operator created do not have it.
+                  is created. Clusters that older operator versions created do not have it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -5586,7 +5595,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -5599,7 +5609,8 @@ spec:
                           on the primary.
                         type: boolean
                       differences:
-                        description: Differences do not prevent a promotion.
+                        description: Differences lists the differences that do not
+                          prevent a promotion.
                         items:
                           type: string
                         type: array
@@ -5622,7 +5633,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -5665,7 +5677,8 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history.
+                        description: Timeline is the ID of the etcd cluster that had
+                          this revision.
                         type: string
                     required:
                     - revision
@@ -5674,7 +5687,7 @@ spec:
                 type: object
               takeOver:
                 description: |-
-                  TakeOver is the progress of taking over a cluster that version 0.5 of the operator created, and what its members ran
+                  TakeOver is the progress of adopting a cluster that version 0.5 of the operator created, and what its members ran
                   with. It is unset for all other clusters.
                 properties:
                   options:
@@ -5914,7 +5927,7 @@ spec:
                     type: object
                   phase:
                     description: Phase is the progress. Until it is Complete, only
-                      the steps of the take-over change the cluster.
+                      the steps of the adoption change the cluster.
                     enum:
                     - Preparing
                     - Settling
@@ -6779,7 +6792,7 @@ spec:
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
                             - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
+                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6862,7 +6875,7 @@ spec:
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
                             - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members of an earlier operator do so until spec.tls.peer is set.
+                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:

@@ -1031,7 +1031,7 @@ spec:
                     type: array
                 type: object
               bootstrap:
-                description: Bootstrap is true for an initial member, which forms
+                description: Bootstrap is true for an initial member, which bootstraps
                   the cluster, and false for a member that joins later.
                 type: boolean
               claimName:
@@ -1059,8 +1059,9 @@ spec:
                     format: int32
                     type: integer
                   withdrawn:
-                    description: Withdrawn is true if the member served again before
-                      its Pod was replaced. That Pod stays.
+                    description: Withdrawn is true if the restart was canceled, because
+                      the member served again before its Pod was replaced. That Pod
+                      stays.
                     type: boolean
                 required:
                 - time
@@ -1663,7 +1664,7 @@ spec:
                     type: object
                   memberData:
                     description: MemberData is true if source is the data directory
-                      of an earlier member, not a snapshot.
+                      of a former member, not a snapshot.
                     type: boolean
                   minRevision:
                     description: MinRevision is the lowest revision at which the restored
@@ -2029,9 +2030,9 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history to
-                          use. It is needed only if several timelines match. "kubectl
-                          etcd archive" lists them.
+                        description: |-
+                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
+                          match. "kubectl etcd archive" lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2244,7 +2245,8 @@ spec:
                   peerAutoTLS:
                     description: |-
                       PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-                      member. It is set only if an earlier operator created the cluster that way, and only until spec.tls.peer is set.
+                      member. It is set only if the cluster was inherited that way from operator 0.5 or through etcd-migrate, and only until spec.tls.peer is
+                      set.
                     type: boolean
                   peerSecretRef:
                     description: |-
@@ -2759,7 +2761,7 @@ spec:
                 type: object
               incarnation:
                 description: |-
-                  Incarnation binds the member ID to the volume that holds the member's vote. It is recorded once, before the member
+                  Incarnation binds the member ID to the volume that holds the member's Raft state. It is recorded once, before the member
                   can vote on writes of clients.
                 properties:
                   memberID:

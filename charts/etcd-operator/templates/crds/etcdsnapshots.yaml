@@ -728,8 +728,8 @@ spec:
                 - Failed
                 type: string
               prefixKeys:
-                description: PrefixKeys are the public keys that the snapshots in
-                  the prefix needed when this one was saved.
+                description: PrefixKeys are the age public keys that the snapshots
+                  under the same prefix were encrypted for when this one was saved.
                 items:
                   type: string
                 type: array

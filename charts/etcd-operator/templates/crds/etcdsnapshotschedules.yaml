@@ -713,7 +713,8 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: Timeline is the cluster ID of the history.
+                        description: Timeline is the ID of the etcd cluster that had
+                          this revision.
                         type: string
                     required:
                     - revision
@@ -739,7 +740,8 @@ spec:
                               format: date-time
                               type: string
                             timeline:
-                              description: Timeline is the cluster ID of the history.
+                              description: Timeline is the ID of the etcd cluster
+                                that had this revision.
                               type: string
                           required:
                           - revision
@@ -771,7 +773,8 @@ spec:
                           description: PublicKey is the age public key.
                           type: string
                         timeline:
-                          description: Timeline is the cluster ID of the changes.
+                          description: Timeline is the cluster ID of the changes that
+                            this key encrypts.
                           type: string
                         usedUntil:
                           description: UsedUntil is when the last archiver with this
@@ -816,8 +819,8 @@ spec:
                     format: date-time
                     type: string
                   sealed:
-                    description: Sealed is true if the cluster is paused, and the
-                      archive records that it has all changes.
+                    description: Sealed is true if the cluster is paused, and an end
+                      record in the archive proves that no change is missing.
                     type: boolean
                   timeline:
                     description: Timeline is the cluster ID under which changes are
