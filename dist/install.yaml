@@ -7011,7 +7011,7 @@ spec:
             : !has(self.status.clusterID))'
         - fieldPath: .spec.version
           message: 'version must be of a supported minor: 3.5, 3.6 or 3.7. To bring
-            in the data of an older etcd, use etcd-migrate from'
+            in the data of an older etcd, use the command `etcd-migrate from`'
           optionalOldSelf: true
           rule: '!has(self.spec.version) || !self.spec.version.matches(''^[0-9]+[.][0-9]+[.][0-9]+$'')
             || self.spec.version.matches(''^3[.](5|6|7)[.]'') || oldSelf.hasValue()

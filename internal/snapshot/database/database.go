@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"syscall"
@@ -109,7 +110,11 @@ func isSystemError(err error) bool {
 func recoverPanics(run func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
-		if found := recover(); found != nil {
+		switch found := recover().(type) {
+		case nil:
+		case runtime.Error: // its text, such as "nil pointer dereference", would look like a bug
+			err = errors.New("read the pages of the database file: the file is truncated, or a page is invalid")
+		default:
 			err = fmt.Errorf("read the pages of the database file: %v", found)
 		}
 	}()

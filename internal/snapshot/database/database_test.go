@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -161,7 +162,7 @@ func TestDamagedDatabasesAreReported(t *testing.T) {
 			if err := os.WriteFile(path, data, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if facts, err := Inspect(path); !errors.Is(err, ErrDamaged) {
+			if facts, err := Inspect(path); !errors.Is(err, ErrDamaged) || strings.Contains(err.Error(), "runtime error") {
 				t.Errorf("got %+v, %v", facts, err)
 			}
 		})
