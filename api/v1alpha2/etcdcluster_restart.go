@@ -3,7 +3,7 @@ package v1alpha2
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 const (
-	// AnnotationRestartBefore on a member Pod asks its launcher to stop the container, unless this time has passed.
+	// AnnotationRestartBefore on a member Pod asks its launcher to stop the container. Its value is the request's expiry time.
 	AnnotationRestartBefore = "etcd-operator.cozystack.io/restart-before"
 	// AnnotationRestartRequests on a member Pod counts these requests. These restarts do not count as crashes.
 	AnnotationRestartRequests = "etcd-operator.cozystack.io/restart-requests"

@@ -72,7 +72,7 @@ func TestAStrayObjectNeitherUsesUpTheRevisionsNorStopsARestore(t *testing.T) {
 			fmt.Sprintf("archive/b/log/2001-01-01T00/20010101T000000.000Z-1-%d-w.seg.zst", revision): "",
 		} {
 			p := newPointTest(t)
-			p.task.Until.Target.Timeline, p.task.Until.ClockFloor = "a", true
+			p.task.Until.Target.Timeline, p.task.Until.MinRevisionFromClock = "a", true
 			p.memory.Overwrite(name, []byte(content))
 			if first := p.fetches(4, "fourth"); first < 1004 || first >= 1<<53 {
 				t.Errorf("beside %s, the cluster begins at revision %d", name, first)
@@ -83,7 +83,7 @@ func TestAStrayObjectNeitherUsesUpTheRevisionsNorStopsARestore(t *testing.T) {
 
 func TestRevisionsStillRiseAfterAStrayRecordHasRaisedThem(t *testing.T) {
 	p := newPointTest(t)
-	p.task.Until.Target.Timeline, p.task.Until.ClockFloor = "a", true
+	p.task.Until.Target.Timeline, p.task.Until.MinRevisionFromClock = "a", true
 	stray := archive.Timeline{ID: "b", Start: time.Unix(1, 0), ParentRevision: 1 << 60}
 	p.must(archive.Archive{Folder: p.memory}.PutTimeline(t.Context(), stray))
 	p.beginTimeline(archive.Timeline{ID: "c", Parent: "a"}, p.fetches(4, "fourth"))

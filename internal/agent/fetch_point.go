@@ -77,7 +77,7 @@ type restored struct {
 // mayStartEmpty reports whether the cluster may start without data. The store must confirm that the prefix is empty, and no earlier attempt
 // may have found data.
 func (f pointFetch) mayStartEmpty(ctx context.Context) (bool, error) {
-	if !f.task.Until.OrEmpty {
+	if !f.task.Until.AllowEmptyArchive {
 		return false, nil
 	}
 	if pin, err := f.pinned(); pin != nil || err != nil {
@@ -146,7 +146,7 @@ func (f pointFetch) fetchTarget(ctx context.Context) (restored, []archive.Timeli
 	case pin != nil:
 		target.Timeline = pin.Timeline
 		target.Revision = pin.Revision
-	case f.task.Until.OrEmpty:
+	case f.task.Until.AllowEmptyArchive:
 		awaitQuiet(ctx, from, f.RetryTimeout)
 	}
 	p, err := f.loadAtLeast(ctx, from, target, f.task.Until.AtLeast)
@@ -256,19 +256,19 @@ func (f pointFetch) publish(point archive.Point, timelines []archive.TimelineSum
 }
 
 // firstRevision returns the revision at which the restored cluster starts: above all revisions that clients may have seen in any
-// timeline. With ClockFloor, it also grows with time, so two restores of one point start at different revisions.
+// timeline. With MinRevisionFromClock, it also grows with time, so two restores of one point start at different revisions.
 func (f pointFetch) firstRevision(timelines []archive.TimelineSummary) (first int64) {
 	until := f.task.Until
 	if until.RevisionBump == 0 {
 		return 0
 	}
-	if until.ClockFloor { // the operator computed its floor when it created the member, maybe long ago
+	if until.MinRevisionFromClock { // the operator computed its floor when it created the member, maybe long ago
 		first = revision.Floor(f.Now())
 	}
 	for _, o := range timelines {
 		bumped := o.HighestRevision() + until.RevisionBump
 		first = max(first, bumped)
-		if until.ClockFloor && !o.Start.IsZero() {
+		if until.MinRevisionFromClock && !o.Start.IsZero() {
 			first = max(first, revision.Floor(f.Now())+revision.Lead(bumped, o.Start))
 		}
 	}

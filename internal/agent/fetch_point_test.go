@@ -107,7 +107,7 @@ func TestASecondRestoreSharesNoRevisionWithTheArchive(t *testing.T) {
 	if floor := p.fetches(3, "third"); floor != first+1+1000 {
 		t.Errorf("the cluster begins at %d, but the archive reaches %d", floor, p.primary.Revision)
 	}
-	p.task.Until.ClockFloor = true
+	p.task.Until.MinRevisionFromClock = true
 	second := p.fetches(3, "third")
 	p.primary.Now = p.primary.Now.Add(time.Minute)
 	if third := p.fetches(3, "third"); third < second+1_000_000 {

@@ -53,20 +53,20 @@ func TestOnlyAnEmptyPrefixStartsAClusterEmpty(t *testing.T) {
 		"an answer with none":  answering(http.StatusOK, ""),
 	} {
 		p := newPointTest(t)
-		p.task.Until.OrEmpty, p.bucket = true, folder
+		p.task.Until.AllowEmptyArchive, p.bucket = true, folder
 		g.Expect(p.run(t.Context())).Error().To(HaveOccurred(), name)
 		g.Expect(p.task.File).NotTo(BeAnExistingFile(), name)
 	}
 
 	p := newPointTest(t)
-	p.task.Until.OrEmpty, p.bucket = true, answering(http.StatusOK, "<ListVersionsResult></ListVersionsResult>")
+	p.task.Until.AllowEmptyArchive, p.bucket = true, answering(http.StatusOK, "<ListVersionsResult></ListVersionsResult>")
 	g.Expect(p.run(t.Context())).To(HaveField("Point", BeNil()))
 	g.Expect(database.Inspect(p.task.File)).To(HaveField("Revision", int64(1)))
 }
 
 func TestAClusterThatHasFoundDataNeverStartsEmpty(t *testing.T) {
 	p := newPointTest(t)
-	p.task.Until.OrEmpty = true
+	p.task.Until.AllowEmptyArchive = true
 	p.fetches(4, "fourth")
 	p.bucket = &storetest.Memory{}
 	NewWithT(t).Expect(p.run(t.Context())).Error().To(MatchError(archive.ErrEmpty))
@@ -94,7 +94,7 @@ func (ownedObject) Stat(context.Context) (*store.ObjectInfo, error) {
 
 func TestADisasterWaitsForTheLastUploadsOfTheOldArchiver(t *testing.T) {
 	p := newPointTest(t)
-	p.task.Until.OrEmpty, p.RetryTimeout = true, time.Minute
+	p.task.Until.AllowEmptyArchive, p.RetryTimeout = true, time.Minute
 	p.bucket = &lateUpload{Folder: p.memory, upload: func() { p.write("fifth") }, at: time.Now().Add(quietPeriod)}
 	p.fetches(5, "fifth")
 }

@@ -77,7 +77,7 @@ func TestATakenNameIsRefusedAtOnceWithTheFormThatWorks(t *testing.T) {
 	report := a.Run(t.Context(), task.Save, task.Task{
 		UID: "second", Snapshot: "now", Endpoints: []task.Endpoint{{}}, Location: v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{}},
 	})
-	if !report.Reason.Final() || !strings.Contains(report.Message, "generateName") || string(read(t, file)) != "a backup" {
+	if !report.Reason.IsPermanent() || !strings.Contains(report.Message, "generateName") || string(read(t, file)) != "a backup" {
 		t.Errorf("got %+v, and the file has %q", report, read(t, file))
 	}
 }

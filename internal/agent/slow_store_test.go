@@ -117,7 +117,7 @@ func TestAnAbandonedAttemptDoesNotDisturbTheNext(t *testing.T) {
 func TestDiskErrorsAreRetried(t *testing.T) {
 	for _, failure := range []error{syscall.EROFS, syscall.EIO, syscall.ENOSPC} {
 		err := scratchError(fmt.Errorf("write the stream to the node: %w", failure))
-		if reason := reasonOf(t.Context(), err); reason.Final() {
+		if reason := reasonOf(t.Context(), err); reason.IsPermanent() {
 			t.Errorf("%v: %s is final", failure, reason)
 		}
 	}

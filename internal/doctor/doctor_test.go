@@ -177,7 +177,7 @@ var risks = map[string]func(*Subject){
 		s.PlannerInput.Remediations = []plan.Attempt{{Step: "MoveClients", Member: "a", Outcome: plan.NoEffect}}
 	},
 	"VolumeGrowthBlocked": func(s *Subject) {
-		s.PlannerInput.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", Fixed: true}}}
+		s.PlannerInput.VolumeGrowth = plan.VolumeGrowth{Limit: 1 << 30, Volumes: []plan.GrowingVolume{{Member: "a", NotExpandable: true}}}
 	},
 	"SmallVolume":      func(s *Subject) { s.PlannerInput.Space = plan.Space{Quota: 128 << 20, Volume: 256 << 20} },
 	"LogNearVolume":    func(s *Subject) { s.startWithoutFlags("3.6.16") },

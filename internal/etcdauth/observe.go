@@ -33,7 +33,7 @@ func (d Connection) Observe(ctx context.Context, a auth.State) (auth.Observed, e
 }
 
 // logIn reads whether authentication is on. If it is, logIn tries each password that root may have, and then the client certificate alone.
-// If none is accepted, that is not an error: LoggedIn is false.
+// If none is accepted, that is not an error: Authenticated is false.
 func (d Connection) logIn(ctx context.Context, a auth.State) (auth.Observed, etcd.Client, error) {
 	client, err := d.Dialer.Dial(d.Target)
 	if err != nil {

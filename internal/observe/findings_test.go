@@ -76,14 +76,14 @@ func requestReplacement(s *State) {
 }
 
 // In the expected values, Lost means "replace it now", ReplacementCondition ("x" for any text) names what must happen before a replacement,
-// and RecoversItself means that the failure can be repaired without one. MaybeEnvironment means that a new member may fail in the same way.
+// and RecoversItself means that the failure can be repaired without one. MayBeInfraFault means that a new member may fail in the same way.
 func TestFailureDecidesAboutReplacement(t *testing.T) {
 	const minute = time.Minute
 	var (
 		replaceForData   = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{Lost: true}}
 		waitForData      = plan.Member{Damage: plan.DataLost, Failure: plan.Failure{ReplacementCondition: "x"}}
-		replaceForOutage = plan.Member{Failure: plan.Failure{Lost: true, MaybeEnvironment: true}}
-		waitForOutage    = plan.Member{Failure: plan.Failure{MaybeEnvironment: true, ReplacementCondition: "x"}}
+		replaceForOutage = plan.Member{Failure: plan.Failure{Lost: true, MayBeInfraFault: true}}
+		waitForOutage    = plan.Member{Failure: plan.Failure{MayBeInfraFault: true, ReplacementCondition: "x"}}
 		keep             = plan.Member{Failure: plan.Failure{RecoversItself: true}}
 	)
 	justStarted := func(s *State) {
@@ -156,7 +156,7 @@ func TestFailureDecidesAboutReplacement(t *testing.T) {
 			m := BuildCluster(s, noon).Members[0]
 			got := plan.Member{
 				Damage: m.Damage, Failure: plan.Failure{ReplacementRequested: m.ReplacementRequested, PodRefusedFor: m.PodRefusedFor, Lost: m.Lost,
-					MaybeEnvironment: m.MaybeEnvironment, RecoversItself: m.RecoversItself},
+					MayBeInfraFault: m.MayBeInfraFault, RecoversItself: m.RecoversItself},
 			}
 			if m.ReplacementCondition != "" {
 				got.ReplacementCondition = "x"

@@ -286,7 +286,7 @@ func (ro *RecoveryObserver) addSnapshots() {
 }
 
 func (ro *RecoveryObserver) addSnapshot(o *v1alpha2.EtcdSnapshot) {
-	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.Exact(o), Artifact: o.Status.Artifact.DeepCopy()}
+	at := &v1alpha2.MemberRestore{Snapshot: o.Name, Source: task.LocationOf(o), Artifact: o.Status.Artifact.DeepCopy()}
 	source := ro.addSource(o.Name, plan.InSnapshot, at)
 	data := resource.SnapshotData(ro.cluster, o)
 	source.ClusterID = data.ClusterID

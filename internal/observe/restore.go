@@ -102,7 +102,7 @@ func (s *State) findUsableSnapshot(
 	usable := source.Usable(s.Cluster.Spec.Version, quota)
 	if usable.Obstacle == "" {
 		found.Snapshot = name
-		found.Source = task.Exact(&snapshot)
+		found.Source = task.LocationOf(&snapshot)
 		found.Artifact = snapshot.Status.Artifact.DeepCopy()
 		if taken := snapshot.CreationTimestamp; found.MinRevision > 0 && !taken.IsZero() {
 			found.MinRevision += revision.Lead(found.Artifact.Revision+found.RevisionBump, taken.Time)

@@ -178,7 +178,7 @@ func (t templates) setChanges(o *v1alpha2.EtcdMember, d resource.Changes, p *pla
 	if p.CannotRestart && p.PodOutdated {
 		d.Replace = append(d.Replace, "Pod settings")
 	}
-	if p.Disk.Fixed && p.Disk.Obstacle == "" && len(d.Replace) == 0 {
+	if p.Disk.NotExpandable && p.Disk.Obstacle == "" && len(d.Replace) == 0 {
 		d.Replace = append(d.Replace, "storage.size")
 	}
 	p.ReplacementChanges = strings.Join(d.Replace, ", ")

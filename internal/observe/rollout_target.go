@@ -99,7 +99,7 @@ func (ro *RolloutObserver) withRequestedSize(c *v1alpha2.EtcdCluster) *v1alpha2.
 	if plan.CanGrowAhead(plan.Growth{
 		Larger: has.Size.Cmp(asked.Size) < 0,
 		Moves:  has.Medium != asked.Medium || !ptr.Equal(has.StorageClassName, asked.StorageClassName),
-		Fixed: has.Medium == v1alpha2.StorageMediumMemory ||
+		NotExpandable: has.Medium == v1alpha2.StorageMediumMemory ||
 			slices.ContainsFunc(ro.members, func(m *Member) bool { return !ro.classes.canExpand(ro.cluster, m) }),
 		Failed: hasTemplateFailed(ro.cluster),
 	}) {

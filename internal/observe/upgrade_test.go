@@ -141,7 +141,7 @@ func TestVolumesGrowWhileOtherChangesWait(t *testing.T) {
 				Template: resource.TemplateHash(resource.Template(s.Cluster)),
 			}}
 		}, false},
-		{"volumes that cannot grow", func(s *State) { s.classes = map[string]class{"fast": classFixed} }, false},
+		{"volumes that cannot grow", func(s *State) { s.classes = map[string]class{"fast": classNotExpandable} }, false},
 		{"another StorageClass", func(s *State) { s.Cluster.Spec.Storage.StorageClassName = new("other") }, false},
 		{"data in memory", func(s *State) {
 			s.Cluster.Spec.Storage.Medium, s.Cluster.Status.Template.Storage.Medium = v1alpha2.StorageMediumMemory, v1alpha2.StorageMediumMemory

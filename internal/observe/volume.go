@@ -32,7 +32,7 @@ type storageClasses map[string]class
 const (
 	classUnknown class = iota
 	classExpands
-	classFixed
+	classNotExpandable
 	classGone
 )
 
@@ -69,7 +69,7 @@ func readClass(ctx context.Context, from client.Reader, name string) class {
 	case c.AllowVolumeExpansion != nil && *c.AllowVolumeExpansion:
 		return classExpands
 	default:
-		return classFixed
+		return classNotExpandable
 	}
 }
 
@@ -91,7 +91,7 @@ func (classes storageClasses) canExpand(target *v1alpha2.EtcdCluster, m *Member)
 		refusal = c.Message
 	}
 	seemsFixed := classes[name] == classUnknown && kube.ClassCannotExpand.IsIn(refusal)
-	isFixed := name == "" || classes[name] == classFixed || seemsFixed
+	isFixed := name == "" || classes[name] == classNotExpandable || seemsFixed
 	return !isFixed && !kube.PVCCannotShrink.IsIn(refusal) && !resource.Infeasible(m.PVC)
 }
 
@@ -124,9 +124,9 @@ func (classes storageClasses) diskState(target *v1alpha2.EtcdCluster, m *Member,
 	}
 	size := resource.SizeOf(m.PVC, target.Spec.Storage.Size)
 	d := plan.Disk{
-		TooSmall:     size.IsTooSmall(),
-		NotRequested: needsOtherSize(m, size, target.Spec.Storage.Size),
-		Fixed:        !classes.canExpand(target, m),
+		TooSmall:      size.IsTooSmall(),
+		NotRequested:  needsOtherSize(m, size, target.Spec.Storage.Size),
+		NotExpandable: !classes.canExpand(target, m),
 	}
 	if !d.TooSmall {
 		return d

@@ -27,7 +27,7 @@ func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
 			continue
 		}
 		c.VolumeGrowth.Volumes = append(c.VolumeGrowth.Volumes, v)
-		c.Members[i].Findings.PodQuota = quotaOf(m)
+		c.Members[i].Findings.PodBackendQuota = quotaOf(m)
 	}
 }
 
@@ -40,23 +40,27 @@ func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	name := className(m.PVC)
 	v := plan.GrowingVolume{
 		Member: m.Object.Name, Usable: usable.Value(), Requested: size.Desired.Value(), Capacity: size.Capacity.Value(),
-		MaxWALSize: resource.MaxWALBytes(m.Pod), Fixed: name == "" || s.classes[name] == classFixed || s.classes[name] == classGone,
+		MaxWALSize:    resource.MaxWALBytes(m.Pod),
+		NotExpandable: name == "" || s.classes[name] == classNotExpandable || s.classes[name] == classGone,
 	}
 	if size.Desired.Equal(m.Object.Spec.Storage.Size) { // a user has asked for this size: see diskState
 		return v
 	}
-	v.NeedsRestart = (size.IsTooSmall() && growsAtRestart(m, now)) || (v.Usable <= v.Capacity && s.needsGrownQuota(m))
+	resizeNeedsRestart := size.IsTooSmall() && growsAtRestart(m, now)
+	hasRoomForQuota := v.Usable <= v.Capacity // Usable comes from the EtcdMember's spec, which can be ahead of the PVC
+	v.NeedsRestart = resizeNeedsRestart || (hasRoomForQuota && s.needsGrownQuota(m))
 	if size.IsTooSmall() && !v.NeedsRestart {
 		v.Refusal = growthRefusal(m, now)
 	}
 	return v
 }
 
-// needsGrownQuota reports whether m should restart to get the quota of its expanded volume. A standby does not wait until it is nearly
-// full, because its restart affects no clients.
+// needsGrownQuota reports whether m should restart to get the larger --quota-backend-bytes that its expanded volume allows. A standby
+// does not wait until it is nearly full, because its restart affects no clients.
 func (s *State) needsGrownQuota(m *Member) bool {
 	usable := resource.UsableSize(m.Object)
-	return needsQuotaOf(m, usable) || (s.standbySize > 0 && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
+	isRespondingStandby := s.standbySize > 0
+	return needsQuotaOf(m, usable) || (isRespondingStandby && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
 }
 
 func growthRefusal(m *Member, now time.Time) string {

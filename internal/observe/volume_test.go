@@ -35,14 +35,14 @@ func TestDiskState(t *testing.T) {
 			requested: "2Gi", wanted: "2Gi", class: classExpands, want: plan.Disk{TooSmall: true, Progress: "it has 1Gi of 2Gi"},
 		},
 		"a StorageClass that does not allow expansion": {
-			requested: "1Gi", wanted: "2Gi", class: classFixed,
-			want: plan.Disk{TooSmall: true, NotRequested: true, Fixed: true, Progress: "it has 1Gi of 2Gi"},
+			requested: "1Gi", wanted: "2Gi", class: classNotExpandable,
+			want: plan.Disk{TooSmall: true, NotRequested: true, NotExpandable: true, Progress: "it has 1Gi of 2Gi"},
 		},
 		"a volume of unknown size": {
-			requested: "1Gi", wanted: "1Gi", class: classFixed, change: func(c *corev1.PersistentVolumeClaim) { c.Status.Capacity = nil },
+			requested: "1Gi", wanted: "1Gi", class: classNotExpandable, change: func(c *corev1.PersistentVolumeClaim) { c.Status.Capacity = nil },
 		},
 		"a volume that is being deleted": {
-			requested: "1Gi", wanted: "1Gi", class: classFixed,
+			requested: "1Gi", wanted: "1Gi", class: classNotExpandable,
 			change: func(c *corev1.PersistentVolumeClaim) { c.DeletionTimestamp = ptr.To(metav1.NewTime(now)) },
 		},
 		"a volume that does not exist yet": {

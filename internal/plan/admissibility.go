@@ -71,7 +71,8 @@ var RemovalInvariants = []Invariant{
 	},
 	{
 		"DataUndisputed",
-		"If the data has diverged without a majority, the voter has `replace=diverged`, or it has failed and another voter has the same data.",
+		"If the data has diverged without a majority, a voter is removed only if it has `replace=diverged`, or if it has failed and " +
+			"another voter has the same data.",
 		dataUndisputed,
 	},
 	joinInvariant("OutsideCanServe", "in stage Leave, a healthy voter is removed only if the external voters have a quorum on their own.",
@@ -119,8 +120,8 @@ var PromotionInvariants = []Invariant{
 	{"QuorumAfterwards", "With the learner as a voter, a majority of the voters is healthy.", quorumAfterPromotion},
 	{
 		"QuorumWithoutLearner",
-		"While a voter is unhealthy, the healthy ones are a majority of the larger cluster by themselves. etcd also promotes a learner " +
-			"that has just died.",
+		"While a voter is unhealthy, the healthy ones are a majority of the larger cluster by themselves. This is needed because etcd " +
+			"would promote even a learner that has just died.",
 		quorumWithoutLearner,
 	},
 	joinInvariant("StageAllows", "the stage is Vote or Own.", stageIsOneOf(JoinVote, JoinOwn)),
@@ -313,7 +314,7 @@ func withinBudget(c Cluster, m Member) string {
 }
 
 func withinPace(c Cluster, m Member) string {
-	isPaced := (m.MaybeEnvironment && !m.ReplacementRequested) || m.Role == Learner
+	isPaced := (m.MayBeInfraFault && !m.ReplacementRequested) || m.Role == Learner
 	isRecent := func(r RecentReplacement) bool { return r.isFailure() && r.Ago < replacementPace }
 	if isPaced && slices.ContainsFunc(c.RecentReplacements, isRecent) {
 		return fmt.Sprintf("another replacement has started within the last %s", replacementPace)

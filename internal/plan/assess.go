@@ -62,7 +62,7 @@ func judgeMember(m Member) Member {
 		m.Problem = found.ProbeProblem
 		m.Starting = found.PodUnready
 	case reasons.DiskFull: // etcd is down, so it reports no quota
-		m.Quota = found.PodQuota
+		m.Quota = found.PodBackendQuota
 	}
 	m.Problem = cmp.Or(m.Problem, found.PodPending)
 	if m.ReplacementRequested {

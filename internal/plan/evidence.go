@@ -46,9 +46,9 @@ type Evidence struct {
 	External bool
 	// ByPlacement means that the cause is the member's scheduling constraints. Settings are rolled back only if they changed those.
 	ByPlacement bool
-	// MaybeEnvironment means that the cause may be in the environment, which would affect a new member too. Replacements for such failures
+	// MayBeInfraFault means that the cause may be in the environment, which would affect a new member too. Replacements for such failures
 	// begin at least replacementPace apart.
-	MaybeEnvironment bool
+	MayBeInfraFault bool
 }
 
 // repeatedCrashes is how many times in a row etcd has to crash for the same reason with the same data before that counts as proof.
@@ -100,20 +100,20 @@ var EvidenceClasses = []Evidence{
 	{Reason: reasons.Requested, Remediation: Replace, External: true,
 		Doc: "The EtcdMember is annotated with etcd-operator.cozystack.io/replace."},
 	{
-		Reason: reasons.NodeLost, Remediation: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.NodeLost, Remediation: Replace, External: true, ByNode: true, Unheard: true, MayBeInfraFault: true,
 		Doc: "The node is gone or down, the leader cannot reach the member either, and no other node can reach its data.",
 	},
 	{
-		Reason: reasons.Unreachable, Remediation: Replace, External: true, ByNode: true, Unheard: true, MaybeEnvironment: true,
+		Reason: reasons.Unreachable, Remediation: Replace, External: true, ByNode: true, Unheard: true, MayBeInfraFault: true,
 		Doc: "etcd runs, but neither the operator nor the leader can reach it. A starting member gets an extra 150 s per GB of its database.",
 	},
 	{
-		Reason: reasons.NotServing, Remediation: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MaybeEnvironment: true,
+		Reason: reasons.NotServing, Remediation: Replace, ByNode: true, RestartFirst: true, WhileServing: true, MayBeInfraFault: true,
 		Doc: "etcd runs and has had clients, but fails their requests while a quorum serves: it is partitioned, loses packets, " +
 			"or its disk hangs.",
 	},
 	{
-		Reason: reasons.Crashing, Remediation: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MaybeEnvironment: true,
+		Reason: reasons.Crashing, Remediation: Replace, Definite: true, Grace: 5 * time.Minute, Times: 5, MayBeInfraFault: true,
 		Doc: "etcd exits repeatedly, and no other reason in this table applies.",
 	},
 
@@ -230,10 +230,10 @@ type Findings struct {
 	Rounds     Finding // measurements show that it is stuck
 
 	// These are symptoms. They never lead to a replacement.
-	ProbeProblem string // why the operator's probe failed
-	PodUnready   bool   // the probe failed, and the Pod is not ready
-	PodPending   string // why the Pod is pending
-	PodQuota     int64  // the backend quota in the Pod's flags; set only if the volume grows automatically
+	ProbeProblem    string // why the operator's probe failed
+	PodUnready      bool   // the probe failed, and the Pod is not ready
+	PodPending      string // why the Pod is pending
+	PodBackendQuota int64  // the backend quota in the Pod's flags; set only if the volume grows automatically
 }
 
 // withFindings returns m with the consequences of its strongest finding. A recorded failure explains why the leader cannot reach a
@@ -255,7 +255,7 @@ func (m Member) withFindings(all Findings) Member {
 	m.ReplacementCondition = j.ReplacementCondition
 	m.LacksCapacity = f.LacksRoom
 	m.Damage = j.Class.Damage
-	m.MaybeEnvironment = j.Class.MaybeEnvironment
+	m.MayBeInfraFault = j.Class.MayBeInfraFault
 	m.RecoversItself = j.Class.Remediation == Heals
 	if f.Reason == reasons.PodRefused {
 		m.PodRefusedFor = f.SeenFor

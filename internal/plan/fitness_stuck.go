@@ -99,7 +99,7 @@ func withStuckJudged(c Cluster) []Member {
 		}
 		m.Lost = isLost
 		m.LossReason = reasons.NotServing
-		m.MaybeEnvironment = true
+		m.MayBeInfraFault = true
 	}
 	return members
 }

@@ -149,7 +149,7 @@ type Failure struct {
 
 	PodRefusedFor       time.Duration // how long Kubernetes has refused its next Pod
 	ProblemOfEarlierPod bool          // its failure was observed on an earlier Pod
-	MaybeEnvironment    bool          // the cause of its failure may be the environment, which would affect a new member too
+	MayBeInfraFault     bool          // the cause of its failure may be the environment, which would affect a new member too
 	RecoversItself      bool          // its failure can be repaired without a replacement
 	LacksCapacity       bool          // it is unschedulable, or a Pod quota is exhausted: it could start if another member left
 	LacksVolumeQuota    bool          // a ResourceQuota refuses its volume

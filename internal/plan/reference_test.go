@@ -192,7 +192,7 @@ func remedyText(class Evidence) string {
 	if len(when) == 0 {
 		when = append(when, "at once")
 	}
-	if class.MaybeEnvironment {
+	if class.MayBeInfraFault {
 		when = append(when, "paced")
 	}
 	return strings.Join(when, ", ")

@@ -341,7 +341,7 @@ var words = map[string]func(*Member){
 	"being-defragmented": func(m *Member) { m.Defragmentation.Running = true },
 	"half-full":          func(m *Member) { m.DBSize, m.Quota = 1<<30, 2<<30 },
 	"unreachable": func(m *Member) {
-		m.Lost, m.MaybeEnvironment, m.LossReason = true, true, "Unreachable"
+		m.Lost, m.MayBeInfraFault, m.LossReason = true, true, "Unreachable"
 	},
 	"refused-by-quota": func(m *Member) {
 		m.LossReason, m.RecoversItself, m.LacksVolumeQuota, m.Down = "PodRefused", true, true, true
@@ -435,7 +435,7 @@ var words = map[string]func(*Member){
 	"size-unrequested": func(m *Member) { m.Disk.NotRequested = true },
 	"expanding":        func(m *Member) { m.Disk.TooSmall, m.Disk.Progress = true, "it has 1Gi of 2Gi; Requested" },
 	"expanding-1m":     func(m *Member) { m.Disk.RequestedFor = expansionTimeout },
-	"not-expandable":   func(m *Member) { m.Disk.Fixed, m.ReplacementChanges = true, "storage.size" },
+	"not-expandable":   func(m *Member) { m.Disk.NotExpandable, m.ReplacementChanges = true, "storage.size" },
 	"volume-full":      func(m *Member) { m.Disk.TooSmall, m.LossReason = true, "DiskFull" },
 	"expansion-refused": func(m *Member) {
 		m.Disk.Refused, m.Disk.Progress = true, "it has 1Gi of 2Gi; Refused: exceeded quota"

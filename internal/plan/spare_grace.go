@@ -39,7 +39,7 @@ func withVanishedLost(c Cluster) []Member {
 			m.explainWait("; the spare is not promoted early, because too many voters would share its zone")
 		case c.Spare.hasVanished(*m):
 			m.Lost = true
-			m.MaybeEnvironment = true
+			m.MayBeInfraFault = true
 			m.ReplacementCondition = ""
 		default:
 			m.explainWait(", or after spareGracePeriodSeconds unless it is only restarting")

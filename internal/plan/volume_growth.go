@@ -15,14 +15,14 @@ type VolumeGrowth struct {
 
 // GrowingVolume is the bound volume of a member that stays.
 type GrowingVolume struct {
-	Member       string
-	Usable       int64  // the size from which etcd's defaults, such as the quota, are derived
-	Requested    int64  // more than Usable while the volume grows
-	Capacity     int64  // may be more than was requested
-	MaxWALSize   int64  // worst-case WAL size, with the largest allowed writes
-	Fixed        bool   // its StorageClass does not expand volumes
-	Refusal      string // why the API server or the storage does not grant Requested
-	NeedsRestart bool   // the member must restart to use the added space
+	Member        string
+	Usable        int64  // the size from which etcd's defaults, such as the quota, are derived
+	Requested     int64  // more than Usable while the volume grows
+	Capacity      int64  // may be more than was requested
+	MaxWALSize    int64  // worst-case WAL size, with the largest allowed writes
+	NotExpandable bool   // its StorageClass does not expand volumes
+	Refusal       string // why the API server or the storage does not grant Requested
+	NeedsRestart  bool   // the member must restart to use the added space
 }
 
 // GrowVolumeOf records the requested and the reached volume size in an EtcdMember, in bytes.
@@ -77,7 +77,7 @@ func (v GrowingVolume) nextRequest(wanted, limit int64) int64 {
 	if v.Requested > v.Usable {
 		wanted = min(v.Requested, limit)
 	}
-	if v.Fixed {
+	if v.NotExpandable {
 		wanted = min(wanted, v.Capacity)
 	}
 	return max(wanted, v.Usable)
@@ -118,7 +118,7 @@ func VolumeGrowthBlocked(c Cluster) Condition {
 
 func (v GrowingVolume) blocked(c Cluster) Condition {
 	switch limit := c.VolumeGrowth.Limit; {
-	case v.Fixed && v.Capacity < limit:
+	case v.NotExpandable && v.Capacity < limit:
 		return Condition{true, reasons.VolumeCannotGrow, fmt.Sprintf("the volume of %s has no StorageClass that allows expansion: "+
 			"raise spec.storage.size when members need more space, and the operator replaces them", v.Member)}
 	case v.Refusal != "":

@@ -24,7 +24,7 @@ func (c *Cluster) parseGrowth(a datadriven.CmdArg) bool {
 		c.Space.Volume = size(0)
 	case "volume":
 		v := GrowingVolume{Member: a.Vals[0], Usable: size(1), Requested: size(2), Capacity: size(3)}
-		v.Fixed, v.NeedsRestart = slices.Contains(a.Vals, "fixed"), slices.Contains(a.Vals, "restart")
+		v.NotExpandable, v.NeedsRestart = slices.Contains(a.Vals, "fixed"), slices.Contains(a.Vals, "restart")
 		if slices.Contains(a.Vals, "refused") {
 			v.Refusal = "Refused: exceeded quota"
 		}

@@ -13,7 +13,7 @@ import (
 type Disk struct {
 	TooSmall         bool          // it is smaller than desired
 	NotRequested     bool          // its EtcdMember does not ask for the desired size yet
-	Fixed            bool          // it cannot be expanded: only a new member can have a larger one
+	NotExpandable    bool          // it cannot be expanded: only a new member can have a larger one
 	Obstacle         string        // why it can neither be expanded nor replaced, for messages; empty if it can
 	Refused          bool          // the API server or the storage has refused the expansion
 	ExpandsAtRestart bool          // it is expanded only when its Pod restarts
@@ -29,22 +29,22 @@ type Ownership struct {
 
 // Growth describes a new volume size in a spec that is not applied to members, or not yet.
 type Growth struct {
-	Larger bool // it is larger than the current size
-	Moves  bool // the spec asks for another StorageClass or medium, too
-	Fixed  bool // volumes cannot be expanded: only new members can have the new size
-	Failed bool // a member failed to start with the settings in the spec, and the size may be the cause
+	Larger        bool // it is larger than the current size
+	Moves         bool // the spec asks for another StorageClass or medium, too
+	NotExpandable bool // volumes cannot be expanded: only new members can have the new size
+	Failed        bool // a member failed to start with the settings in the spec, and the size may be the cause
 }
 
 // CanGrowAhead reports whether volumes get the new size before members get the other new settings. A full volume may be the very reason why
 // those settings have to wait.
-func CanGrowAhead(g Growth) bool { return g.Larger && !g.Moves && !g.Fixed && !g.Failed }
+func CanGrowAhead(g Growth) bool { return g.Larger && !g.Moves && !g.NotExpandable && !g.Failed }
 
 // expansionTimeout is how long restarts, and the expansion of other volumes, wait for a volume that is being expanded.
 const expansionTimeout = time.Minute
 
 // needsExpansion reports whether the volume of m has to be expanded, and this was not requested yet.
 func needsExpansion(m Member) bool {
-	return m.Disk.NotRequested && m.Disk.Obstacle == "" && !m.Disk.Fixed && m.ReplacementChanges == "" && !m.Leaving()
+	return m.Disk.NotRequested && m.Disk.Obstacle == "" && !m.Disk.NotExpandable && m.ReplacementChanges == "" && !m.Leaving()
 }
 
 // isExpanding reports whether the expansion of m's volume is about to finish.
@@ -114,7 +114,7 @@ func awaitVolumes(c Cluster) (Decision, bool) {
 // awaitsLargerVolume reports whether m is down because its volume is full, and only a new member can have a larger one. While m is down, no
 // other member is replaced to get a larger volume.
 func awaitsLargerVolume(c Cluster, m Member) bool {
-	return m.LossReason == reasons.DiskFull && m.Disk.TooSmall && m.Disk.Fixed && !m.Leaving() && MayRemove(c, m).Allowed()
+	return m.LossReason == reasons.DiskFull && m.Disk.TooSmall && m.Disk.NotExpandable && !m.Leaving() && MayRemove(c, m).Allowed()
 }
 
 // awaitLargerVolume asks a user to have such a member replaced. The operator does not decide that itself, because the data of the member

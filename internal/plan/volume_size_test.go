@@ -92,7 +92,7 @@ func TestWhenVolumesAreExpandedBeforeOtherSettings(t *testing.T) {
 	}{
 		{"the volume can be expanded", Growth{Larger: true}, true},
 		{"the size is the same", Growth{}, false},
-		{"volumes cannot be expanded, so all members would be replaced twice", Growth{Larger: true, Fixed: true}, false},
+		{"volumes cannot be expanded, so all members would be replaced twice", Growth{Larger: true, NotExpandable: true}, false},
 		{"the volume moves to another class", Growth{Larger: true, Moves: true}, false},
 		{"the size may be the cause of a failure", Growth{Larger: true, Failed: true}, false},
 	} {

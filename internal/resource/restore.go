@@ -223,8 +223,10 @@ func fetchTask(m *v1alpha2.EtcdMember) task.Task {
 		t.Expect = *from.Artifact
 	}
 	if from.Until != nil { // the source is an archive; the restored size is unknown until it is replayed
-		t.Until = &task.Until{Target: *from.Until, RevisionBump: from.RevisionBump, ClockFloor: from.MinRevision > 0, Standby: from.Standby}
-		t.Until.OrEmpty = from.OrEmpty
+		t.Until = &task.Until{
+			Target: *from.Until, RevisionBump: from.RevisionBump, MinRevisionFromClock: from.MinRevision > 0, Standby: from.Standby,
+		}
+		t.Until.AllowEmptyArchive = from.OrEmpty
 		t.Until.NoClientTLS = from.Standby && (m.Spec.TLS == nil || m.Spec.TLS.ClientServerSecretRef == nil)
 		t.Quota = Quota(m.Spec.Options, UsableSize(m))
 	}

@@ -170,7 +170,7 @@ func agentTask(s *v1alpha2.EtcdSnapshot, in AgentIntent) task.Task {
 		t.ClusterID = in.Source.ClusterID
 		return t
 	}
-	t.Location = task.Exact(s)
+	t.Location = task.LocationOf(s)
 	t.Exact = true
 	if s.Status.Artifact != nil {
 		t.Expect = *s.Status.Artifact

@@ -29,7 +29,7 @@ func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
 	if json.Unmarshal([]byte(s.Annotations[v1alpha2.AnnotationOrigin]), &origin) != nil {
 		return SnapshotOrigin{}, isRestoredByVelero(s)
 	}
-	if origin.UID == s.UID || origin.URI != task.URI(task.Exact(s)) {
+	if origin.UID == s.UID || origin.URI != task.URI(task.LocationOf(s)) {
 		return SnapshotOrigin{}, false
 	}
 	return origin, true
@@ -46,7 +46,7 @@ func RecordOrigin(s *v1alpha2.EtcdSnapshot) error {
 	if _, copied := OriginOf(s); copied {
 		return nil
 	}
-	origin := SnapshotOrigin{UID: s.UID, Namespace: s.Namespace, URI: task.URI(task.Exact(s))}
+	origin := SnapshotOrigin{UID: s.UID, Namespace: s.Namespace, URI: task.URI(task.LocationOf(s))}
 	if s.Status.Artifact != nil {
 		origin.StartedAt = s.Status.StartedAt
 		origin.CompletedAt = s.Status.CompletedAt

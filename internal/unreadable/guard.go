@@ -26,7 +26,7 @@ type guardedClient struct {
 	recorder events.EventRecorder
 }
 
-// Get fails for a marked object. The error is not NotFound, because controllers clean up after objects that are gone.
+// Get fails for an unreadable object. The error is not NotFound, because controllers clean up after objects that are gone.
 func (c guardedClient) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 	if err := c.from.Get(context.WithValue(ctx, attemptKey{}, &attempt{}), key, o, opts...); err != nil || !isMarked(o) {
 		return err
@@ -34,7 +34,7 @@ func (c guardedClient) Get(ctx context.Context, key client.ObjectKey, o client.O
 	return c.refuse(o)
 }
 
-// List treats marked objects by their kind. Clusters and schedules stay in the list, so that they still protect their snapshots.
+// List treats unreadable objects by their kind. Clusters and schedules stay in the list, so that they still protect their snapshots.
 func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
 	first := &attempt{} // try the fast path first
 	err := c.from.List(context.WithValue(ctx, attemptKey{}, first), list, opts...)
@@ -52,9 +52,9 @@ func (c guardedClient) List(ctx context.Context, list client.ObjectList, opts ..
 				return c.refuse(&list.Items[i])
 			}
 		}
-	case *v1alpha2.EtcdSnapshotList: // retention must nea marked snapshother count nor delete a marked snapshot
+	case *v1alpha2.EtcdSnapshotList: // retention must neither count nor delete an unreadable snapshot
 		list.Items = slices.DeleteFunc(list.Items, func(o v1alpha2.EtcdSnapshot) bool { return isMarked(&o) })
-	case *v1alpha2.EtcdDefragList: // later EtcdDefrags would wait for a marked one
+	case *v1alpha2.EtcdDefragList: // later EtcdDefrags would wait for an unreadable one
 		list.Items = slices.DeleteFunc(list.Items, func(o v1alpha2.EtcdDefrag) bool { return isMarked(&o) })
 	}
 	return nil

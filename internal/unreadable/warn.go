@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// Warn returns a client for commands. It leaves marked objects out of lists, and writes one warning for each.
+// Warn returns a client for commands. It omits unreadable (undecodable) objects from lists, and writes one warning for each. See List
+// for two exceptions: clusters, and the members of one cluster.
 func Warn(c client.Client, warnings io.Writer) client.Client {
 	return &warningClient{Client: c, warnings: warnings}
 }
@@ -24,7 +25,7 @@ type warningClient struct {
 	warned   sync.Map
 }
 
-// Get fails for a marked object.
+// Get fails for an unreadable object.
 func (c *warningClient) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 	if err := c.Client.Get(ctx, key, o, opts...); err != nil {
 		return err
@@ -32,8 +33,8 @@ func (c *warningClient) Get(ctx context.Context, key client.ObjectKey, o client.
 	return Error(o)
 }
 
-// List keeps marked clusters, so that a check of all clusters cannot pass without them. It fails for the members of one cluster, because no
-// decision is safe without all of them.
+// List keeps unreadable clusters, so that a check of all clusters cannot pass without them. Listing one cluster's members fails if any
+// is unreadable, because no decision is safe without all of them.
 func (c *warningClient) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
 	_, clusters := list.(*v1alpha2.EtcdClusterList)
 	if err := c.Client.List(ctx, list, opts...); err != nil || clusters {

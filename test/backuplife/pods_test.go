@@ -140,7 +140,7 @@ func (w *world) playJobs() {
 	}
 }
 
-func storedName(s *v1alpha2.EtcdSnapshot) string { return path.Base(task.KeyOf(task.Exact(s))) }
+func storedName(s *v1alpha2.EtcdSnapshot) string { return path.Base(task.KeyOf(task.LocationOf(s))) }
 
 func (w *world) deleteStored(s *v1alpha2.EtcdSnapshot) {
 	at := s.Spec.Destination

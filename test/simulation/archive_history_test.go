@@ -117,7 +117,7 @@ func (a *archive) verifyStored() {
 		if s.Status.Phase != v1alpha2.SnapshotComplete || s.DeletionTimestamp != nil {
 			continue
 		}
-		reported, actual := s.Status.Artifact, a.stored[task.URI(task.Exact(&s))]
+		reported, actual := s.Status.Artifact, a.stored[task.URI(task.LocationOf(&s))]
 		if actual.uid != s.UID || reported == nil || reported.URI != actual.artifact.URI || reported.Checksum != actual.artifact.Checksum ||
 			reported.ClusterID != actual.artifact.ClusterID {
 			a.t.Errorf("the status of %s reports %+v, but the store has %+v", s.Name, reported, actual)

@@ -45,7 +45,7 @@ func (k *kubelet) dataOfAgent(pod *corev1.Pod) string {
 func (k *kubelet) save(s *v1alpha2.EtcdSnapshot) {
 	for _, p := range k.processes {
 		if pod := k.w.podByUID(p.pod); p.Ready() && pod.UID != "" {
-			k.w.etcd.Copy(etcdArgs(pod).Volume, task.URI(task.Exact(s)))
+			k.w.etcd.Copy(etcdArgs(pod).Volume, task.URI(task.LocationOf(s)))
 			_, _, _, s.Status.Artifact.Revision = k.w.etcd.LogEnd(etcdArgs(pod).Volume)
 		}
 	}

@@ -174,15 +174,15 @@ func (c *command) readSource(ctx context.Context, key types.NamespacedName) (s *
 // planUndo prints the plan for --undo.
 func (c *command) planUndo(ctx context.Context, m *migration) (*migration, error) {
 	key := client.ObjectKeyFromObject(m.source.Cluster)
-	isReturned, err := m.isRecorded(ctx, annotationReturned)
+	reachedLastUndoStep, err := m.isRecorded(ctx, annotationLastUndoStep)
 	if err != nil {
 		return nil, err
 	}
-	if err := m.checkSamePods(ctx); err != nil && !isReturned {
+	if err := m.checkSamePods(ctx); err != nil && !reachedLastUndoStep {
 		return nil, printReasons(c.Out, key, []string{err.Error()})
 	}
 	fmt.Fprintf(c.Out, "%s  returns to the earlier operator\n", key)
-	printSteps(c.Out, m.undoSteps(isReturned))
+	printSteps(c.Out, m.undoSteps(reachedLastUndoStep))
 	return m, nil
 }
 

@@ -47,9 +47,9 @@ func (m *migration) annotate(ctx context.Context, annotation, value string) erro
 
 // Annotations of the Secret that record what was done. Secrets written by older versions of etcd-migrate lack them.
 const (
-	annotationRootDone = "etcd-operator.cozystack.io/migration-root-done" // root has its password
-	annotationReleased = "etcd-operator.cozystack.io/migration-released"  // this operator may take the cluster over
-	annotationReturned = "etcd-operator.cozystack.io/migration-returned"  // the source operator has its cluster back
+	annotationRootDone         = "etcd-operator.cozystack.io/migration-root-done" // root has its password
+	annotationHandedToOperator = "etcd-operator.cozystack.io/migration-released"  // this operator may take the cluster over
+	annotationLastUndoStep     = "etcd-operator.cozystack.io/migration-returned"  // the source operator has its cluster back
 )
 
 func (m *migration) record(ctx context.Context, done string) error {

@@ -332,7 +332,7 @@ func (m *migration) movePods(ctx context.Context) error {
 
 // enableReconcile lets the operator take the cluster over, by removing the annotation that makes it ignore the EtcdCluster.
 func (m *migration) enableReconcile(ctx context.Context) error {
-	if err := m.record(ctx, annotationReleased); err != nil {
+	if err := m.record(ctx, annotationHandedToOperator); err != nil {
 		return err
 	}
 	return patchObject(ctx, m, m.target.Cluster.DeepCopy(), func(o *v1alpha2.EtcdCluster) {

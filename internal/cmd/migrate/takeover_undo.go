@@ -19,9 +19,9 @@ import (
 )
 
 // undoSteps returns the steps of --undo, which gives a cluster back to the source operator. The StatefulSet adopts
-// its Pods without a restart, because its template is the same. If isReturned, an earlier run has reached the last step, and
+// its Pods without a restart, because its template is the same. If reachedLastUndoStep, a previous run got that far, and
 // repeating the other steps would reverse what users have changed since.
-func (m *migration) undoSteps(isReturned bool) []step {
+func (m *migration) undoSteps(reachedLastUndoStep bool) []step {
 	steps := []step{
 		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.restoreCluster},
 		{"restore the labels of the Pods and PVCs, so that the StatefulSet adopts the Pods", m.restorePods},
@@ -30,7 +30,7 @@ func (m *migration) undoSteps(isReturned bool) []step {
 		{"delete the new EtcdCluster", m.deleteCluster},
 		{"delete Secret " + secretName(m.source.name()), m.finishUndo},
 	}
-	if isReturned {
+	if reachedLastUndoStep {
 		return steps[len(steps)-1:]
 	}
 	return steps
@@ -38,9 +38,9 @@ func (m *migration) undoSteps(isReturned bool) []step {
 
 // undo restores the objects of the source operator.
 func (m *migration) undo(ctx context.Context) error {
-	if isReturned, err := m.isRecorded(ctx, annotationReturned); err != nil {
+	if reachedLastUndoStep, err := m.isRecorded(ctx, annotationLastUndoStep); err != nil {
 		return err
-	} else if isReturned {
+	} else if reachedLastUndoStep {
 		return m.runSteps(ctx, m.undoSteps(true))
 	}
 	if err := m.suspendWebhooks(ctx); err != nil { // --undo for another cluster may have resumed them
@@ -136,7 +136,7 @@ func (m *migration) checkSameMembers(ctx context.Context) error {
 	return nil
 }
 
-// mightHaveLeft reports whether the operator has had the chance to remove members. If not, a missing EtcdMember is
+// mightHaveRemovedMembers reports whether the operator has had the chance to remove members. If not, a missing EtcdMember is
 // harmless: the migration has not created it yet, or --undo has deleted it.
 func (m *migration) mightHaveRemovedMembers(ctx context.Context) (bool, error) {
 	state, err := m.state(ctx)
@@ -149,7 +149,7 @@ func (m *migration) mightHaveRemovedMembers(ctx context.Context) (bool, error) {
 	c := &v1alpha2.EtcdCluster{} // the command may have exited before the takeover finished
 	err = m.Get(ctx, client.ObjectKeyFromObject(m.target.Cluster), c)
 	if apierrors.IsNotFound(err) { // it was not created yet, or a user has deleted it
-		return m.isRecorded(ctx, annotationReleased)
+		return m.isRecorded(ctx, annotationHandedToOperator)
 	}
 	if err != nil {
 		return false, fmt.Errorf("get EtcdCluster %s: %w", m.source.name(), err)
@@ -317,7 +317,7 @@ func (m *migration) deleteCluster(ctx context.Context) error {
 
 // finishUndo is the last step of --undo: it resumes the webhooks of the source operator, and deletes the Secret of the migration.
 func (m *migration) finishUndo(ctx context.Context) error {
-	if err := client.IgnoreNotFound(m.record(ctx, annotationReturned)); err != nil {
+	if err := client.IgnoreNotFound(m.record(ctx, annotationLastUndoStep)); err != nil {
 		return err
 	}
 	if err := m.resumeWebhooks(ctx); err != nil {

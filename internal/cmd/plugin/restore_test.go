@@ -145,7 +145,7 @@ func TestTheCommandSuggestedAfterAFailedVerificationWorks(t *testing.T) {
 			if err := yaml.Unmarshal([]byte(out), manifest); err != nil {
 				t.Fatal(err)
 			}
-			if got, want := manifest.Spec.Bootstrap.Restore.Source, task.Exact(from); !equality.Semantic.DeepEqual(*got, want) {
+			if got, want := manifest.Spec.Bootstrap.Restore.Source, task.LocationOf(from); !equality.Semantic.DeepEqual(*got, want) {
 				t.Errorf("it restores %+v, want %+v", got, want)
 			}
 		})

@@ -51,8 +51,8 @@ func (w Writer) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Exact returns the stream behind a Writer, for machine-readable output. It returns any other stream unchanged.
-func Exact(out io.Writer) io.Writer {
+// Unwrap returns the stream behind a Writer, for machine-readable output. It returns any other stream unchanged.
+func Unwrap(out io.Writer) io.Writer {
 	if w, is := out.(Writer); is {
 		return w.To
 	}

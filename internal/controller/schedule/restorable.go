@@ -106,5 +106,5 @@ func (s *scheduleState) usesScheduleKeys(snapshot *v1alpha2.EtcdSnapshot) bool {
 
 // storedName returns the name of a snapshot's object in its prefix.
 func storedName(snapshot *v1alpha2.EtcdSnapshot) string {
-	return path.Base(task.KeyOf(task.Exact(snapshot)))
+	return path.Base(task.KeyOf(task.LocationOf(snapshot)))
 }

@@ -29,7 +29,7 @@ func (w *world) restoreCluster(restore v1alpha2.RestoreSpec) {
 func TestSnapshotIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	for name, how := range map[string]func(*v1alpha2.EtcdSnapshot) v1alpha2.RestoreSpec{
 		"by its location": func(s *v1alpha2.EtcdSnapshot) v1alpha2.RestoreSpec {
-			return v1alpha2.RestoreSpec{Source: new(task.Exact(s))}
+			return v1alpha2.RestoreSpec{Source: new(task.LocationOf(s))}
 		},
 		"by its name": func(s *v1alpha2.EtcdSnapshot) v1alpha2.RestoreSpec {
 			return v1alpha2.RestoreSpec{SnapshotRef: &corev1.LocalObjectReference{Name: s.Name}}
@@ -41,7 +41,7 @@ func TestSnapshotIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 			})
 			w.run(90 * time.Second)
 			needed := w.snapshots()[0]
-			needed.Status.Artifact.URI = task.URI(task.Exact(&needed)) // the world records only a placeholder
+			needed.Status.Artifact.URI = task.URI(task.LocationOf(&needed)) // the world records only a placeholder
 			kubetest.Must(t, w.store.Status().Update(t.Context(), &needed))
 			run := w.due(&needed).Format("15:04")
 			w.restoreCluster(how(&needed))

@@ -94,8 +94,8 @@ func (s *snapshotState) readOutcome(t *backup.Attempt, job *batchv1.Job, pod *co
 	}
 	t.Reason = string(report.Reason)
 	t.Message = cmp.Or(report.Message, string(report.Reason))
-	t.Foreign = report.Reason == task.ForeignObject
-	t.Final = report.Reason.Final()
+	t.NameConflict = report.Reason == task.ForeignObject
+	t.FailedPermanently = report.Reason.IsPermanent()
 	t.StoredDataBad = report.Reason.IsStoredDataBad()
 	if report.Reason != task.Interrupted {
 		return

@@ -29,7 +29,7 @@ func (s *snapshotState) rejectOriginalPrefix(ctx context.Context, from client.Re
 		schedule := &all.Items[i]
 		if why := resource.PrefixConflictMessage(schedule); why != "" && prerequisite.IsStoredAt(s.snapshot, schedule.Spec.Destination) {
 			// The failure is final: a waiting snapshot would be written to this prefix as soon as the schedule is corrected.
-			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Final: true}
+			s.prerequisites.storeObstacle = backup.Obstacle{Reason: reasons.PrefixOfOriginal, Message: why, Permanent: true}
 		}
 	}
 	return nil

@@ -16,13 +16,13 @@ import (
 // recorded once, however often it is observed.
 func (r *Reconciler) recordEvents(before, after *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) {
 	began := before.Status.Attempts == 0 && after.Status.Attempts > 0
-	over := before.Status.Phase != after.Status.Phase && d.Record.IsFinished()
+	justFinished := before.Status.Phase != after.Status.Phase && d.Record.IsFinished()
 	reason, message := eventFor(before, after, d)
 	kind := corev1.EventTypeWarning
 	switch {
 	case d.Failed != nil:
 		r.Metrics.CountAttempt(clusterKey(after), d.Failed.Reason)
-	case over && d.DecidingAttempt != nil:
+	case justFinished && d.DecidingAttempt != nil:
 		r.Metrics.CountAttempt(clusterKey(after), string(v1alpha2.SnapshotComplete))
 		kind = corev1.EventTypeNormal
 	case began, d.Reason == reasons.AwaitingTurn:
@@ -58,7 +58,7 @@ func startMessage(s *v1alpha2.EtcdSnapshot, d backup.SnapshotDecision) string {
 	if s.Status.ClusterUID == "" && d.Message != "" {
 		return d.Message
 	}
-	return "saving EtcdCluster " + s.Spec.ClusterRef.Name + " to " + task.URI(task.Exact(s))
+	return "saving EtcdCluster " + s.Spec.ClusterRef.Name + " to " + task.URI(task.LocationOf(s))
 }
 
 func readyCondition(s *v1alpha2.EtcdSnapshot) metav1.Condition {
@@ -96,15 +96,15 @@ func (r *Reconciler) recordVerificationEvents(before, s *v1alpha2.EtcdSnapshot, 
 func (r *Reconciler) recordDeletionEvent(s *snapshotState, d backup.SnapshotDecision) {
 	switch {
 	case !s.input.Deleting || d.DecidingAttempt == nil:
-	case d.DecidingAttempt.Foreign:
+	case d.DecidingAttempt.NameConflict:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, string(task.ForeignObject), "Delete",
 			"the stored data is not deleted with the EtcdSnapshot: %s", d.DecidingAttempt.Message)
 	case d.DecidingAttempt.State == backup.AttemptFailed:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeWarning, reasons.SnapshotLeftBehind, "Delete",
 			"data of this snapshot may remain at %s, because it could not be deleted: %s",
-			task.URI(task.Exact(s.snapshot)), d.DecidingAttempt.Message)
+			task.URI(task.LocationOf(s.snapshot)), d.DecidingAttempt.Message)
 	default:
 		r.Recorder.Eventf(s.snapshot, nil, corev1.EventTypeNormal, reasons.SnapshotDeleted, "Delete", "deleted the stored snapshot %s",
-			task.URI(task.Exact(s.snapshot)))
+			task.URI(task.LocationOf(s.snapshot)))
 	}
 }

@@ -51,14 +51,14 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 			}
 		}
 	}
-	at := task.Exact(s.snapshot)
+	at := task.LocationOf(s.snapshot)
 	if kind == task.Delete { // a deletion needs no encryption key, and its Secret may be gone
 		at.EncryptionSecretRef = nil
 	}
 	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.APIReader, s.snapshot.Namespace, at)
 	if task.InBucket(at) && len(task.KeyOf(at)) > task.MaxS3Key {
 		s.prerequisites.storeObstacle = backup.Obstacle{
-			Reason: string(task.BadTask), Final: true,
+			Reason: string(task.BadTask), Permanent: true,
 			Message: fmt.Sprintf("the key of the snapshot would have %d bytes, but the store accepts only %d: create another EtcdSnapshot with a "+
 				"shorter name or a shorter key in its destination", len(task.KeyOf(at)), task.MaxS3Key),
 		}

@@ -77,7 +77,7 @@ func TestRetainStopsARunningDeletionBeforeTheEtcdSnapshotIsGone(t *testing.T) {
 
 func TestDataIsKeptWhileAClusterIsRestoredFromIt(t *testing.T) {
 	w := worldWithStoredSnapshot(t, withDeletePolicy)
-	at := task.Exact(w.snapshot())
+	at := task.LocationOf(w.snapshot())
 	restored := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "copy"}}
 	restored.Spec.Bootstrap = &v1alpha2.BootstrapSpec{Restore: &v1alpha2.RestoreSpec{Source: &at}}
 	kubetest.Must(t, w.store.Create(t.Context(), restored))

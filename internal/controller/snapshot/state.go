@@ -123,10 +123,10 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 	k := backup.Snapshot{
 		Now: now, Created: s.CreationTimestamp.Time, Deadline: defaultDeadline,
 		Deleting: !s.DeletionTimestamp.IsZero(), HasFinalizer: controllerutil.ContainsFinalizer(s, v1alpha2.FinalizerSnapshot),
-		DeleteStored: s.Spec.DeletionPolicy == v1alpha2.SnapshotDelete,
-		OnPVC:        s.Spec.Destination.PVC != nil,
-		Record:       backup.SnapshotRecord{Phase: backup.SnapshotPhase(st.Phase), Attempts: int(st.Attempts)},
-		Request:      s.Annotations[v1alpha2.AnnotationVerify],
+		DeleteStored:        s.Spec.DeletionPolicy == v1alpha2.SnapshotDelete,
+		OnPVC:               s.Spec.Destination.PVC != nil,
+		Record:              backup.SnapshotRecord{Phase: backup.SnapshotPhase(st.Phase), Attempts: int(st.Attempts)},
+		VerificationRequest: s.Annotations[v1alpha2.AnnotationVerify],
 	}
 	switch {
 	case st.AcceptedAt != nil:
@@ -154,7 +154,7 @@ func planInput(s *v1alpha2.EtcdSnapshot, now time.Time) backup.Snapshot {
 		k.Refusal = ready.Message
 	}
 	if st.Verification != nil {
-		k.Record.CompletedRequest = st.Verification.Request
+		k.Record.LastVerification = st.Verification.Request
 	}
 	return k
 }
@@ -195,7 +195,7 @@ func (s *snapshotState) currentTask() (task.Kind, *[]backup.Attempt) {
 		return task.Delete, &k.Deletes
 	case !k.Record.IsFinished():
 		return task.Save, &k.Saves
-	case k.Record.Phase == backup.SnapshotComplete && k.Request != "" && k.Request != k.Record.CompletedRequest:
+	case k.Record.Phase == backup.SnapshotComplete && k.VerificationRequest != "" && k.VerificationRequest != k.Record.LastVerification:
 		return task.Verify, &k.Verifications
 	}
 	return "", nil

@@ -123,7 +123,7 @@ const restoredMessage = "the snapshot was restored into a temporary etcd member,
 
 func (s *snapshotState) buildVerification(d backup.SnapshotDecision, now *metav1.Time) *v1alpha2.SnapshotVerification {
 	v := &v1alpha2.SnapshotVerification{
-		Request: d.Record.CompletedRequest, StartedAt: now, CompletedAt: now,
+		Request: d.Record.LastVerification, StartedAt: now, CompletedAt: now,
 		Outcome: v1alpha2.VerificationOutcome(d.Outcome), Message: d.DecidingAttempt.Message,
 		Proof: proofStatus(s.proofs[d.DecidingAttempt.Job], *now),
 	}

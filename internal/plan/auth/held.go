@@ -77,7 +77,7 @@ func permissionsText(permissions []Permission) string {
 func (a State) differences() []Difference {
 	all := Differences(a.Want, a.Observed, func(u User) bool {
 		present, _ := a.Observed.user(u.Name)
-		return a.holds(passwordItem(u.Name)) || (a.NextPassword(u.Name) != "" && present.Password != u.Password)
+		return a.isHeld(passwordItem(u.Name)) || (a.NextPassword(u.Name) != "" && present.Password != u.Password)
 	})
 	for i, d := range all {
 		if isPassword(d.Item) {
@@ -94,19 +94,20 @@ func (a State) lacksSecret(item string) bool {
 	return slices.ContainsFunc(a.Want.Users, func(u User) bool { return passwordItem(u.Name) == item && u.Password == "" })
 }
 
-func (a State) holds(item string) bool {
+// isHeld reports whether the spec of item is not applied for now, because that could lock out clients of the former primary.
+func (a State) isHeld(item string) bool {
 	_, isHeld := a.Record.Held[item]
 	return isHeld
 }
 
-// isInheriting reports whether the operator still compares the spec with the users of a former primary.
-func (a State) isInheriting() bool {
-	return a.KeepsPrimaryAuth && !a.Overwrites && a.isAdopting() && a.Observed.Enabled
+// isComparingWithPrimary reports whether the operator still compares the spec with the users of a former primary.
+func (a State) isComparingWithPrimary() bool {
+	return a.KeepsPrimaryAuth && !a.Overwrites && a.isJustRestored() && a.Observed.Enabled
 }
 
 // holdDifferences places and releases holds. It must run before all rules that change etcd.
 func holdDifferences(a State) (Decision, bool) {
-	if len(a.Record.Held) == 0 && !a.isInheriting() {
+	if len(a.Record.Held) == 0 && !a.isComparingWithPrimary() {
 		return Decision{}, false
 	}
 	differences := a.differences()
@@ -116,7 +117,7 @@ func holdDifferences(a State) (Decision, bool) {
 		}
 	}
 	for _, d := range differences {
-		if a.isInheriting() && !a.holds(d.Item) {
+		if a.isComparingWithPrimary() && !a.isHeld(d.Item) {
 			return takeStep(Hold{d.Item, d.Declared}, reasons.KeepingUsers, "keeping the former primary's users and roles: %s", d.Text)
 		}
 	}
@@ -141,7 +142,7 @@ func (a State) reviewHold(item string, differences []Difference) (Decision, bool
 func reportHeld(a State) (Decision, bool) {
 	var texts []string
 	for _, d := range a.differences() {
-		if a.holds(d.Item) {
+		if a.isHeld(d.Item) {
 			texts = append(texts, d.Text)
 		}
 	}

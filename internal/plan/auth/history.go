@@ -44,7 +44,7 @@ func (a State) NextHistory() History {
 	return History{
 		Users:        h.nextNames(h.Users, users, a.Observed.hasUser),
 		Roles:        h.nextNames(h.Roles, slices.Sorted(slices.Values(a.Record.Roles)), a.Observed.hasRole),
-		DataReplaced: h.DataReplaced && (returned || !a.Observed.Authenticated || a.isAdopting()),
+		DataReplaced: h.DataReplaced && (returned || !a.Observed.Authenticated || a.isJustRestored()),
 	}
 }
 

@@ -176,9 +176,9 @@ func (a State) NeedsUser(name string) bool {
 // NextPassword returns the password that the operator is about to set for a user: the declared one, if the operator manages the user and
 // has no password on record for it. Otherwise, and for a user that needs no password, it returns an empty string.
 func (a State) NextPassword(name string) string {
-	known, ours := a.Record.Users[name]
+	recordedPassword, ours := a.Record.Users[name]
 	i := slices.IndexFunc(a.Want.Users, func(u User) bool { return u.Name == name })
-	if !ours || known != "" || i < 0 || a.Want.Users[i].ByCertificate || a.holds(passwordItem(name)) {
+	if !ours || recordedPassword != "" || i < 0 || a.Want.Users[i].ByCertificate || a.isHeld(passwordItem(name)) {
 		return ""
 	}
 	return a.Want.Users[i].Password
@@ -258,13 +258,13 @@ func enableAuth(a State) (Decision, bool) {
 	}
 }
 
-// isAdopting reports whether the cluster was restored from a snapshot, and the operator still has to record its users and roles. Until
+// isJustRestored reports whether the cluster was restored from a snapshot, and the operator still has to record its users and roles. Until
 // then, those that the spec declares count as the operator's own, not as a conflict: a restored cluster keeps its users.
-func (a State) isAdopting() bool { return a.Restored && !a.Record.Adopted }
+func (a State) isJustRestored() bool { return a.Restored && !a.Record.Adopted }
 
 // finishAdoption records that the adoption is complete. From then on, a user or role that is not in the Record is unmanaged.
 func finishAdoption(a State) (Decision, bool) {
-	if !a.isAdopting() {
+	if !a.isJustRestored() {
 		return Decision{}, false
 	}
 	return takeStep(RecordAdopted{}, reasons.KeepingUsers,
@@ -326,7 +326,7 @@ func (a State) missing() (what []string) {
 		what = append(what, "the Secret with the password of root")
 	}
 	for _, u := range a.Want.Users {
-		if a.isForeignUser(u.Name) || a.holds(userItem(u.Name)) {
+		if a.isForeignUser(u.Name) || a.isHeld(userItem(u.Name)) {
 			continue
 		}
 		if u.Password == "" {

@@ -9,19 +9,19 @@ import (
 )
 
 // isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
-// operator did not create it. Just after a restore from a snapshot (isAdopting), existing roles count as the operator's own.
+// operator did not create it. Just after a restore from a snapshot or a standby's promotion, existing roles count as the operator's own.
 func (a State) isForeignRole(name string) bool {
-	return name == rootName || (!a.adoptsExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name))
+	return name == rootName || (!a.managesExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name))
 }
 
 // isForeignUser is like isForeignRole, for a declared user.
 func (a State) isForeignUser(name string) bool {
 	_, exists := a.Observed.user(name)
 	_, ours := a.Record.Users[name]
-	return name == rootName || (!a.adoptsExisting() && exists && !ours)
+	return name == rootName || (!a.managesExisting() && exists && !ours)
 }
 
-func (a State) adoptsExisting() bool { return a.isAdopting() || a.Promoted }
+func (a State) managesExisting() bool { return a.isJustRestored() || a.Promoted }
 
 // canGrant reports whether a role exists and is the intended one, not a role that others created under a declared name. etcd
 // grants role root even if it does not exist.
@@ -40,7 +40,7 @@ func ensureRoles(a State) (Decision, bool) {
 		switch {
 		case !slices.Contains(a.Record.Roles, want.Name):
 			return takeStep(RecordRole{want.Name}, reasons.KeepingRoles, "recording that the operator manages role %s", want.Name)
-		case a.holds(roleItem(want.Name)):
+		case a.isHeld(roleItem(want.Name)):
 			continue
 		case !exists:
 			return takeStep(AddRole{want.Name}, reasons.KeepingRoles, "creating role %s", want.Name)
@@ -139,11 +139,11 @@ func ensureUsers(a State) (Decision, bool) {
 			continue
 		}
 		have, exists := a.Observed.user(want.Name)
-		isHeld := a.holds(userItem(want.Name))
+		isHeld := a.isHeld(userItem(want.Name)) // a promoted standby keeps the primary's version of the user
 		if isHeld && !exists {
 			continue
 		}
-		if a.holds(passwordItem(want.Name)) {
+		if a.isHeld(passwordItem(want.Name)) {
 			want.Password = ""
 		}
 		if d, ok := a.ensureUser(want, have, exists); ok {
@@ -165,15 +165,15 @@ func ensureUsers(a State) (Decision, bool) {
 // etcd never gives a password to a user that was created without one. While authentication is off, the operator cannot detect such a user,
 // and no client needs to authenticate. So a user with an unknown password is then deleted and created again.
 func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
-	known, ours := a.Record.Users[want.Name]
+	recordedPassword, ours := a.Record.Users[want.Name]
 	switch {
 	case !ours && exists: // it came with a snapshot, and is kept even before its Secret exists
 		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
-	case want.Password == "" || (exists && known == want.Password) || have.NoPassword:
+	case want.Password == "" || (exists && recordedPassword == want.Password) || have.NoPassword:
 		return Decision{}, false
 	case !ours:
 		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the operator manages user %s", want.Name)
-	case known != "":
+	case recordedPassword != "": // RecordUser marks the password as unknown
 		return takeStep(RecordUser{want.Name}, reasons.KeepingUsers, "recording that the password of user %s changes", want.Name)
 	case !exists:
 		return takeStep(AddUser{want.Name, want.Password}, reasons.KeepingUsers, "creating user %s", want.Name)
@@ -186,8 +186,9 @@ func (a State) ensureUser(want, have User, exists bool) (Decision, bool) {
 
 // ensurePassword sets a password unless the user has it. Setting the same one would revoke the JWTs of all clients.
 func (a State) ensurePassword(want, have User) (Decision, bool) {
-	// After a promotion, the user may have a password from the primary that the standby's older spec does not declare. It is kept.
-	mightHaveNewer := want.ByCertificate && a.isInheriting()
+	// After a standby is promoted, a user that the spec declares without a password may have one from the primary. That password is kept.
+	// Declared passwords need no such check, because holdDifferences protects them.
+	mightHaveNewer := want.ByCertificate && a.isComparingWithPrimary()
 	if have.Password == want.Password || mightHaveNewer {
 		return takeStep(RecordPassword{want.Name, want.Password}, reasons.KeepingUsers, "recording that user %s has its password", want.Name)
 	}
@@ -207,7 +208,7 @@ func (a State) grantRoles(want User, have []string) (Decision, bool) {
 func revokeUndeclared(a State) (Decision, bool) {
 	for _, want := range a.Want.Roles {
 		have, exists := a.Observed.role(want.Name)
-		if !exists || a.isForeignRole(want.Name) || a.holds(roleItem(want.Name)) {
+		if !exists || a.isForeignRole(want.Name) || a.isHeld(roleItem(want.Name)) {
 			continue
 		}
 		if d, ok := revokePermissions(want.Name, mergePermissions(want.Permissions), have.Permissions); ok {
@@ -216,7 +217,7 @@ func revokeUndeclared(a State) (Decision, bool) {
 	}
 	for _, want := range a.Want.Users {
 		have, exists := a.Observed.user(want.Name)
-		if !exists || a.isForeignUser(want.Name) || a.holds(userItem(want.Name)) {
+		if !exists || a.isForeignUser(want.Name) || a.isHeld(userItem(want.Name)) {
 			continue
 		}
 		for _, role := range have.Roles {

@@ -98,7 +98,7 @@ type Orders struct {
 
 func (p Archiver) isUnreachable() bool { return p.UnreachableFor >= unreachableTimeout }
 func (p Archiver) responds() bool      { return p.Reported && !p.isUnreachable() }
-func (p Archiver) isSealed() bool      { return p.responds() && p.Ended && p.Obstacle.Reason == "" }
+func (p Archiver) isSealed() bool      { return p.responds() && p.Ended && !p.Obstacle.isBlocking() }
 
 // isUnknown reports whether a running archiver has not reported yet, as after a restart of the operator.
 func (p Archiver) isUnknown() bool { return p.Running && !p.Reported && !p.isUnreachable() }
@@ -237,7 +237,7 @@ func giveOrders(a Archive) ArchiveDecision {
 }
 
 func startArchiver(a Archive) ArchiveDecision {
-	if !a.isEnabled() || !a.hasTimeline() || a.Obstacle.Reason != "" || a.AccessObstacle.Reason != "" {
+	if !a.isEnabled() || !a.hasTimeline() || a.Obstacle.isBlocking() || a.AccessObstacle.isBlocking() {
 		return ArchiveDecision{}
 	}
 	d := ArchiveDecision{Step: StartArchiver{a.ordersFor(Archiver{})}, Reason: reasons.ArchiverStarted}
@@ -317,7 +317,7 @@ func (a Archive) hasReplacement() bool {
 // does not help, because the changes between that snapshot and the start are not archived.
 func takeBase(a Archive) ArchiveDecision {
 	needed := a.neededBase()
-	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && a.Obstacle.Reason == ""
+	canTake := a.HasQuorum && !a.ClusterPaused && !a.Downgrading && !a.Obstacle.isBlocking()
 	if needed == 0 || !canTake || len(a.activeSnapshots()) > 0 {
 		return ArchiveDecision{}
 	}

@@ -299,7 +299,7 @@ func (a Archive) startObstacle() Obstacle {
 
 func (a Archive) noArchiverCondition(p Archiver) progress.Condition {
 	switch obstacle := a.startObstacle(); {
-	case obstacle.Reason != "":
+	case obstacle.isBlocking():
 		return progress.Waiting.Because(obstacle.Reason, obstacle.Message)
 	case p.isUnreachable():
 		return progress.Waiting.Because(reasons.ArchiverSilent, p.Name+" is unreachable for the operator on port 8080")
@@ -311,7 +311,7 @@ func (a Archive) noArchiverCondition(p Archiver) progress.Condition {
 
 func (a Archive) laggingCondition(p Archiver) progress.Condition {
 	switch limit := a.Period + lagAllowance; {
-	case p.Obstacle.Reason != "":
+	case p.Obstacle.isBlocking():
 		return progress.Waiting.Because(p.Obstacle.Reason, "changes are not archived: "+p.Obstacle.Message)
 	case p.CaughtUp:
 		return progress.Waiting.Because(reasons.ArchiveBehind, fmt.Sprintf("the archive is more than %s behind the cluster", limit))
@@ -329,7 +329,7 @@ func (a Archive) unrestorableCondition(r ArchiveRecord) progress.Condition {
 		until += ", which is taken after the downgrade"
 	}
 	switch gap, isOpen := r.OpenGap(); {
-	case a.LacksBase() && a.Obstacle.Reason != "":
+	case a.LacksBase() && a.Obstacle.isBlocking():
 		return progress.Waiting.Because(a.Obstacle.Reason, "changes are archived, but cannot be restored: "+a.Obstacle.Message)
 	case a.LacksBase() && a.bestArchiver().UnlistedBase != "":
 		return progress.Waiting.Because(reasons.SnapshotNotListed,
@@ -354,7 +354,7 @@ func (a Archive) LacksBase() bool { return a.neededBase() != 0 }
 // followingCondition describes a working archive, with any problem that does not affect restores yet.
 func (a Archive) followingCondition() progress.Condition {
 	const following = "every change is archived"
-	if obstacle := a.startObstacle(); obstacle.Reason != "" {
+	if obstacle := a.startObstacle(); obstacle.isBlocking() {
 		return progress.Ready.Because(obstacle.Reason, following+", but no new archiver could start: "+obstacle.Message)
 	}
 	for _, p := range a.activeArchivers() {

@@ -274,7 +274,7 @@ func verifyNewest(s Schedule) (ScheduleDecision, bool) {
 // volume again. Snapshots that fail no longer count for retention.
 func verifyInNewStore(s Schedule) (ScheduleDecision, bool) {
 	isPending := func(o ScheduledSnapshot) bool { return o.Verification.Pending }
-	if s.Obstacle.Reason != "" || s.StoreCreated.IsZero() || slices.ContainsFunc(s.Snapshots, isPending) {
+	if s.Obstacle.isBlocking() || s.StoreCreated.IsZero() || slices.ContainsFunc(s.Snapshots, isPending) {
 		return ScheduleDecision{}, false
 	}
 	for _, o := range slices.Backward(s.Completed()) {

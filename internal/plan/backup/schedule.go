@@ -247,7 +247,7 @@ func ensurePVC(s Schedule) (ScheduleDecision, bool) {
 // snapshots could be neither restored nor deleted.
 func updateAccess(s Schedule) (ScheduleDecision, bool) {
 	for _, o := range s.Snapshots {
-		if o.OldAccess && s.Obstacle.Reason == "" {
+		if o.OldAccess && !s.Obstacle.isBlocking() {
 			return ScheduleDecision{Step: UpdateAccess{o.Name}, Message: "updating the store credentials and settings of " + o.Name}, true
 		}
 	}

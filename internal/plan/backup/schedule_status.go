@@ -78,7 +78,7 @@ func (s Schedule) obstacleCondition() (progress.Condition, bool) {
 			"no snapshots are taken: the EtcdCluster does not exist or is being deleted"), true
 	case s.CreateRefusal != "":
 		return progress.Waiting.Because(reasons.SnapshotRefused, s.CreateRefusal), true
-	case !s.Suspended && s.Obstacle.Reason != "":
+	case !s.Suspended && s.Obstacle.isBlocking():
 		return progress.Waiting.Because(s.Obstacle.Reason, s.Obstacle.Message+": no snapshot can be stored"), true
 	}
 	return progress.Condition{}, false

@@ -78,25 +78,27 @@ type Attempt struct {
 	// EndsBy is when Kubernetes stops it.
 	EndsBy time.Time
 	// Reason and Message say why it failed, or what it waits for.
-	Reason, Message string
-	Final           bool // it failed, and any further attempt would fail too
-	Foreign         bool // it failed because the store has something else under the name of this snapshot
-	StoredDataBad   bool // it failed because the stored data is missing or differs from the saved data
-	Ended           time.Time
+	Reason, Message   string
+	FailedPermanently bool // it failed, and any further attempt would fail too
+	NameConflict      bool // it failed because the store has something else under the name of this snapshot
+	StoredDataBad     bool // it failed because the stored data is missing or differs from the saved data
+	Ended             time.Time
 }
 
 // Obstacle is something that an agent needs and that is missing. Without a reason nothing is missing.
 type Obstacle struct {
 	Reason, Message string
-	Final           bool // waiting does not help
+	Permanent       bool // waiting does not help
 }
+
+func (o Obstacle) isBlocking() bool { return o.Reason != "" }
 
 // SnapshotRecord is what status remembers of a snapshot.
 type SnapshotRecord struct {
 	Phase            SnapshotPhase
 	Attempts         int       // attempts that have begun
 	Ended            time.Time // when the last attempt failed; zero while one runs
-	CompletedRequest string    // the last value of Snapshot.Request whose verification has an outcome
+	LastVerification string    // the last value of Snapshot.VerificationRequest that has an outcome
 }
 
 // IsFinished reports whether the snapshot is complete or has failed permanently.
@@ -121,11 +123,11 @@ type Snapshot struct {
 	// Saves, Deletes and Verifications are the attempts whose Jobs exist, ordered by number.
 	Saves, Deletes, Verifications []Attempt
 	// Inherited is the Job with which version 0.5 of the operator began to take the snapshot. It is Outdated unless its agent is running.
-	Inherited      []Attempt
-	Cluster, Store Obstacle // why the cluster cannot be read, and why the store cannot be used
-	Refusal        string   // why Kubernetes rejected the last Job
-	Problem        Problem
-	Request        string // identifies the requested verification; empty if there is none
+	Inherited           []Attempt
+	Cluster, Store      Obstacle // why the cluster cannot be read, and why the store cannot be used
+	Refusal             string   // why Kubernetes rejected the last Job
+	Problem             Problem
+	VerificationRequest string // identifies the requested verification; empty if there is none
 }
 
 // SnapshotStep is one write for an EtcdSnapshot. Steps are comparable.
@@ -229,7 +231,7 @@ func decideSnapshot(s Snapshot) SnapshotDecision {
 	d.Rule = "begin"
 	d.Reason = reasons.Saving
 	d.Message = fmt.Sprintf("%s: attempt %d begins", s.activity(), s.countAttempts()+1)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, CompletedRequest: s.Record.CompletedRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: s.countAttempts() + 1, LastVerification: s.Record.LastVerification}
 	return d
 }
 

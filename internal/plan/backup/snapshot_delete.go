@@ -31,8 +31,8 @@ func interruptAttempts(s Snapshot) (SnapshotDecision, bool) {
 // stopDeletion stops a running deletion of the stored data after deletionPolicy has changed to Retain. It waits at most hangTimeout for the
 // Job to terminate, because its node may never respond.
 func (s Snapshot) stopDeletion() (SnapshotDecision, bool) {
-	endless := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
-	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), endless), reasons.DeletionStopped,
+	stuckTerminating := func(t Attempt) bool { return t.JobDeleting && s.Now.Sub(t.JobDeletingSince) > hangTimeout }
+	return s.stopFirstRunning(slices.DeleteFunc(slices.Clone(s.Deletes), stuckTerminating), reasons.DeletionStopped,
 		"deletionPolicy is Retain now: stopping the deletion of the stored data, some of which may be gone")
 }
 
@@ -71,7 +71,7 @@ func deleteStored(s Snapshot) (SnapshotDecision, bool) {
 	case t == nil:
 		return s.runDelete(1), true
 	}
-	return s.deleteAfter(t), true
+	return s.nextAfterDeleteAttempt(t), true
 }
 
 // canGiveUpDeletion reports whether the EtcdSnapshot may be deleted although its data could not be deleted. That requires that no attempt
@@ -81,11 +81,12 @@ func (s Snapshot) canGiveUpDeletion(t *Attempt) bool {
 	if s.Record.Phase == SnapshotComplete || slices.ContainsFunc(s.Saves, stored) {
 		return false
 	}
-	over := s.Now.Sub(s.DeletedAt) >= maxDeleteDelay
+	timedOut := s.Now.Sub(s.DeletedAt) >= maxDeleteDelay
 	if t == nil {
-		return over && s.Store.Reason != ""
+		return timedOut && s.Store.isBlocking()
 	}
-	return t.State == AttemptFailed && !t.Foreign && (over || t.Final)
+	// A name conflict is not a failure to give up on: nextAfterDeleteAttempt handles it.
+	return t.State == AttemptFailed && !t.NameConflict && (timedOut || t.FailedPermanently)
 }
 
 // removeFinalizer lets Kubernetes delete the EtcdSnapshot. last is the attempt to delete the data that this decision is based on.
@@ -95,14 +96,14 @@ func (s Snapshot) removeFinalizer(last *Attempt) SnapshotDecision {
 	return d
 }
 
-// deleteAfter returns the decision that follows the attempt t to delete the data. Retries become less and less frequent, but never end,
-// because users can correct any cause, such as wrong CAs for the store. The next reconcile still comes within a minute, because the
-// namespace may be deleted in the meantime.
-func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
+// nextAfterDeleteAttempt returns the decision that follows the attempt t to delete the data. Retries become less and less frequent, but
+// never end, because users can correct any cause, such as wrong CAs for the store. The next reconcile still comes within a minute, because
+// the namespace may be deleted in the meantime.
+func (s Snapshot) nextAfterDeleteAttempt(t *Attempt) SnapshotDecision {
 	switch {
 	case t.State == AttemptRunning:
 		return s.reportDeleting(t)
-	case t.State == AttemptSucceeded, t.Foreign:
+	case t.State == AttemptSucceeded, t.NameConflict: // in a conflict, the stored object is not this snapshot's, and must stay
 		return s.removeFinalizer(t)
 	case len(s.Deletes) > 1 && !s.Deletes[0].JobDeleting: // only the last attempt is kept, for its container log
 		return s.take(DeleteJob{s.Deletes[0].Job})
@@ -117,7 +118,7 @@ func (s Snapshot) deleteAfter(t *Attempt) SnapshotDecision {
 }
 
 func (s Snapshot) runDelete(number int) SnapshotDecision {
-	if s.Store.Reason != "" {
+	if s.Store.isBlocking() {
 		again := ObstacleRequeue
 		if s.Now.Sub(s.DeletedAt) > deletionTimeout {
 			again = maxRetryDelay
@@ -153,8 +154,8 @@ func (s Snapshot) reportDeleting(t *Attempt) SnapshotDecision {
 // cancelDeletionMark undoes the first step of a deletion. A schedule sets deletionPolicy to Delete (the mark), and then deletes the
 // EtcdSnapshot. If that has not followed within deletionMarkTimeout, for example because a user changed the retention, the data is kept.
 func cancelDeletionMark(s Snapshot) (SnapshotDecision, bool) {
-	over := s.MarkedForDeletion.After(s.Now) || s.Now.Sub(s.MarkedForDeletion) >= deletionMarkTimeout
-	return s.take(CancelDeletion{}), !s.MarkedForDeletion.IsZero() && over && !s.Deleting
+	timedOut := s.MarkedForDeletion.After(s.Now) || s.Now.Sub(s.MarkedForDeletion) >= deletionMarkTimeout
+	return s.take(CancelDeletion{}), !s.MarkedForDeletion.IsZero() && timedOut && !s.Deleting
 }
 
 // waitAfter returns the time until the next attempt after t. If t ended in the future, the clock was ahead, and the next attempt

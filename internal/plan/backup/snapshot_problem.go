@@ -16,7 +16,7 @@ func (s *Snapshot) currentAttempts() *[]Attempt {
 		return &s.Deletes
 	case !s.Record.IsFinished():
 		return &s.Saves
-	case s.Request != s.Record.CompletedRequest: // a verification is pending
+	case s.VerificationRequest != s.Record.LastVerification: // a verification is pending
 		return &s.Verifications
 	}
 	return new([]Attempt)
@@ -82,7 +82,7 @@ func stopSidecars(s Snapshot) (SnapshotDecision, bool) {
 		}
 	}
 	for _, t := range s.Verifications {
-		if t.OnlySidecars && !t.JobDeleting && t.Request == s.Record.CompletedRequest {
+		if t.OnlySidecars && !t.JobDeleting && t.Request == s.Record.LastVerification {
 			return s.take(DeleteJob{t.Job}), true
 		}
 	}

@@ -74,7 +74,7 @@ func reportRunningSave(s Snapshot) (SnapshotDecision, bool) {
 	}
 	d := s.report(progress.Progressing, reasons.Saving, fmt.Sprintf("%s: attempt %d runs in Job %s", s.activity(), t.Number, t.Job),
 		AgentRequeue)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, CompletedRequest: s.Record.CompletedRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, LastVerification: s.Record.LastVerification}
 	if t.Message != "" {
 		d.Message = fmt.Sprintf("%s: attempt %d is pending in Job %s: %s", s.activity(), t.Number, t.Job, t.Message)
 	}
@@ -90,7 +90,7 @@ func recordSaveSuccess(s Snapshot) (SnapshotDecision, bool) {
 		return SnapshotDecision{}, false
 	}
 	d := s.report(progress.Ready, reasons.Complete, t.Message, 0)
-	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, CompletedRequest: s.Record.CompletedRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotComplete, Attempts: t.Number, LastVerification: s.Record.LastVerification}
 	d.DecidingAttempt = t
 	return d, true
 }
@@ -105,25 +105,25 @@ func recordSaveFailure(s Snapshot) (SnapshotDecision, bool) {
 		t = &Attempt{Number: s.countAttempts(), State: AttemptFailed, Reason: reasons.Interrupted, Message: "its Job was deleted", Ended: s.Now}
 	}
 	d := s.report(progress.Waiting, t.Reason, "", AgentRequeue)
-	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, CompletedRequest: s.Record.CompletedRequest}
+	d.Record = SnapshotRecord{Phase: SnapshotStarted, Attempts: t.Number, Ended: t.Ended, LastVerification: s.Record.LastVerification}
 	if t.Ended.IsZero() || t.Ended.After(s.Now) {
 		d.Record.Ended = s.Now
 	}
 	d.Failed = t
 	d.Message = fmt.Sprintf("attempt %d failed: %s; the next one begins %s later", t.Number, t.Message, retryDelayAfter(t.Number))
 	switch {
-	case t.Final, s.ReusesStored && t.StoredDataBad:
+	case t.FailedPermanently, s.ReusesStored && t.StoredDataBad:
 		d.Status = progress.Stalled
 		d.Record.Phase = SnapshotFailed
 		d.RequeueAfter = 0
 		d.Message = fmt.Sprintf("attempt %d failed, and another one would fail too: %s", t.Number, t.Message)
 	case !d.Record.Ended.Add(retryDelayAfter(t.Number)).Before(s.deadline()):
-		over := s.giveUp(fmt.Sprintf("attempt %d failed: %s", t.Number, t.failure()))
-		d.Status = over.Status
-		d.Record.Phase = over.Record.Phase
+		failed := s.giveUp(fmt.Sprintf("attempt %d failed: %s", t.Number, t.failure()))
+		d.Status = failed.Status
+		d.Record.Phase = failed.Record.Phase
 		d.RequeueAfter = 0
-		d.Reason = over.Reason
-		d.Message = over.Message
+		d.Reason = failed.Reason
+		d.Message = failed.Message
 	}
 	return d, true
 }
@@ -168,9 +168,9 @@ func failAtDeadline(s Snapshot) (SnapshotDecision, bool) {
 		why = fmt.Sprintf("%d attempts failed", s.countAttempts())
 	case s.hasInheritedAgent():
 		why = "Job " + s.Inherited[0].Job + " of version 0.5 of the operator did not finish"
-	case s.Cluster.Reason != "":
+	case s.Cluster.isBlocking():
 		why = s.Cluster.Message
-	case s.Store.Reason != "":
+	case s.Store.isBlocking():
 		why = s.Store.Message
 	case s.Refusal != "":
 		why = s.Refusal
@@ -187,14 +187,14 @@ func awaitRetry(s Snapshot) (SnapshotDecision, bool) {
 // awaitClusterAndStore waits while the cluster cannot be read or the store cannot be used. If waiting does not help, the snapshot fails.
 func awaitClusterAndStore(s Snapshot) (SnapshotDecision, bool) {
 	missing := s.Cluster
-	if missing.Reason == "" {
+	if !missing.isBlocking() {
 		missing = s.Store
 	}
-	if missing.Final {
+	if missing.Permanent {
 		d := s.report(progress.Stalled, missing.Reason, missing.Message, 0)
 		d.Record.Phase = SnapshotFailed
 		return d, true
 	}
 	left := s.deadline().Sub(s.Now)
-	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRequeue, left)), missing.Reason != ""
+	return s.report(progress.Waiting, missing.Reason, missing.Message, min(ObstacleRequeue, left)), missing.isBlocking()
 }

@@ -29,7 +29,7 @@ func TestNextStepOfASnapshot(t *testing.T) {
 	running := Attempt{Job: "s-1", Number: 1}
 	succeeded := Attempt{Job: "s-1", Number: 1, State: AttemptSucceeded}
 	final, stuck := failed, running
-	final.Final, stuck.Outdated, stuck.Message = true, true, "a ConfigMap is gone"
+	final.FailedPermanently, stuck.Outdated, stuck.Message = true, true, "a ConfigMap is gone"
 	nearDeadline := snapshotWithAttempt(failed, SnapshotRecord{Phase: SnapshotStarted, Attempts: 1, Ended: after(3596)})
 	nearDeadline.Now = after(3597)
 	fresh := Snapshot{Now: noon, Created: noon, Deadline: time.Hour}
@@ -146,7 +146,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 			RemoveSnapshotFinalizer{}, ""},
 		{"foreign data under the snapshot's name stays", with(func(s *Snapshot) {
 			s.Deletes = deleteAttempt(AttemptFailed)
-			s.Deletes[0].Foreign, s.Deletes[0].Final = true, true
+			s.Deletes[0].NameConflict, s.Deletes[0].FailedPermanently = true, true
 		}), RemoveSnapshotFinalizer{}, ""},
 		{"the data stays if the namespace is being deleted, because no Job can run there", with(func(s *Snapshot) {
 			s.NamespaceTerminating, s.Store = true, Obstacle{Reason: "SecretMissing"}
@@ -160,7 +160,7 @@ func TestDataIsDeletedBeforeItsEtcdSnapshot(t *testing.T) {
 		}), RunAgent{Kind: DeleteAgent, Number: 2}, ""},
 		{"even a final failure is retried, because people may correct its cause", with(func(s *Snapshot) {
 			s.Deletes, s.Now = deleteAttempt(AttemptFailed), after(63)
-			s.Deletes[0].Final = true
+			s.Deletes[0].FailedPermanently = true
 		}), RunAgent{Kind: DeleteAgent, Number: 2}, ""},
 		{"a failed deletion is retried", with(func(s *Snapshot) { s.Deletes, s.Now = deleteAttempt(AttemptFailed), after(63) }),
 			RunAgent{Kind: DeleteAgent, Number: 2}, ""},
@@ -236,7 +236,8 @@ func TestRefusedDeletionsAreRetriedLessAndLessOften(t *testing.T) {
 func TestVerificationReportsItsProgress(t *testing.T) {
 	const verifying = "verifying the snapshot by restoring it into a temporary member (attempt 1)"
 	s := Snapshot{
-		Now: after(60), Created: noon, Deadline: time.Hour, Request: "r", Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1},
+		Now: after(60), Created: noon, Deadline: time.Hour, VerificationRequest: "r",
+		Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1},
 	}
 	for _, tc := range []struct {
 		name     string
@@ -263,8 +264,8 @@ func TestVerificationReportsItsProgress(t *testing.T) {
 // TestEachRequestedVerificationHasOneOutcome starts from a complete snapshot. Request r1 for its verification is answered, and r2 is new.
 func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 	given := Snapshot{
-		Now: after(60), Created: noon, Deadline: time.Hour, Request: "r2",
-		Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1, CompletedRequest: "r1"},
+		Now: after(60), Created: noon, Deadline: time.Hour, VerificationRequest: "r2",
+		Record: SnapshotRecord{Phase: SnapshotComplete, Attempts: 1, LastVerification: "r1"},
 	}
 	verification := func(number int, state AttemptState, damaged bool) func(*Snapshot) {
 		return func(s *Snapshot) {
@@ -280,7 +281,7 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 		outcome VerificationOutcome
 	}{
 		{"a new request begins a verification", nil, RunAgent{Kind: VerifyAgent, Number: 1, Request: "r2"}, ""},
-		{"an answered request begins none", []func(*Snapshot){func(s *Snapshot) { s.Request = "r1" }}, Nothing{}, ""},
+		{"an answered request begins none", []func(*Snapshot){func(s *Snapshot) { s.VerificationRequest = "r1" }}, Nothing{}, ""},
 		{"an incomplete snapshot cannot be verified", []func(*Snapshot){func(s *Snapshot) { s.Record.Phase = SnapshotFailed }},
 			Nothing{}, ""},
 		{"the Job of an earlier request is deleted", []func(*Snapshot){func(s *Snapshot) {
@@ -308,8 +309,8 @@ func TestEachRequestedVerificationHasOneOutcome(t *testing.T) {
 			if d.Step != tc.step || d.Outcome != tc.outcome {
 				t.Errorf("got %T %+v, want %T %+v and %q", d.Step, d, tc.step, tc.step, tc.outcome)
 			}
-			if answered := d.Record.CompletedRequest == "r2"; answered != (tc.outcome != "") {
-				t.Errorf("answered is %q with the outcome %q", d.Record.CompletedRequest, tc.outcome)
+			if answered := d.Record.LastVerification == "r2"; answered != (tc.outcome != "") {
+				t.Errorf("answered is %q with the outcome %q", d.Record.LastVerification, tc.outcome)
 			}
 		})
 	}

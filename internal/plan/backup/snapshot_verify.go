@@ -12,13 +12,13 @@ const verifyingFormat = "verifying the snapshot by restoring it into a temporary
 // verifySnapshot runs a requested verification. If the stored data is damaged, the first attempt decides. Other failures, such as
 // an unreachable store, are retried.
 func verifySnapshot(s Snapshot) (SnapshotDecision, bool) {
-	if s.Record.Phase != SnapshotComplete || s.Request == "" || s.Request == s.Record.CompletedRequest {
+	if s.Record.Phase != SnapshotComplete || s.VerificationRequest == "" || s.VerificationRequest == s.Record.LastVerification {
 		return SnapshotDecision{}, false
 	}
 	var attempts []Attempt
 	for _, t := range s.Verifications {
 		switch {
-		case t.Request == s.Request:
+		case t.Request == s.VerificationRequest:
 			attempts = append(attempts, t)
 		case !t.JobDeleting:
 			return s.take(DeleteJob{t.Job}), true // it belongs to an earlier request
@@ -54,7 +54,7 @@ func (s Snapshot) judgeVerification(t *Attempt) SnapshotDecision {
 		return s.endVerification(VerificationPassed, t)
 	case t.StoredDataBad:
 		return s.endVerification(VerificationFailed, t)
-	case t.Final || t.Number >= maxVerifications:
+	case t.FailedPermanently || t.Number >= maxVerifications:
 		return s.endVerification(VerificationInconclusive, t)
 	}
 	if wait := s.waitAfter(t, retryDelayAfter(t.Number)); wait > 0 {
@@ -67,18 +67,18 @@ func (s Snapshot) judgeVerification(t *Attempt) SnapshotDecision {
 }
 
 func (s Snapshot) runVerification(number int) SnapshotDecision {
-	if s.Store.Reason != "" {
+	if s.Store.isBlocking() {
 		missing := &Attempt{Number: number, Reason: s.Store.Reason, Message: s.Store.Message, Ended: s.Now}
 		return s.endVerification(VerificationInconclusive, missing)
 	}
-	d := s.run(VerifyAgent, number, s.Request)
+	d := s.run(VerifyAgent, number, s.VerificationRequest)
 	d.Verifying.Message = fmt.Sprintf(verifyingFormat, number)
 	return d
 }
 
 func (s Snapshot) endVerification(outcome VerificationOutcome, t *Attempt) SnapshotDecision {
 	d := s.report(progress.Ready, "", "", AgentRequeue)
-	d.Record.CompletedRequest = s.Request
+	d.Record.LastVerification = s.VerificationRequest
 	d.Outcome = outcome
 	d.DecidingAttempt = t
 	return d

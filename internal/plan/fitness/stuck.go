@@ -22,7 +22,7 @@ func (c Cause) Explain() string {
 		NoLeader:     "it has no leader, so it is cut off from the others",
 		Unheard:      "the leader receives no messages from it, so its disk hangs or its messages are lost",
 		LogStands:    "its Raft log is not advancing, so its disk hangs or messages to it are lost",
-		LosesPackets: "the leader does not confirm its reads in time, so messages are lost or its disk stalls",
+		LosesPackets: "the leader does not confirm this member's reads in time, which suggests peer packet loss or a disk stall on it",
 		Hangs:        "it responds to neither the operator nor the leader",
 		SlowDisk:     "a slow disk",
 		SlowNetwork:  "a slow network",

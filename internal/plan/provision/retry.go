@@ -42,7 +42,7 @@ func (p Objects) retryReason() string {
 	case p.NeedsAnotherRun, p.BackOff.isRetryDue(VolumeRepair):
 		return "etcd has crashed, and its data may be unusable; recreating the Pod to retry now instead of waiting in CrashLoopBackOff"
 	case p.Pod.StaleNodePreference:
-		return "the Pod is unschedulable, and some autoscalers add no node for a Pod that prefers its last node"
+		return "the Pod is unschedulable; its preferred affinity to its previous node can stop autoscalers from adding a node"
 	}
 	return ""
 }

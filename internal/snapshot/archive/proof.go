@@ -84,16 +84,16 @@ func (k keyScanner) next() (database.Row, error) {
 	return database.Row{}, k.rows.Err
 }
 
-func (k keyScanner) expect(merged database.Row) error {
-	switch saved, err := k.next(); {
+func (k keyScanner) expect(fromArchive database.Row) error {
+	switch fromSnapshot, err := k.next(); {
 	case err != nil:
 		return err
-	case saved.Revision > merged.Revision:
-		return fmt.Errorf("%w: only the snapshot has a key that was written at revision %d", ErrMismatch, saved.Revision)
-	case saved.Revision < merged.Revision:
-		return fmt.Errorf("%w: only the archive has a key that was written at revision %d", ErrMismatch, merged.Revision)
-	case saved.Index != merged.Index || !bytes.Equal(saved.Data, merged.Data):
-		return fmt.Errorf("%w in a key that was written at revision %d", ErrMismatch, saved.Revision)
+	case fromSnapshot.Revision > fromArchive.Revision:
+		return fmt.Errorf("%w: only the snapshot has a key that was written at revision %d", ErrMismatch, fromSnapshot.Revision)
+	case fromSnapshot.Revision < fromArchive.Revision:
+		return fmt.Errorf("%w: only the archive has a key that was written at revision %d", ErrMismatch, fromArchive.Revision)
+	case fromSnapshot.Index != fromArchive.Index || !bytes.Equal(fromSnapshot.Data, fromArchive.Data):
+		return fmt.Errorf("%w in a key that was written at revision %d", ErrMismatch, fromSnapshot.Revision)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func (w *Writer) MarkEnd() { w.open.End = true }
 func (w *Writer) SkipTo(revision int64) error {
 	switch {
 	case !w.IsEmpty():
-		return fmt.Errorf("skip to revision %d: the segment before the gap is not sealed", revision)
+		return fmt.Errorf("cannot resume archiving after revision %d: the previous segment is still open", revision)
 	case revision < w.open.Last:
 		return fmt.Errorf("skip from revision %d to %d: %w", w.open.Last, revision, ErrOutOfOrder)
 	case revision > w.open.Last:

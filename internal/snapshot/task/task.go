@@ -208,8 +208,8 @@ const (
 	BadTask Reason = "BadTask"
 )
 
-// Final reports whether retrying does not help.
-func (r Reason) Final() bool { return r == ForeignObject || r == BadTask }
+// IsPermanent reports whether retrying does not help.
+func (r Reason) IsPermanent() bool { return r == ForeignObject || r == BadTask }
 
 // IsStoredDataBad reports whether the stored data is missing or differs from the saved data.
 func (r Reason) IsStoredDataBad() bool {

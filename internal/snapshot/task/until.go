@@ -2,7 +2,7 @@ package task
 
 import "github.com/cozystack/etcd-operator/api/v1alpha2"
 
-// Until makes a Fetch restore a point of the archive at its Location.
+// Until configures a point-in-time restore from the archive at the task's Location. It is named after spec.bootstrap.restore.until.
 type Until struct {
 	Target v1alpha2.ArchiveTarget `json:"target"`
 	// AtLeast is the revision that the user has confirmed. If the end of the archive cannot be restored, Fetch falls back to an earlier
@@ -12,13 +12,15 @@ type Until struct {
 	CurrentTimeline string `json:"own,omitempty"`
 	// RevisionBump is added to the archive's highest revision to get the cluster's first revision. 0 keeps the revisions.
 	RevisionBump int64 `json:"revisionBump,omitempty"`
-	// ClockFloor also raises the first revision to revision.Floor, evaluated when the download is complete.
-	ClockFloor bool `json:"clockFloor,omitempty"`
-	// OrEmpty yields an empty database if the prefix has no objects.
-	OrEmpty bool `json:"orEmpty,omitempty"`
+	// MinRevisionFromClock also raises the first revision to a minimum derived from the time at which the download ends (revision.Floor). Two
+	// restores of the same point then start at different revisions.
+	MinRevisionFromClock bool `json:"clockFloor,omitempty"`
+	// AllowEmptyArchive yields an empty database if the bucket prefix has no objects.
+	AllowEmptyArchive bool `json:"orEmpty,omitempty"`
 	// Standby follows the end of the archive until the file PromotedPath has content.
 	Standby bool `json:"standby,omitempty"`
-	// NoClientTLS means that the standby has no client TLS, without which the operator does not authenticate.
+	// NoClientTLS means that the standby has no client TLS. The operator needs client TLS to log in to etcd, so the agent reports
+	// AccessRefused if the primary has authentication enabled.
 	NoClientTLS bool `json:"plain,omitempty"`
 }
 

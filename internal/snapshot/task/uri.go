@@ -81,8 +81,8 @@ func DestinationOf(s *v1alpha2.EtcdSnapshotSchedule) (at v1alpha2.SnapshotLocati
 // MaxS3Key is the longest key that S3 and the other stores accept, in bytes.
 const MaxS3Key = 1024
 
-// Exact returns the exact location of the data of an EtcdSnapshot.
-func Exact(s *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
+// LocationOf returns the exact location of the data of an EtcdSnapshot.
+func LocationOf(s *v1alpha2.EtcdSnapshot) v1alpha2.SnapshotLocation {
 	return StoredAt(s.Name, s.Spec.Destination, s.Spec.Compression)
 }
 

@@ -39,7 +39,7 @@ func TestTheExactPlaceIsTheNameBelowThePrefix(t *testing.T) {
 			if tc.zstd {
 				s.Spec.Compression = v1alpha2.CompressionZstd
 			}
-			if got := task.URI(task.Exact(s)); got != tc.want {
+			if got := task.URI(task.LocationOf(s)); got != tc.want {
 				t.Errorf("stored at %s, want %s", got, tc.want)
 			}
 		})

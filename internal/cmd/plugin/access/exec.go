@@ -106,7 +106,7 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 	if err != nil {
 		return err
 	}
-	streams := remotecommand.StreamOptions{Stdout: printable.Exact(r.Out), Stderr: printable.Exact(r.ErrOut)}
+	streams := remotecommand.StreamOptions{Stdout: printable.Unwrap(r.Out), Stderr: printable.Unwrap(r.ErrOut)}
 	switch {
 	case passesInput:
 		streams.Stdin = io.MultiReader(strings.NewReader(password), r.In)

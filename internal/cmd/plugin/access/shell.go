@@ -148,7 +148,7 @@ func lineReader(s *cli.Session, prompt string) func() (string, error) {
 	screen := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{s.In, printable.Exact(s.Out)}, prompt)
+	}{s.In, printable.Unwrap(s.Out)}, prompt)
 	return func() (string, error) { // raw mode only while a line is read: commands need the terminal in its usual mode
 		before, err := term.MakeRaw(int(file.Fd()))
 		if err != nil {

@@ -99,7 +99,7 @@ func (s *source) damagedSnapshots(ctx context.Context) (names []string) {
 	}
 	for _, o := range all.Items {
 		if meta.IsStatusConditionFalse(o.Status.Conditions, v1alpha2.ConditionVerified) && task.SameLocation(o.Spec.Destination, s.at) {
-			names = append(names, path.Base(task.KeyOf(task.Exact(&o))))
+			names = append(names, path.Base(task.KeyOf(task.LocationOf(&o))))
 		}
 	}
 	return names

@@ -80,7 +80,7 @@ func SnapshotOf(s *v1alpha2.EtcdSnapshot) Snapshot {
 		Name:     s.Name, Namespace: s.Namespace, Cluster: s.Spec.ClusterRef.Name, Schedule: s.Labels[v1alpha2.LabelSchedule],
 		Phase:     cmp.Or(string(s.Status.Phase), string(v1alpha2.SnapshotPending)),
 		CreatedAt: s.CreationTimestamp, EndedAt: s.Status.CompletedAt, Attempts: s.Status.Attempts,
-		URI: task.URI(task.Exact(s)), Artifact: s.Status.Artifact, Verification: s.Status.Verification,
+		URI: task.URI(task.LocationOf(s)), Artifact: s.Status.Artifact, Verification: s.Status.Verification,
 		DeletionPolicy: string(cmp.Or(s.Spec.DeletionPolicy, v1alpha2.SnapshotRetain)),
 	}
 	if due, err := time.Parse(time.RFC3339, s.Annotations[v1alpha2.AnnotationScheduledAt]); err == nil {

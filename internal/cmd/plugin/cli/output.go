@@ -87,7 +87,7 @@ func (s *Session) Print(r Result, output string) error {
 	}
 	out := s.Out
 	if IsMachineReadable(output) {
-		out = printable.Exact(out)
+		out = printable.Unwrap(out)
 	}
 	_, err = fmt.Fprint(out, text)
 	return err

@@ -66,7 +66,7 @@ func (s *Session) Bind(root *cobra.Command) {
 	root.PersistentFlags().StringVar(&s.colour, "color", "auto",
 		"Colour of the output: auto (on a terminal, unless NO_COLOR is set), always or never")
 	root.SetIn(s.In)
-	root.SetOut(printable.Exact(s.Out)) // shell completions must not be escaped
+	root.SetOut(printable.Unwrap(s.Out)) // shell completions must not be escaped
 	root.SetErr(s.ErrOut)
 	root.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains([]string{"auto", "always", "never"}, s.colour) {

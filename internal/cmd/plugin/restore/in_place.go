@@ -177,7 +177,7 @@ func (r *restoreOptions) useSnapshot(ctx context.Context, preview *recoveryPrevi
 	if r.snapshot != nil {
 		*preview.data = snapshotCopy(preview.cluster, r.snapshot)
 		if meta.IsStatusConditionFalse(r.snapshot.Status.Conditions, v1alpha2.ConditionVerified) {
-			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", preview.cluster.Name, backup.FlagsFor(task.Exact(r.snapshot)))
+			r.note("to use it anyway: kubectl etcd restore %s --in-place %s", preview.cluster.Name, backup.FlagsFor(task.LocationOf(r.snapshot)))
 		}
 	}
 	preview.notes = r.notes

@@ -242,7 +242,7 @@ func (r *restoreOptions) refuseUnverified(ctx context.Context, finding string) e
 		&v1alpha2.EtcdCluster{}) == nil {
 		like = from.Spec.ClusterRef.Name
 	}
-	command := fmt.Sprintf("kubectl etcd restore %s %s", r.cluster.Name, backup.FlagsFor(task.Exact(from)))
+	command := fmt.Sprintf("kubectl etcd restore %s %s", r.cluster.Name, backup.FlagsFor(task.LocationOf(from)))
 	if like != "" {
 		command += " --like " + ui.ShellWord(like)
 	} else if etcdVersion == "" {
@@ -257,7 +257,7 @@ func (r *restoreOptions) refuseUnverified(ctx context.Context, finding string) e
 
 // otherNamespaceLocation returns the location of a snapshot in another namespace.
 func (r *restoreOptions) otherNamespaceLocation(namespace string) (*v1alpha2.RestoreSpec, error) {
-	at := task.Exact(r.snapshot)
+	at := task.LocationOf(r.snapshot)
 	if at.PVC != nil {
 		return nil, fmt.Errorf("%s is on PVC %s in namespace %s, which Pods in other namespaces cannot mount: copy the file to a "+
 			"bucket first",

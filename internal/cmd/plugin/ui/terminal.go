@@ -27,7 +27,7 @@ func control(codes ...string) string {
 
 // TerminalSize returns the size of the terminal in columns and rows, if out is a terminal.
 func TerminalSize(out io.Writer) (width, height int, isTerminal bool) {
-	file, ok := printable.Exact(out).(*os.File)
+	file, ok := printable.Unwrap(out).(*os.File)
 	if !ok || !term.IsTerminal(int(file.Fd())) {
 		return 0, 0, false
 	}
