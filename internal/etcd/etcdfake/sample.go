@@ -63,8 +63,8 @@ func (p *Process) count() {
 
 func (p *Process) countSyncs(n uint64) {
 	s, onDisk := &p.counted, cmp.Or(p.ailment().SyncTime, usualSyncTime)
-	s.Syncs = s.Syncs + n
-	s.Commits = s.Commits + n
+	s.Syncs += n
+	s.Commits += n
 	s.SyncTime += time.Duration(n) * (onDisk + p.cpuWait())
 	s.CommitTime += time.Duration(n) * (onDisk + p.cpuWait())
 	switch {

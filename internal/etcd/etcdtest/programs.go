@@ -91,7 +91,7 @@ func BuildLauncher(t testing.TB) string {
 		}
 		return string(out)
 	}
-	// Reading the source directorys makes the cached result of go test depend on them. An import does not: the linker drops unused code.
+	// Reading the source directories makes the cached result of go test depend on them. An import does not: the linker drops unused code.
 	for dir := range strings.Lines(run("list", "-deps", "-f", "{{if not .Standard}}{{.Dir}}{{end}}")) {
 		if _, err := os.ReadDir(strings.TrimSpace(dir)); err != nil {
 			t.Fatal(err)

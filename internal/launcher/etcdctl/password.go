@@ -26,8 +26,8 @@ func userWithoutPassword(given []string, env func(string) string) (name string, 
 			name = value
 			rest = slices.Delete(slices.Clone(given), i, i+1)
 		case arg == "--user" && i+1 < end:
-			name = given[i+1]
-			rest = slices.Delete(slices.Clone(given), i, i+2) //nolint:gosec // i+1 < end
+			name = given[i+1] //nolint:gosec // i+1 < end
+			rest = slices.Delete(slices.Clone(given), i, i+2)
 		}
 	}
 	if name == "" || strings.Contains(name, ":") || env("ETCDCTL_PASSWORD") != "" {

@@ -17,7 +17,7 @@ func memberSettings() (all []Setting) {
 }
 
 // memberNotes are optional remarks in the manual about rows of resource.MemberFields.
-var memberNotes = map[string]string{
+var memberNotes = map[string]string{ //nolint:gosec // documentation, no credentials
 	"version": "Only one minor version up or down at a time, after checks: [upgrading](../operations/upgrading.md).",
 	"storage.size": "[Volumes](../operations/storage.md) never shrink. A StorageClass with `allowVolumeExpansion` grows volumes " +
 		"in place; with any other class, and in memory, members are replaced.",

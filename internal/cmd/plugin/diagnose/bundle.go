@@ -157,8 +157,8 @@ func (b *bundle) collectLog(ctx context.Context, pod *corev1.Pod, container stri
 		about = "log of the operator, about this cluster"
 	}
 	if previous {
-		name = name + "-previous"
-		about = about + " before its last restart"
+		name += "-previous"
+		about += " before its last restart"
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -217,7 +217,7 @@ func (r *recoverOptions) cancelRequests(ctx context.Context) error {
 		if err := r.removeRequest(ctx, request.Token); err != nil {
 			return err
 		}
-		text = text + "spec.recovery had no effect any more, and is removed.\n"
+		text += "spec.recovery had no effect any more, and is removed.\n"
 		last = recoveryStatusFor(c, request.Token)
 	}
 	switch {
