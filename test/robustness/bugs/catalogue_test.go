@@ -65,7 +65,7 @@ var bugs = []bug{
 		name:   "confirm-unseen",
 		breaks: "A removal is confirmed although etcd's member list was not read. The Pod and the volume of a voter are deleted.",
 		edits: []edit{{planner + "member_remove.go",
-			`!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted }`, `!m.RemovalConfirmed() && m.Role == Unlisted }`}},
+			`!m.RemovalConfirmed() && c.HasMemberList && m.Role == Unlisted`, `!m.RemovalConfirmed() && m.Role == Unlisted`}},
 		suite: unsafeSteps, caughtBy: "internal/plan: no step is unsafe in any cluster",
 		message: `(?m)^\s*--- FAIL: .*`,
 	},
