@@ -123,7 +123,8 @@ func (c *storeCase) conditionalWrites() {
 	c.Expect(c.write("other", nil, strings.NewReader("small"))).To(MatchError(store.ErrForeign))
 	c.Expect(c.write("other", nil, severalParts())).To(MatchError(store.ErrForeign))
 	first, err := c.object.Stat(c.ctx)
-	c.Expect(first, err).To(And(HaveField("Mark", store.OwnerMetadata{UID: "mine", EtcdVersion: "3.6.16"}), HaveField("Bytes", int64(5))))
+	c.Expect(first, err).To(And(HaveField("OwnerMetadata", store.OwnerMetadata{UID: "mine", EtcdVersion: "3.6.16"}),
+		HaveField("Bytes", int64(5))))
 	c.Expect(c.write("mine", first, strings.NewReader("second"))).To(Succeed())
 	c.Expect(c.write("mine", first, strings.NewReader("stale"))).NotTo(Succeed())
 	c.Expect(c.get("a.db")).To(Equal("second"))
