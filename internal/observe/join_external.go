@@ -217,7 +217,8 @@ func clientURLsOf(cluster *v1alpha2.EtcdCluster, e *etcd.Member) []string {
 	return append([]string{externalRecord(cluster, e).ClientURL}, e.ClientURLs...)
 }
 
-// findStopped reads which external members the leader is connected to. It also runs while all respond, because it needs a previous sample.
+// findStopped reads which external members the leader is connected to. It runs even while all of them respond, because a stop only shows in
+// comparison with an earlier sample of the leader's metrics.
 func (o *Observer) findStopped(ctx context.Context, jo *JoinObserver, leader *Member) {
 	if o.Peers == nil || leader == nil {
 		return

@@ -130,7 +130,7 @@ func (ro *RecoveryObserver) addMemberData() {
 	}
 }
 
-// mightHaveData reports whether m is a possible source. A bound PVC is enough, because the evidence that etcd has started may have
+// mightHaveData reports whether m is a possible data source. A bound PVC is enough, because the evidence that etcd has started may have
 // been deleted with the Pod.
 func (ro *RecoveryObserver) mightHaveData(m *Member) bool {
 	failure := m.Object.Status.Failure

@@ -162,8 +162,8 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 	return all
 }
 
-// canCleanUp reports whether a cleanup Pod can run for d. No successor may use the volume. If a member uses it, the member's Pod must be
-// scheduled, so that the cleanup Pod can run on the same node.
+// canCleanUp reports whether a cleanup Pod can run for d. That requires that no successor uses the volume. If a member uses it, the
+// member's Pod must be scheduled, so that the cleanup Pod can run on the same node.
 func (ro *RecoveryObserver) canCleanUp(pvc *corev1.PersistentVolumeClaim, d resource.UnusedData) bool {
 	r := resource.ActiveRecovery(ro.cluster)
 	if r != nil && r.Successor != nil && d.Directory == resource.SharedDirectory(r.Successor.Ordinal) {

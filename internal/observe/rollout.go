@@ -128,7 +128,7 @@ func (ro *RolloutObserver) needsReplacementForSpec(m *Member) bool {
 }
 
 // setDifferences sets which settings m still lacks, and whether it gets them with a restart, with a replacement, or while it runs. Forced
-// ones, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
+// changes, such as certificates and the peer URL, are applied even if updateStrategy is OnDelete.
 func (ro *RolloutObserver) setDifferences(t templates, m *Member, p *plan.Member, now time.Time) {
 	o := m.Object
 	t = t.forMember(o)

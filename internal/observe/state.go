@@ -98,7 +98,7 @@ type State struct {
 	fitness    fitness.History
 }
 
-// Member is one member with its Kubernetes objects, its response and its entry in etcd's member list.
+// Member is one member with its Kubernetes objects, its probe result and its entry in etcd's member list.
 type Member struct {
 	Object *v1alpha2.EtcdMember
 	Pod    *corev1.Pod // shared with the cache: copy it before a change

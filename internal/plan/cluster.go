@@ -35,7 +35,7 @@ type Cluster struct {
 	Objects          []Object             // Services and PDB without a name conflict, in creation order
 	PreviousObjects  []string             // leftovers of a previous cluster with the same name, as "Kind name"
 	HasPreviousPVC   bool                 // one of PreviousObjects is a PVC, which is deleted with its owner
-	OwnerlessObjects []string             // such leftovers without an ownerReference, which are never garbage-collected
+	OwnerlessObjects []string             // a previous cluster's objects without an owner, which are never garbage-collected
 	Copies           []Copy               // objects that a backup tool or a user has created from an export of the operator's objects
 	CopiedVolumes    []string             // unused PVCs that a backup tool has restored; their data may be stale
 	NameConflicts    []string             // objects outside this cluster that have a needed name, as "Kind name"

@@ -99,8 +99,8 @@ func removeUnknownMember(c Cluster) (Decision, bool) {
 		fmt.Sprintf("removing member %s from etcd: its EtcdMember and volume are gone", id))
 }
 
-// awaitsRemains reports whether the Pod or volume of s must be gone first. A learner's Pod is ignored: on a dead node, it would block all
-// repairs.
+// awaitsRemains reports whether the removal of s from etcd must wait until its Pod or volume is gone. A learner's Pod is ignored: on a dead
+// node, it would block all repairs.
 func (c Cluster) awaitsRemains(s UnknownMember) bool {
 	return s.Remains && (!s.Learner || slices.ContainsFunc(c.Orphans, func(o Orphan) bool { return o.Member == s.Member }))
 }

@@ -78,7 +78,7 @@ const readingTimeout = time.Minute
 
 func (s DataSource) isPending() bool { return s.State == NotRead || s.State == Reading }
 
-// isSilent reports whether s is a member that has not reported its revision. It may be ahead of all other copies.
+// isSilent reports whether s is a member that has not reported its revision. It may be ahead of all other data sources.
 func (s DataSource) isSilent() bool { return s.Kind == InMember && s.Revision == 0 }
 
 // describe names s for messages. Which volume in use is the newest is unknown until the members have stopped.

@@ -66,7 +66,7 @@ type RecoveryPod struct {
 	HasWork       bool
 	Displaced     bool // a member needs its volume on another node
 	Broken        bool // it exited before its work was done
-	IsCleanup     bool // it is a cleanup Pod
+	IsCleanup     bool // it is a cleanup Pod that has not succeeded yet
 }
 
 const (

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
-// In etcd's periodic corruption check, the leader asks each member for the hash of the last compaction. A member that has restarted since
+// In etcd's compact hash check, the leader asks each member for the hash of the last compaction. A member that has restarted since
 // lacks that hash, so it reads its whole database each time, which blocks its writes. See docs/design/compaction.md for the two
 // remediations in this file.
 

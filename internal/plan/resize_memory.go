@@ -51,7 +51,7 @@ func (c Cluster) mightLackMemory(m Member) bool {
 }
 
 // isOtherAwaitingMemory reports whether another member got more memory, and is not scheduled yet. Partitioned voters look as if they hang.
-// If no node has that much memory, a majority must still have its Pods when the partition heals.
+// If their Pods were all recreated with more memory than any node has, there would be no quorum when the partition heals.
 func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	return c.count(func(o Member) bool {
 		lacksNode := isRestartImminent(o) || (o.Down && o.Topology.Node == "")
@@ -59,8 +59,8 @@ func (c Cluster) isOtherAwaitingMemory(m Member) bool {
 	}) > 0
 }
 
-// isMemoryDue reports whether m gets more memory now. After a single OOM kill it does not: the kubelet restarts it faster than a new Pod
-// starts.
+// isMemoryDue reports whether m gets more memory now. After a single OOM kill the operator first waits, because the kubelet restarts the
+// container faster than a new Pod starts.
 func isMemoryDue(c Cluster, m Member) bool {
 	mightHelp := m.Memory.Offered && (isOutOfMemory(m) || !m.Memory.TooMuch) // a member that only seems to hang may serve again by itself
 	restartsAnyway := needsRestart(m) && !mightRecover(c, m)

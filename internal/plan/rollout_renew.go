@@ -13,7 +13,7 @@ import (
 func needsReplacement(m Member) bool { return m.ReplacementChanges != "" && !m.Leaving() }
 
 // mayReplaceForSettings reports whether the operator may replace m by a new member to apply settings. With the update
-// strategy OnDelete, a user decides that, except for urgent settings that a restart cannot apply.
+// strategy OnDelete, a user decides that, except for settings that override OnDelete and that a restart cannot apply.
 func (c Cluster) mayReplaceForSettings(m Member) bool {
 	return needsReplacement(m) && (!c.Rollout.OnDelete || (m.OverridesOnDelete && m.RestartChanges == ""))
 }

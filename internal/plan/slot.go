@@ -22,7 +22,7 @@ const (
 )
 
 // isNeeded reports whether d, the decision of a rule that declares this slot, starts work that needs it. An upgrade takes its slot as early
-// as "preflight", because its snapshot would expire in the queue.
+// as "preflight", because the pre-upgrade snapshot could otherwise expire while the cluster is queued.
 func (t Slot) isNeeded(c Cluster, d Decision) bool {
 	switch t {
 	case ReplacementSlot:

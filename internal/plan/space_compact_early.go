@@ -31,9 +31,9 @@ const (
 const (
 	// clientCycle is how long kube-apiserver needs to compact a revision: two five-minute intervals, and some time to detect that.
 	clientCycle = 11 * time.Minute
-	// clientMargin is how long before the database would be full the operator stops waiting for a client to compact.
+	// clientMargin limits the wait for a client's compaction: the operator compacts if the database would be full within this time.
 	clientMargin = 2 * progress.IdleDelay
-	// finalMargin is the same margin for keeping the revisions of the last seconds. NOSPACE would hurt clients more than losing those.
+	// finalMargin limits the wait for keptHistory in the same way. NOSPACE would hurt clients more than losing recent revisions.
 	finalMargin = keptHistory / 2
 )
 

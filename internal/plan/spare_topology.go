@@ -32,8 +32,8 @@ func DomainsToAvoidForSpare(c Cluster) AvoidedDomains {
 	return avoid
 }
 
-// keepsZones reports whether promoting the spare keeps the voters spread over zones. stay are the remaining members, and others are the
-// nodes where a voter could run instead. mayDetour accepts a crowded zone if a later move will fix it.
+// keepsZones reports whether promoting the spare keeps the voters spread over zones. The argument stay lists the remaining members, and
+// others lists the nodes where a voter could run instead. mayDetour accepts a crowded zone if a later move will fix it.
 func keepsZones(c Cluster, stay []Member, others []Topology, mayDetour bool) bool {
 	spare, _ := c.Spare.Current()
 	c.Members = stay
@@ -69,8 +69,8 @@ func mightNeedCapacityOfSpare(m Member) bool {
 	return m.LacksCapacity && !m.Healthy() && (m.LossReason == reasons.PodRefused || m.HinderedBySpare != No)
 }
 
-// shouldPreemptSpare is like mightNeedCapacityOfSpare, after a timeout. New settings get the longer timeout: they may fit on no node, and
-// are then rolled back.
+// shouldPreemptSpare reports whether m has waited long enough for capacity that the spare may be using. With new settings it waits longer:
+// they may fit on no node, and are then rolled back.
 func shouldPreemptSpare(m Member) bool {
 	timeout := unschedulableTimeout
 	if m.HinderedBySpare == Yes && !m.HasNewTemplate {

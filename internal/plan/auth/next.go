@@ -262,7 +262,8 @@ func enableAuth(a State) (Decision, bool) {
 // then, those that the spec declares count as the operator's own, not as a conflict: a restored cluster keeps its users.
 func (a State) isJustRestored() bool { return a.Restored && !a.Record.Adopted }
 
-// finishAdoption records that the adoption is complete. From then on, a user or role that is not in the Record is unmanaged.
+// finishAdoption records that the restored users and roles are adopted. From then on, a user or role that is not in the Record is
+// unmanaged.
 func finishAdoption(a State) (Decision, bool) {
 	if !a.isJustRestored() {
 		return Decision{}, false

@@ -9,7 +9,7 @@ import (
 )
 
 // isForeignRole reports whether the operator must leave a declared role unchanged: it is etcd's role root, or it exists in etcd and the
-// operator did not create it. Just after a restore from a snapshot or a standby's promotion, existing roles count as the operator's own.
+// operator did not create it. Just after a restore, and at any time in a promoted standby, existing roles count as the operator's own.
 func (a State) isForeignRole(name string) bool {
 	return name == rootName || (!a.managesExisting() && a.Observed.hasRole(name) && !slices.Contains(a.Record.Roles, name))
 }

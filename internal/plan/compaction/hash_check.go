@@ -9,7 +9,7 @@ import (
 // etcd's leader periodically queries all members for the hash of the last compaction. Members keep that hash only in memory. A restarted
 // member therefore hashes its whole database for every query, which stalls its commits. This file detects such members.
 
-// RemediationRevisions is how many more revisions the operator compacts to stop that: see docs/design/compaction.md.
+// RemediationRevisions is how many more revisions the operator compacts to stop the repeated hashing: see docs/design/compaction.md.
 const RemediationRevisions = 2
 
 // recentStart is how long after a member's start a new Tracker assumes that the leader's check is still pending. After that time, only

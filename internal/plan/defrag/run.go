@@ -28,7 +28,7 @@ type Run struct {
 	// These are read once the EtcdDefrag has started.
 	Members       map[string]Progress // the members that are not leaving, by name
 	UnreadyReason string              // reason of the cluster's condition Ready, unless that is true
-	ReadyMessage  string              // its message if it is true; it mentions a deferred restart
+	ReadyMessage  string              // message of that condition if it is true; it may mention a deferred restart
 	Activities    plan.Activities
 }
 

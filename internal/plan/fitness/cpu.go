@@ -75,7 +75,8 @@ func (v reading) hasDelays() bool {
 	return v.syncs().significantMean() >= limits.LogSync || v.commits().significantMean() >= limits.Commit || v.roundTrip() >= limits.RoundTrip
 }
 
-// mightWaitForCPU reports whether v is starved, or still has that verdict: etcd's round-trip average takes as long to recover.
+// mightWaitForCPU reports whether v is starved, or is still marked as starved. etcd's round-trip average stays high for about as long as
+// that mark lasts.
 func (r round) mightWaitForCPU(v reading) bool {
 	return v.wasStarved || r.whyStarved(v) != ""
 }

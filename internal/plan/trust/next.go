@@ -208,8 +208,8 @@ func (t Plane) clientInGracePeriod() (Client, bool) {
 	return t.Clients[i], true
 }
 
-// presentsGiven reports whether m was seen to present the certificate that it was given, or follows the source anyway. A member without a
-// Pod is no exception: a Pod with the previous certificate may have been created a moment ago.
+// presentsGiven reports whether m was seen to present the certificate that it was given, or mounts the source's Secret directly
+// (FollowsSource). A member without a Pod is no exception: a Pod with the previous certificate may have been created a moment ago.
 func (m Member) presentsGiven() bool {
 	return m.FollowsSource || (m.Spare && !m.Responds) || m.Has.Leaf.Serial == m.Given.Leaf.Serial
 }
