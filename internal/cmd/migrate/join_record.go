@@ -197,8 +197,8 @@ func (j *joiner) belongsToJoin(ctx context.Context, s oldService, service *corev
 	return j.hasRedirectedPodDNS(ctx, s)
 }
 
-// checkForeignServices blocks --finish if a Service may count as foreign only because no old Pod is left to match its selector.
-// Skipping that Service could strand its clients.
+// checkForeignServices blocks --finish if j.foreign lists a Service while no old Pod is left. Without Pods to match its selector against,
+// the Service may be listed by mistake, and skipping it could strand its clients.
 func (j *joiner) checkForeignServices() {
 	if len(j.old.pods) > 0 || j.force {
 		return

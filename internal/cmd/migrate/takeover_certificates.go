@@ -40,7 +40,7 @@ func (api apiClient) checkTrustedCAs(ctx context.Context, s *Source) error {
 	return nil
 }
 
-// checkCoverage warns of certificates that list each Pod instead of a wildcard, because new members get new names.
+// checkCoverage warns of certificates whose SANs list each Pod instead of a wildcard, because new members get new names.
 func (api apiClient) checkCoverage(ctx context.Context, s *Source) error {
 	service := s.StatefulSet.Spec.ServiceName + "." + s.namespace() + ".svc"
 	for _, name := range slices.Compact([]string{s.secretName("serverSecret"), s.secretName("peerSecret")}) {

@@ -18,9 +18,9 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// undoSteps returns the steps of --undo, which gives a cluster back to the source operator. The StatefulSet adopts
-// its Pods without a restart, because its template is the same. If reachedLastUndoStep, a previous run got that far, and
-// repeating the other steps would reverse what users have changed since.
+// undoSteps returns the steps of --undo, which gives a cluster back to the source operator. The StatefulSet adopts its Pods without a
+// restart, because its template is the same. If a previous run has reached the last step, only that step is returned: repeating the others
+// would revert what users have changed since.
 func (m *migration) undoSteps(reachedLastUndoStep bool) []step {
 	steps := []step{
 		{"create the earlier EtcdCluster again, and make it the owner of the Services", m.restoreCluster},
@@ -245,8 +245,7 @@ func (m *migration) restorePDBAndConfigMap(ctx context.Context, original *unstru
 	return nil
 }
 
-// patchOrRecreate applies edit to the current version of the object before. If that object was deleted, it creates an edited copy of
-// before.
+// patchOrRecreate applies edit to the live version of a saved object. If the object was deleted, it is recreated with the edit applied.
 func patchOrRecreate[T client.Object](ctx context.Context, m *migration, before T, edit func(T)) error {
 	o, _ := before.DeepCopyObject().(T)
 	err := patchObject(ctx, m, o, edit)

@@ -117,8 +117,8 @@ func (a Archive) segmentsBetween(ctx context.Context, timeline string, since, un
 	return all, nil
 }
 
-// LastSegment returns the newest segment of a timeline. It lists the last non-empty hour and the hour before, because a lagging archiver
-// may have written the last one. It stops there, because some stores keep listing thousands of emptied hour folders.
+// LastSegment returns the newest segment of a timeline. It lists the last non-empty hour, and also the hour before, because the last hour
+// may only have segments of a lagging archiver. It stops there, because some stores keep listing thousands of emptied hour folders.
 func (a Archive) LastSegment(ctx context.Context, timeline string) (s Segment, found bool, err error) {
 	hours, err := a.hours(ctx, timeline)
 	if err != nil {
@@ -199,7 +199,7 @@ func (a Archive) Timelines(ctx context.Context) ([]TimelineSummary, error) {
 	return a.TimelinesFor(ctx, "")
 }
 
-// TimelinesFor is like Timelines. If named is set, it tolerates unreadable records of all other timelines.
+// TimelinesFor is like Timelines. If named is a timeline ID, an unreadable JSON record of any other timeline is not an error.
 func (a Archive) TimelinesFor(ctx context.Context, named string) ([]TimelineSummary, error) {
 	ids, err := a.timelineIDs(ctx)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 func (a Archive) Poll(ctx context.Context, from Point, now time.Time) (Plan, error) {
 	oldest := now.Add(-time.Hour)
 	p, err := continueWith(from, []time.Duration{0, overlapTolerance}, func(since time.Time) ([]Segment, error) {
-		if since.After(now) { // from came from a fast clock; the next archiver may use earlier timestamps
+		if since.After(now) { // from.Time was set by a clock that ran ahead; the next archiver may use earlier timestamps
 			since = now.Add(-overlapTolerance)
 		}
 		return a.recentSegments(ctx, from.Timeline, later(since, oldest), later(from.Time, now))
@@ -82,7 +82,8 @@ func (a Archive) recentSegments(ctx context.Context, timeline string, since, unt
 	return all, nil
 }
 
-// WatchInterval is the longest allowed time between two refreshes of a timeline. Later, a Watch may miss its last segments.
+// WatchInterval is the longest allowed time between two refreshes of a timeline. After a longer pause, a Watch may miss the timeline's last
+// segments.
 const WatchInterval = 10 * time.Minute
 
 // Watch caches the timeline summaries of an archive, and updates them incrementally. The zero value does a full listing at the next Update.

@@ -169,7 +169,7 @@ func (a Archive) decodeOriginal(ctx context.Context, s Segment, fetched func() (
 		return decode(a.fetch(ctx, other))
 	})
 	if failure != nil && !s.Overwritten {
-		return content{}, err // not the store error: a merge may skip this segment, even with the bucket down
+		return content{}, err // the decode error, not the store error, so that a merge can skip this segment while the store is down
 	}
 	return original, failure
 }

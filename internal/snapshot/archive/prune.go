@@ -32,8 +32,8 @@ func (a Archive) PruneFor(ctx context.Context, s task.ArchiveSettings) (Pruned, 
 	return a.Prune(ctx, s.KeepSince, s.Avoid, isOwn)
 }
 
-// Prune deletes the segments that are only needed for points earlier than before, oldest first, and the records of deleted snapshots. With
-// a zero time, everything since the oldest snapshot stays restorable. It never deletes a snapshot, and does not rely on those in avoid.
+// Prune deletes the base records of deleted snapshots, and the segments that only points older than the given time need, oldest first. With
+// a zero time, all points since the oldest snapshot stay restorable. It deletes no snapshot, and does not rely on those in avoid.
 //
 // Only the chosen timelines are pruned. Each keeps its last segment and record, which preserve its highest revision.
 func (a Archive) Prune(ctx context.Context, before time.Time, avoid []string, isChosen func(TimelineSummary) bool) (Pruned, error) {

@@ -53,7 +53,7 @@ func appendNumber(to []byte, field protowire.Number, number int64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(to, field, protowire.VarintType), uint64(number))
 }
 
-// appendBytes leaves out an empty text, as etcd does.
+// appendBytes appends a length-delimited field. It omits an empty one, as etcd does.
 func appendBytes(to []byte, field protowire.Number, text []byte) []byte {
 	if len(text) == 0 {
 		return to

@@ -23,7 +23,7 @@ type leases struct {
 	mu                    sync.Mutex
 	known                 map[int64]int64 // the TTL of each ID; 0 if the lease had expired
 	failed                []int64         // IDs whose TTL lookup failed during the last watch, to be retried; at most 4*maxLookups
-	isArchivedListCurrent bool            // the last archived list is still current
+	isArchivedListCurrent bool            // the last archived lease list is still current
 }
 
 // beginLookup marks an unknown lease as pending, and returns true. The caller must then look up its TTL.

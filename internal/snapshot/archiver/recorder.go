@@ -130,7 +130,7 @@ func (r *recorder) closePeriod() error {
 	return nil
 }
 
-// flush seals a segment if there are new changes, or a newer confirmation.
+// flush seals a segment if there are new changes, or if completeUntil has advanced past the last segment.
 func (r *recorder) flush() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

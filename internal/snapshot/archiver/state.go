@@ -95,7 +95,8 @@ func (b *sharedStatus) update(change func(*status)) {
 	change(&b.status)
 }
 
-// refuteEnd records that the cluster is still serving. endAt is Orders.EndAt from before the read, so a newer value stays valid.
+// refuteEnd records that the cluster has served a read, so it has not stopped. endAt is Orders.EndAt from before that read. If the operator
+// has changed EndAt since, the read proves nothing, and is ignored.
 func (b *sharedStatus) refuteEnd(endAt int64) {
 	b.update(func(f *status) { f.endRefuted = f.endRefuted || f.orders.EndAt == endAt })
 }

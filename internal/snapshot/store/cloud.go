@@ -29,7 +29,7 @@ type cloudClient interface {
 	statusOf(err error) (status int, code string)
 }
 
-// newObject is an upload. It may only replace the object over. If over is nil, the key must not exist.
+// newObject is an upload. Its field over is the only object that it may replace. If over is nil, the key must not exist.
 type newObject struct {
 	key       string
 	owner     OwnerMetadata

@@ -11,7 +11,7 @@ import (
 const (
 	// Archive stores every change of the cluster with the task's ClusterID, until the Pod stops. It reloads its Orders from OrdersPath.
 	Archive Kind = "archive"
-	// Prune deletes the records of snapshots that are gone, and the segments that no remaining snapshot needs.
+	// Prune deletes the base records of snapshots that are gone, and the segments that no remaining snapshot needs.
 	Prune Kind = "prune"
 )
 

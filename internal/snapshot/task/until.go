@@ -19,7 +19,7 @@ type Until struct {
 	AllowEmptyArchive bool `json:"orEmpty,omitempty"`
 	// Standby follows the end of the archive until the file PromotedPath has content.
 	Standby bool `json:"standby,omitempty"`
-	// NoClientTLS means that the standby has no client TLS. The operator needs client TLS to log in to etcd, so the agent reports
+	// NoClientTLS means that the standby has no client TLS. The operator needs client TLS to authenticate to etcd, so the agent reports
 	// AccessRefused if the primary has authentication enabled.
 	NoClientTLS bool `json:"plain,omitempty"`
 }

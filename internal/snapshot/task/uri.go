@@ -37,7 +37,7 @@ func FolderOf(destination v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 // bucketPrefix matches the prefixes that consoles and CLIs print before a bucket name.
 var bucketPrefix = regexp.MustCompile(`(?i)^((s3a?|gs)://|arn:[a-z-]+:s3:::|/)`)
 
-// normalize normalizes an S3 location. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with a trailing newline.
+// normalize cleans up an S3 location. Users sometimes enter a bucket as a URL, such as s3://backups/prod/, or with a trailing newline.
 // Stores reject such bucket names, so correcting them cannot change the location of an existing snapshot.
 func normalize(at v1alpha2.SnapshotLocation) v1alpha2.SnapshotLocation {
 	at = *at.DeepCopy()

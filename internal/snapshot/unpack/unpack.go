@@ -76,7 +76,7 @@ func IsPacked(from *bufio.Reader) bool {
 	return format != "" && format != "database"
 }
 
-// Snapshot calls use with the snapshot in packed. Its reader fails after limit bytes. It may leave the end of packed unread.
+// Snapshot unpacks a snapshot, and passes use a reader for it, which fails after limit bytes. The end of packed may stay unread.
 func Snapshot(packed io.Reader, limit int64, use func(snapshot io.Reader) error) error {
 	useLimited := func(snapshot io.Reader) error { return use(Limit(snapshot, limit)) }
 	plain, err := decompress(bufio.NewReader(packed))

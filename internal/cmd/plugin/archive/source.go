@@ -164,7 +164,8 @@ func (s *source) restoreCommand(cluster string, keys selection, to archive.Point
 	return fmt.Sprintf("%s%s --timeline %s --until-revision %d", text, s.givenFlags(), to.Timeline, to.Revision)
 }
 
-// shellBytes quotes a key for bash and zsh. It escapes control characters, and also spaces, so that ScopeCommands cannot match in the key.
+// shellBytes quotes a key for bash and zsh, and escapes control characters. It also escapes spaces, or ui.Page.ScopeCommands could mistake
+// a part of the key for a kubectl command, and insert flags there.
 func shellBytes(key string) string {
 	if ui.Key(key) == key || key == "" {
 		return ui.ShellWord(key)

@@ -226,7 +226,8 @@ func loadOf(o *remote.Observation, before, now map[string]etcd.Counters) Cluster
 
 func millicores(cores float64) int64 { return int64(cores*1000 + 0.5) }
 
-// lackOfCPU returns why a member is short of CPU, or "". Overloaded comes from the recorded status: two seconds are too short to detect it.
+// lackOfCPU returns why a member is short of CPU, or "". The cause Overloaded comes from the status that the operator has recorded, because
+// the two-second sample of "top" is too short to detect it.
 func lackOfCPU(l etcd.Load, settings fitness.Settings, recorded fitness.Cause) fitness.Cause {
 	switch {
 	case settings.CPULimit > 0 && l.CPU >= fitness.NearLimit*settings.CPULimit:

@@ -19,7 +19,7 @@ func (r *restoreOptions) requireCertificates(why string) {
 // noteMissingProtection adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
 // If the data comes from that same cluster, the restore exposes nothing new, and there is no note.
 func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
-	if r.isSpecFromArchive || r.isSource(model) { // warningsText describes a recorded spec
+	if r.isSpecFromArchive || r.isSource(model) { // warningsText covers a spec from an archive
 		return
 	}
 	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)

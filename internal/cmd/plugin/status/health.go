@@ -29,8 +29,8 @@ func (h Health) ExitCode() int {
 	}
 }
 
-// worstFirst sorts clusters by health, and degraded ones by how many more failures they tolerate.
-// Otherwise, on a tie, clusters that the operator is not reconciling come first.
+// worstFirst sorts clusters by health. Degraded clusters are sorted by how many more failures they tolerate. Among other clusters of equal
+// health, those that the operator is not reconciling come first.
 func worstFirst(a, b Cluster) int {
 	if a.Health == Degraded && b.Health == Degraded {
 		return a.Quorum.MayFail - b.Quorum.MayFail
