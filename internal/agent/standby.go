@@ -195,7 +195,7 @@ func (s *standby) catchUp(ctx context.Context) error {
 	return s.survey(ctx, from, obstacle)
 }
 
-// needsFirstLoad reports whether the copy is empty, or has unencrypted data from before requireEncryption was set.
+// needsFirstLoad reports whether the local copy is empty, or has unencrypted data from before requireEncryption was set.
 func (s *standby) needsFirstLoad() bool {
 	hasForbiddenData := s.task.Location.RequireEncryption && s.local.Plain.Count > 0
 	return !s.local.hasData() || hasForbiddenData
@@ -218,7 +218,7 @@ func (s *standby) extend(ctx context.Context, from archive.Archive, plan func(co
 	return cmp.Or(s.local.extend(ctx, from, p), err)
 }
 
-// loadEnd replaces the copy with the newest restorable point of a timeline, which must be at or after minRevision.
+// loadEnd replaces the local copy with the newest restorable point of a timeline, which must be at or after minRevision.
 func (s *standby) loadEnd(ctx context.Context, from archive.Archive, timeline string, minRevision int64) error {
 	anyVersion := s.pointFetch // keep following an upgraded primary; checkUsable reports the version mismatch
 	anyVersion.task.EtcdVersion = ""

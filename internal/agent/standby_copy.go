@@ -58,7 +58,7 @@ func (c *standbyCopy) resume() error {
 	return c.rescan()
 }
 
-// rescan rebuilds c.segments from the directory, and deletes all files that the record does not need.
+// rescan rebuilds c.segments from the directory, and deletes all files that the standbyRecord does not need.
 func (c *standbyCopy) rescan() error {
 	entries, err := os.ReadDir(c.dir)
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *standbyCopy) Get(ctx context.Context, o store.Object) (io.ReadCloser, e
 	return os.Open(c.path(o.Name))
 }
 
-// copyDurably writes a file atomically. The directory is synced when the next record is written.
+// copyDurably writes a file atomically. The directory is synced when the standbyRecord is next saved.
 func copyDurably(file string, from io.Reader) error {
 	to, err := os.CreateTemp(filepath.Dir(file), "partial")
 	if err != nil {

@@ -35,8 +35,8 @@ var (
 	errNoResponse   = errors.New("the temporary etcd member that verifies the snapshot did not respond")
 )
 
-// verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with the saved
-// facts. It also verifies the archive, if the task has one.
+// verifyRestore restores a stored snapshot into a temporary member that listens only on loopback, and compares its data with what was
+// recorded when the snapshot was saved. It also verifies the archive, if the task has one.
 func (a *Agent) verifyRestore(ctx context.Context, t task.Task, object store.ObjectHandle) (*task.ArchiveProof, error) {
 	if t.Expect.Revision == 0 {
 		return nil, withReason(task.BadTask,

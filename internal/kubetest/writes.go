@@ -48,7 +48,8 @@ func (w *Writes) Add(what string) (fails bool) {
 	return len(w.Log) == w.FailAt
 }
 
-// Settle calls once until it succeeds without a write, at most limit times, and returns the last result. It retries after any error.
+// Settle repeats the function "once" until it succeeds without a write, at most limit times, and returns the last result. It retries after
+// any error.
 func (w *Writes) Settle(t testing.TB, limit int, once func() (reconcile.Result, error)) (result reconcile.Result) {
 	t.Helper()
 	var err error

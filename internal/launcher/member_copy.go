@@ -22,11 +22,11 @@ func (s Snapshot) isMemberCopy() bool {
 }
 
 // DatabaseAheadFile marks a copied data directory whose database has applied the whole WAL, so that no replay is needed.
-// After a crash of etcd 3.6 the database may even be ahead of the WAL, and etcd would refuse to start on the two.
+// After a crash of etcd 3.6 the database may even be ahead of the WAL, and etcd would then refuse to start.
 const DatabaseAheadFile = "database-ahead"
 
-// replayWAL lets etcd apply the copy's whole WAL, and returns the path of the resulting database. etcd runs as a single-member
-// cluster that listens only on loopback.
+// replayWAL lets etcd apply the whole WAL of the copied data directory, and returns the path of the resulting database. etcd runs as a
+// single-member cluster that listens only on loopback.
 func (s Snapshot) replayWAL(ctx context.Context, etcd string) (string, error) {
 	if _, err := os.Stat(filepath.Join(s.File, DatabaseAheadFile)); err == nil {
 		return Volume{DataDir: s.File}.db(), nil

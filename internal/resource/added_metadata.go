@@ -18,7 +18,7 @@ func AddedKeys(o metav1.Object, record string) []string {
 	return strings.Fields(o.GetAnnotations()[record])
 }
 
-// RecordAdded writes keys into the tracking annotation record.
+// RecordAdded writes keys into the tracking annotation whose name is in record.
 func RecordAdded(o metav1.Object, record string, keys []string) {
 	if len(keys) == 0 {
 		o.SetAnnotations(withoutKeys(o.GetAnnotations(), record))

@@ -159,7 +159,8 @@ func ofClass(class Class) fieldFilter {
 	return func(f MemberField) bool { return f.Class == class }
 }
 
-// copyFields makes a shallow copy of the selected settings that both structs have. to and from have types of fieldIndexes.
+// copyFields makes a shallow copy of the selected settings that both structs have. The types of to and from must be keys of fieldIndexes;
+// otherwise nothing is copied.
 func copyFields(to, from any, selected fieldFilter) {
 	for _, f := range MemberFields {
 		if selected(f) {

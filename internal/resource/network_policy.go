@@ -29,8 +29,8 @@ func NetworkPolicies(c *v1alpha2.EtcdCluster, operator v1alpha2.NetworkPeer) []*
 	members := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: c.Name}}
 	helpers := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelCluster: "", v1alpha2.LabelClusterUID: string(c.UID)}}
 	agents := v1alpha2.NetworkPeer{PodLabels: map[string]string{v1alpha2.LabelSnapshotOf: SnapshotLabel(c.Name)}}
-	// Admit all shards, because the cluster may move to one that cannot update the policies. The peer operator is still needed: Pods from the
-	// Deployment of version 0.5 may lack this label.
+	// Admit all shards, because the cluster may move to one that cannot update the policies. This does not replace the parameter operator:
+	// Pods from the Deployment of version 0.5 may lack the shards' label.
 	shards := v1alpha2.NetworkPeer{Namespace: operator.Namespace, PodLabels: map[string]string{labelName: "etcd-operator"}}
 	clients := spec.Clients
 	if clients == nil {

@@ -163,7 +163,7 @@ func LastRecoverySource(c *v1alpha2.EtcdCluster) *v1alpha2.RecoveryData {
 }
 
 // IsAncestor reports whether a snapshot is an earlier state of the current data of c. A recovery changes the cluster ID. If it restored
-// revision 100, older snapshots up to revision 100 still count. Later ones contain discarded writes.
+// revision 100, snapshots of the previous cluster ID up to revision 100 still count. Later ones contain discarded writes.
 func IsAncestor(c *v1alpha2.EtcdCluster, s *v1alpha2.EtcdSnapshot) bool {
 	a, origin := s.Status.Artifact, LastRecoverySource(c)
 	neverFormed := c.Status.ClusterID == "" && origin == nil

@@ -79,8 +79,8 @@ func BalancerAddresses(service *corev1.Service) (all []string) {
 	return slices.DeleteFunc(all, func(host string) bool { return host == "" })
 }
 
-// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, followed by more, without
-// duplicates. Certificates must cover them.
+// ExternalHosts returns the DNS names and IP addresses that are published for clients outside Kubernetes, followed by the hosts in more,
+// without duplicates. Certificates must cover them.
 func ExternalHosts(c *v1alpha2.EtcdCluster, more ...string) (hosts []string) {
 	if c.Spec.ClientService == nil {
 		return nil

@@ -35,7 +35,8 @@ func OriginOf(s *v1alpha2.EtcdSnapshot) (origin SnapshotOrigin, copied bool) {
 	return origin, true
 }
 
-// IsStoredWithOriginal reports whether s was copied from another namespace and is stored in its prefix. New snapshots must not go there.
+// IsStoredWithOriginal reports whether s was copied from another namespace and is stored under the original's bucket prefix. New snapshots
+// must not go there.
 func IsStoredWithOriginal(s *v1alpha2.EtcdSnapshot) bool {
 	origin, _ := OriginOf(s)
 	return origin.Namespace != "" && origin.Namespace != s.Namespace && task.InBucket(s.Spec.Destination)

@@ -35,8 +35,8 @@ func Config(cfg *rest.Config, scheme *runtime.Scheme) *rest.Config {
 	return cfg
 }
 
-// attempt in the context of a request selects the fast path: the transport skips its check, which decodes each object a second time.
-// If the server responded but the client fails to decode the list, the caller repeats the request without an attempt.
+// attempt is a context value that selects the fast path: the transport does not look for unreadable objects, which would decode each object
+// a second time. If the server responded but the client fails to decode the list, the caller repeats the request without this value.
 type attempt struct{ responded bool }
 
 type attemptKey struct{}

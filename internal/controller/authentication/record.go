@@ -64,8 +64,8 @@ func (r *Reconciler) ensureDigestKey(ctx context.Context, s *authState) error {
 	return nil
 }
 
-// writeRecord writes root's part of the record to the Secret. The rest goes to status at the end of the reconcile. If the operator
-// stops between the two writes, the next reconcile takes the same step again.
+// writeRecord writes root's part of the auth.Record to the operator's Secret. The rest goes to status at the end of the reconcile. If the
+// operator stops between the two writes, the next reconcile takes the same step again.
 func (r *Reconciler) writeRecord(ctx context.Context, s *authState, record auth.Record) error {
 	root := s.root
 	var digest string

@@ -178,8 +178,8 @@ var accessTypes = map[v1alpha2.AuthAccess]etcd.Access{
 	v1alpha2.AuthRead: etcd.Read, v1alpha2.AuthWrite: etcd.Write, v1alpha2.AuthReadWrite: etcd.ReadWrite,
 }
 
-// canDeleteRecord reports whether the operator may delete its record and its Secret: spec.auth is not set, authentication is off, and the
-// record has no roles and no users except root.
+// canDeleteRecord reports whether the operator may delete its auth.Record and its Secret: spec.auth is not set, authentication is off, and
+// the operator manages no roles and no users except root.
 func (s *authState) canDeleteRecord() bool {
 	users := len(s.auth.Record.Users)
 	if _, root := s.auth.Record.Users[resource.RootUser]; root {

@@ -36,8 +36,9 @@ func (a *caSecret) publishSigner(p *plane, data map[string][]byte) {
 	}
 }
 
-// needsOwnCA reports whether the operator's certificate is left over from another source, after a change to auto. Members still accept
-// it, but there is no signer until it is replaced. During a join it stays, because external members may trust only its CA.
+// needsOwnCA reports whether the operator's certificate is left over from cert-manager or a user's Secret, after the spec changed to auto.
+// Members still accept it, but there is no signer until it is replaced. During a join it stays, because external members may trust only its
+// CA.
 func (p *plane) needsOwnCA(operator *x509.Certificate) bool {
 	if !p.source.issues || resource.IsJoining(p.cluster) {
 		return false

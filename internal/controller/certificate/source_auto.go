@@ -99,7 +99,8 @@ func (a *caSecret) isReplacementDue(p *plane) bool {
 	return a.notYetValid || (isOld && !awaitsPrevious)
 }
 
-// createCA returns the step that creates the CA, or replaces the one in before. A replaced CA stays in the Secret while it is valid.
+// createCA returns the step that creates the CA, or replaces the current CA if before is not nil. A replaced CA stays in the Secret while
+// it is valid.
 func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) *step {
 	name := resource.CASecretName(p.cluster.Name, p.kind)
 	description := "create CA in Secret " + name

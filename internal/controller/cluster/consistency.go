@@ -17,8 +17,8 @@ import (
 // requestLifetime is how long one data comparison stays valid for consecutive or queued planned replacements.
 const requestLifetime = time.Hour
 
-// setConsistency sets status.copiedFrom and the condition ComparisonRequested.
-// A timeout starts at the request, so its time is stored in a condition: an older CRD would prune a new field.
+// setConsistency sets status.copiedFrom and the condition ComparisonRequested. The condition's time says when the comparison was requested,
+// which starts a timeout. It is not a status field, because an older CRD would prune a new field.
 func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st *v1alpha2.EtcdClusterStatus, now time.Time) {
 	st.CopiedFrom = s.CopiedFrom()
 	request := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionComparisonRequested)
@@ -28,7 +28,8 @@ func setConsistency(s *observe.State, observed plan.Cluster, d plan.Decision, st
 		"a planned replacement has requested a comparison of the members' data: see status.consistency")
 }
 
-// recordAndPromote promotes a learner once status.copiedFrom has the source of its data. Usually an earlier reconcile has written that.
+// recordAndPromote promotes a learner once status.copiedFrom lists the members whose database it may have copied. Usually an earlier
+// reconcile has written that.
 func (r *Reconciler) recordAndPromote(ctx context.Context, s *observe.State, m plan.Ref) error {
 	copies := s.CopiedFrom()
 	if !equality.Semantic.DeepEqual(copies, s.Cluster.Status.CopiedFrom) {

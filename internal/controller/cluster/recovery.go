@@ -146,8 +146,8 @@ func (r *Reconciler) rebootstrap(ctx context.Context, s *observe.State) error {
 		st.Replacements = nil
 		st.Remedies = nil
 		if st.Promotion != nil {
-			// The former primary's users and roles no longer take precedence. Apply spec.auth again, except the entries in Held:
-			// the others are at least as new as the restored data.
+			// The former primary's users and roles no longer take precedence. spec.auth is at least as new as the restored data, so it is
+			// applied again, except for the entries in status.auth.held.
 			st.Promotion.KeepsAccess = false
 		}
 	})

@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// beginRestart records a container restart in the status, and then in the EtcdMember. The second record stays even if the restart never
-// happens, so that it is not planned again.
+// beginRestart records a container restart in the status, and then in the EtcdMember. The EtcdMember keeps its entry even if the restart
+// never happens, so that it is not planned again.
 func (r *Reconciler) beginRestart(ctx context.Context, s *observe.State, m *observe.Member) error {
 	record := &v1alpha2.ContainerRestart{
 		Member: m.Object.Name, Time: metav1.NewTime(r.Now()), PodUID: string(m.Pod.UID), RestartCount: resource.EtcdStatus(m.Pod).RestartCount,

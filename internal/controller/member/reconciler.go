@@ -65,7 +65,7 @@ type Reconciler struct {
 
 // Reconcile observes the member, decides on the next step, and takes it. If no step is due, it updates the status.
 //
-// Before it takes a step, or reports the beginning or the end of a failure, it observes the member again bypassing the cache.
+// Before it takes a step, or reports the beginning or the end of a failure, it observes the member again, bypassing the cache.
 // The cache can be outdated, and it does not contain objects that lack the operator's labels.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	s, next, err := r.decideConfirmed(ctx, req)

@@ -20,7 +20,7 @@ func (s *memberState) isRestoring() bool {
 	return s.cluster != nil && s.cluster.Status.ClusterID == "" && resource.NeedsRestore(s.member)
 }
 
-// mayServe reports whether the cluster exists and is not a standby, or no longer one.
+// mayServe reports whether the cluster exists and is not a standby that still waits for its promotion.
 func (s *memberState) mayServe() bool { return s.cluster != nil && !resource.IsStandby(s.cluster) }
 
 func (s *memberState) replacesRoot() bool {

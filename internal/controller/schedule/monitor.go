@@ -128,7 +128,7 @@ func (m *Monitor) safeQuery(ctx context.Context, target Target) (state *task.Arc
 	return state, err
 }
 
-// fingerprint returns a fingerprint of the fields whose change needs a reconcile. It omits those that change with every etcd write.
+// fingerprint summarizes the fields whose change needs a reconcile. It omits those that change with every etcd write.
 func fingerprint(h Observation) string {
 	if s := h.State; s != nil {
 		return fmt.Sprintln(h.Unreachable, s.CaughtUp, s.NeedsSnapshot, readGaps(s.Gaps),

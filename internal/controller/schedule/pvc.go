@@ -75,7 +75,7 @@ type pvcCheck struct {
 	isMissing   bool
 }
 
-// checkPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. bypassCache bypasses the cached result.
+// checkPVC detects, between snapshots, that the snapshot PVC was deleted or recreated. The result is cached; bypassCache forces a new read.
 func (r *Reconciler) checkPVC(ctx context.Context, s *scheduleState, bypassCache bool) pvcCheck {
 	key := client.ObjectKeyFromObject(s.schedule)
 	stored, _ := r.pvcs.Load(key)

@@ -15,10 +15,10 @@ import (
 )
 
 // A continuous backup keeps an archive under a bucket prefix: base snapshots, and segments with all changes between them. An
-// EtcdSnapshot in that prefix has two additional jobs. When it is saved, it is registered as a base snapshot. When it is verified, the
+// EtcdSnapshot in that prefix has two additional purposes. When it is saved, it is registered as a base snapshot. When it is verified, the
 // archive is verified too: replaying the segments on the previous base snapshot must reproduce it.
 
-// archiveSettings returns the settings that make the agent do the additional job for this kind of task, or nil if there is none.
+// archiveSettings returns the settings that make the agent register a base snapshot or verify the archive, or nil if neither applies.
 func (s *snapshotState) archiveSettings(kind task.Kind) *task.ArchiveSettings {
 	isInArchive := resource.IsBaseSnapshot(s.snapshot) || s.prerequisites.inArchivePrefix
 	if !isInArchive || !task.InBucket(s.snapshot.Spec.Destination) {

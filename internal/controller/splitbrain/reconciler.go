@@ -44,7 +44,7 @@ type Reconciler struct {
 	Recorder events.EventRecorder
 	Metrics  *metrics.Metrics
 	Now      func() time.Time
-	// Query queries the agent at the address of a Pod. It is nil if Pods cannot be reached.
+	// Query reads the state of the agent at the address of a Pod. It is nil if Pods cannot be reached.
 	Query func(ctx context.Context, ip string) (task.FetchState, error)
 	// Agent has the image, the proxy and the choice of user IDs for the Pod.
 	Agent resource.AgentIntent

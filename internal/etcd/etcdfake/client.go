@@ -99,8 +99,8 @@ func changeError(err error) error {
 	return err
 }
 
-// checkAnswers returns an error if a member does not respond clients. A member that is still starting (see publishMembers) refuses even the
-// connection.
+// checkAnswers returns an error if a member does not respond to clients. A member that is still starting (see publishMembers) refuses even
+// the connection.
 func (w *World) checkAnswers(p *Process) error {
 	if p == nil || !p.serving {
 		return fmt.Errorf("%w: connection refused", etcd.ErrUnreachable)

@@ -46,7 +46,7 @@ func (p *Process) Exited() *Exit {
 	return p.exit
 }
 
-// Ready reports whether the member would respond 200 on /readyz: it serves clients, is a voter, and can read linearizably.
+// Ready reports whether the member would respond with 200 on /readyz: it serves clients, is a voter, and can read linearizably.
 func (p *Process) Ready() bool {
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()

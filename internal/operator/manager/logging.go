@@ -21,7 +21,7 @@ func isExpected(err error, message string, keysAndValues []any) bool {
 	case kube.IsCanceled(err):
 		return true
 	case kube.IsNamespaceDeleted(err):
-		// Only if the Event broadcaster reports it. For the leader election Lease, a missing namespace is a misconfiguration.
+		// Expected only from the Event broadcaster. For the leader election Lease, a missing namespace is a misconfiguration.
 		return slices.Contains(keysAndValues, any("event"))
 	}
 	// controller-runtime logs this when it releases the Lease at shutdown. An unplanned loss of the Lease makes Run fail instead.

@@ -41,7 +41,7 @@ func ExplainUnscheduled(ctx context.Context, apiReader client.Reader, pod *corev
 }
 
 // missingClass returns a message if a pending PVC has no StorageClass that exists. waits is true if the PVC only waits for its Pod to
-// get a node (WaitForFirstConsumer), so the PVC is not why the Pod has none.
+// get a node (WaitForFirstConsumer), and so is not why the Pod is unschedulable.
 func missingClass(ctx context.Context, apiReader client.Reader, pvc *corev1.PersistentVolumeClaim) (missing string, waits bool) {
 	name := pvc.Spec.StorageClassName
 	if name == nil { // Kubernetes would have set the default one
