@@ -49,7 +49,7 @@ func compactForHash(c Cluster) (Decision, bool) {
 	}
 	revision := h.CompactRevision + compaction.RemediationRevisions
 	return takeStep(CompactTwice{revision}, reasons.DroppingHistory, fmt.Sprintf("compacting two more revisions, up to %d: %s lacks the "+
-		"hash of the last compaction, and would read its whole database at every etcd corruption check", revision, h.MemberWithoutHash))
+		"hash of the last compaction, and would read its whole database at every compact hash check", revision, h.MemberWithoutHash))
 }
 
 // moveLeaderForHash transfers leadership to the member without the hash: as the leader, it does not request that hash. A transfer may fail
@@ -65,5 +65,5 @@ func moveLeaderForHash(c Cluster) (Decision, bool) {
 		return noDecision()
 	}
 	return askEtcd(LeadForHash{from.Ref(), to.Ref()}, reasons.MovingLeader, fmt.Sprintf("transferring leadership from %[1]s to %[2]s, "+
-		"because as a follower %[2]s reads its whole database at every etcd corruption check", from.Name, to.Name))
+		"because as a follower %[2]s reads its whole database at every compact hash check", from.Name, to.Name))
 }

@@ -168,7 +168,7 @@ func (a Attempt) Report() string {
 		return fmt.Sprintf("another member became slow after clients were moved off %s, so the operator will not move them again: %s", a.Member,
 			findLoad)
 	case a.Step == hashingRemediation:
-		return fmt.Sprintf("%s hashes its whole database at every etcd corruption check, which stalls its writes; "+
+		return fmt.Sprintf("%s hashes its whole database at every compact hash check, which stalls its writes; "+
 			"the operator gave up after %d remediation attempts: run kubectl etcd compact", a.Member, a.Times)
 	case a.Outcome == OOMKilled:
 		return fmt.Sprintf("%s was OOM-killed during defragmentation, so the operator will not retry: raise spec.resources.limits.memory, "+

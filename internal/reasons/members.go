@@ -73,7 +73,7 @@ var members = []Reason{
 	// The environment: the member continues when it is repaired.
 	{Crashing, "etcd exits repeatedly.", "See the message, and `kubectl logs --previous`."},
 	{DataUnreadable, "The volume cannot be read or written.", "Give it the owner and mode that the message names, or check mount and disk."},
-	{NoRoom, "The volume has too little free space for the data of a recovery. The operator tries another volume.", ""},
+	{NoRoom, "The volume has too little free space for the data of a recovery. If it is an old member's volume, another one is tried.", ""},
 	{DiskFull, "The database and the WAL have filled the volume.",
 		"Raise `spec.storage.size`. With large values, also lower `options.snapshotCount`."},
 	{OutOfMemory, "The container was OOM-killed at its memory limit.",

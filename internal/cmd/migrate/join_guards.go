@@ -68,8 +68,8 @@ func (j *joiner) checkStatefulSet(ctx context.Context, set *appsv1.StatefulSet) 
 			`'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}'`, set.Name, set.Namespace)
 	}
 	if known := max(len(j.old.list.Members), len(j.record.Members)); int(ptr.Deref(set.Spec.Replicas, 1)) > known {
-		j.refuse(`the StatefulSet has more replicas than etcd had members: check that "etcdctl member list" shows no extra Pod, then run `+
-			`"kubectl scale statefulset %s -n %s --replicas=%d"`, set.Name, set.Namespace, known)
+		j.refuse(`the StatefulSet has more replicas than etcd had members: only if "etcdctl member list" shows none of the surplus Pods, `+
+			`run "kubectl scale statefulset %s -n %s --replicas=%d"`, set.Name, set.Namespace, known)
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 
 // limitNames names each concurrency limit in messages.
 var limitNames = map[plan.Slot]string{
-	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "moves",
+	plan.ReplacementSlot: "limits.replacements", plan.RolloutSlot: "limits.rollouts", plan.MoveSlot: "built-in limit for moves",
 }
 
 // limiter returns the limiter for a kind of work. It is nil, which means unlimited, for work that needs no concurrency slot.

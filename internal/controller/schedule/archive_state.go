@@ -192,7 +192,7 @@ func (s *archiveState) planArchiver(pod *corev1.Pod, observed Observation) backu
 		Problem: helperpod.Problem(pod), StaleConfig: !reflect.DeepEqual(orders, s.desiredOrders(pod)),
 		Orders: backup.Orders{Sync: orders.Sync, EndAt: orders.EndAt, Synced: notes.Synced, Sealed: notes.Sealed},
 	}
-	p.ReportPredatesSeal = observed.At.Before(notes.WithdrawnAt.Add(time.Second))
+	p.ReportPredatesUnseal = observed.At.Before(notes.WithdrawnAt.Add(time.Second))
 	if observed.Unreachable {
 		p.UnreachableFor = s.plan.Now.Sub(observed.At)
 	}

@@ -123,7 +123,7 @@ const (
 // ports is the range of this process. The process reserves it by listening on its first port, so other test processes skip it.
 var ports struct {
 	sync.Mutex
-	pvc         net.Listener
+	reservation net.Listener
 	first, last int
 }
 
@@ -132,14 +132,14 @@ func FreeAddress(t testing.TB) string {
 	t.Helper()
 	ports.Lock()
 	defer ports.Unlock()
-	for first := firstPort; ports.pvc == nil && first < endOfPorts; first += portsOfAProcess {
+	for first := firstPort; ports.reservation == nil && first < endOfPorts; first += portsOfAProcess {
 		if l, err := net.Listen("tcp", loopback(first)); err == nil {
-			ports.pvc = l
+			ports.reservation = l
 			ports.first = first
 			ports.last = first
 		}
 	}
-	for tries := 0; ports.pvc != nil && tries < portsOfAProcess; tries++ {
+	for tries := 0; ports.reservation != nil && tries < portsOfAProcess; tries++ {
 		ports.last = ports.first + (ports.last-ports.first+1)%portsOfAProcess
 		if l, err := net.Listen("tcp", loopback(ports.last)); err == nil {
 			_ = l.Close()

@@ -60,9 +60,9 @@ type Archiver struct {
 	Orders         Orders
 	StaleConfig    bool // it lacks the current member list or encryption key
 
-	UnreachableFor     time.Duration // since its last report, if a later query failed
-	Reported           bool          // ArchiverReport is set
-	ReportPredatesSeal bool          // the report may be from before EndAt was cleared, so Ended may be stale
+	UnreachableFor       time.Duration // since its last report, if a later query failed
+	Reported             bool          // ArchiverReport is set
+	ReportPredatesUnseal bool          // the report may be from before EndAt was cleared, so Ended may be stale
 	ArchiverReport
 }
 
@@ -222,7 +222,7 @@ func (a Archive) ordersFor(p Archiver) Orders {
 	if p.Synced == a.Sync || p.Orders.Synced == a.Sync {
 		orders.Synced = a.Sync
 	}
-	mightStillBeSealed := p.Orders.Sealed && (!p.responds() || p.ReportPredatesSeal)
+	mightStillBeSealed := p.Orders.Sealed && (!p.responds() || p.ReportPredatesUnseal)
 	orders.Sealed = orders.EndAt != 0 || p.Orders.EndAt != 0 || p.Ended || mightStillBeSealed
 	return orders
 }

@@ -85,7 +85,7 @@ var (
 	ErrMember    = errors.New("cannot watch etcd")
 	ErrTooOld    = errors.New("watches in this patch release can lose or repeat changes")
 	ErrRewound   = errors.New("the cluster's history differs from the archive")
-	ErrEndMissed = errors.New("cannot mark the archive as complete")
+	ErrEndMissed = errors.New("cannot write the archive's end record")
 	ErrSpoolFull = errors.New("the local buffer for segments is full")
 )
 
