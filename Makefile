@@ -305,33 +305,33 @@ bench-fleet: $(TESTBED) ## Measure the operator with many simulated clusters; CL
 
 # Tools, built from pinned modules
 
-LINT := hack/tools/lint/go.mod hack/tools/lint/go.sum
-$(TOOLS)/golangci-lint: $(LINT)
+LINT_MODULE := hack/tools/lint/go.mod hack/tools/lint/go.sum
+$(TOOLS)/golangci-lint: $(LINT_MODULE)
 	go -C hack/tools/lint build -o $(CURDIR)/$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
-$(GOTESTSUM): $(LINT)
+$(GOTESTSUM): $(LINT_MODULE)
 	go -C hack/tools/lint build -o $(CURDIR)/$@ gotest.tools/gotestsum
 
 $(TOOLS)/govulncheck: hack/tools/vuln/go.mod hack/tools/vuln/go.sum
 	go -C hack/tools/vuln build -o $(CURDIR)/$@ golang.org/x/vuln/cmd/govulncheck
 
-CODEGEN := hack/tools/codegen/go.mod hack/tools/codegen/go.sum
-$(TOOLS)/controller-gen: $(CODEGEN)
+CODEGEN_MODULE := hack/tools/codegen/go.mod hack/tools/codegen/go.sum
+$(TOOLS)/controller-gen: $(CODEGEN_MODULE)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ sigs.k8s.io/controller-tools/cmd/controller-gen
-$(TOOLS)/crd-ref-docs: $(CODEGEN)
+$(TOOLS)/crd-ref-docs: $(CODEGEN_MODULE)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ github.com/elastic/crd-ref-docs
-$(TOOLS)/chart-docs: $(CODEGEN) $(wildcard hack/tools/codegen/chart-docs/*.go)
+$(TOOLS)/chart-docs: $(CODEGEN_MODULE) $(wildcard hack/tools/codegen/chart-docs/*.go)
 	go -C hack/tools/codegen build -o $(CURDIR)/$@ ./chart-docs
 
-RELEASE := hack/tools/release/go.mod hack/tools/release/go.sum
-$(TOOLS)/release: $(RELEASE) $(wildcard hack/tools/release/*.go)
+RELEASE_MODULE := hack/tools/release/go.mod hack/tools/release/go.sum
+$(TOOLS)/release: $(RELEASE_MODULE) $(wildcard hack/tools/release/*.go)
 	go -C hack/tools/release build -o $(CURDIR)/$@ .
-$(TOOLS)/crane: $(RELEASE)
+$(TOOLS)/crane: $(RELEASE_MODULE)
 	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/google/go-containerregistry/cmd/crane
-$(TOOLS)/helm: $(RELEASE)
+$(TOOLS)/helm: $(RELEASE_MODULE)
 	go -C hack/tools/release build -o $(CURDIR)/$@ helm.sh/helm/v3/cmd/helm
-$(TOOLS)/kubeconform: $(RELEASE)
+$(TOOLS)/kubeconform: $(RELEASE_MODULE)
 	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/yannh/kubeconform/cmd/kubeconform
-$(TOOLS)/actionlint: $(RELEASE)
+$(TOOLS)/actionlint: $(RELEASE_MODULE)
 	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/rhysd/actionlint/cmd/actionlint
 
 # Helm 4 takes minutes to compile, so it comes from conda-forge where possible.

@@ -78,3 +78,10 @@ func TestTheTagFollowsThePrograms(t *testing.T) {
 		t.Errorf("the same programs get %q and %q, and others %q", first, same, other)
 	}
 }
+
+// A variable on make's command line overrides a variable of the Makefile with the same name.
+func TestDeployAcceptsARelease(t *testing.T) {
+	if out, err := newInstallRepository(t).try("make", "--dry-run", "deploy", "RELEASE=29af9e0"); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
