@@ -37,9 +37,13 @@ func (r *nameRecorder) MustRegister(all ...prometheus.Collector) {
 const alertsFile = "../../charts/etcd-operator/templates/_alerts.tpl"
 
 func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/operations/monitoring.md")
-	if err != nil {
-		t.Fatal(err)
+	var manual []byte
+	for _, path := range []string{"../../docs/reference/metrics.md", "../../docs/reference/alerts.md"} {
+		page, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		manual = append(manual, page...)
 	}
 	alerts, err := os.ReadFile(alertsFile)
 	if err != nil {
@@ -58,7 +62,7 @@ func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
 	}
 	for _, name := range names {
 		if !strings.Contains(string(manual), "| `"+name+"` |") {
-			t.Errorf("monitoring.md does not describe %s", name)
+			t.Errorf("neither metrics.md nor alerts.md describes %s", name)
 		}
 	}
 }
