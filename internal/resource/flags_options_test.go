@@ -23,7 +23,7 @@ func optionFields() (names []string) {
 }
 
 func TestEveryOptionBecomesAFlagAndIsDocumented(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/operations/tuning.md")
+	guide, err := os.ReadFile("../../docs/reference/options.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestEveryOptionBecomesAFlagAndIsDocumented(t *testing.T) {
 	for _, o := range options {
 		rows = append(rows, o.field)
 		if !strings.Contains(string(guide), "| `"+o.field+"` | `--"+o.flag+"` |") {
-			t.Errorf("docs/operations/tuning.md has no row for %s and --%s", o.field, o.flag)
+			t.Errorf("docs/reference/options.md has no row for %s and --%s", o.field, o.flag)
 		}
 	}
 	if fields := optionFields(); !slices.Equal(rows, fields) {
