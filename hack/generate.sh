@@ -43,3 +43,7 @@ mkdir -p dist docs/reference
 hack/render-chart.sh --set createNamespace=true "$chart" >dist/install.yaml
 "$tools/crd-ref-docs" --source-path=api --config=hack/api-reference.yaml --renderer=markdown \
 	--output-path=docs/reference/api.md --log-level=ERROR
+# crd-ref-docs prints some markers as Go structs, and leaves placeholders such as <cluster> to be taken for HTML tags.
+page=$(sed -E -e "s/items:XValidation: [^<]*'\)? ([^<]*[^ ]) +<nil>../\1/g" \
+	-e 's/(Optional|Required): \\\{\\\}/\1/g' -e 's/<([a-z]+)>/\&lt;\1>/g' docs/reference/api.md)
+printf '%s\n' "$page" >docs/reference/api.md
