@@ -56,31 +56,40 @@ func verbs(cmd *cobra.Command) (all []*cobra.Command) {
 func pluginPage(root *cobra.Command) string {
 	var b strings.Builder
 	b.WriteString("<!-- Generated from internal/cmd/plugin: go test ./internal/cmd/plugin -run Reference -update -->\n\n# kubectl etcd\n\n")
-	b.WriteString(prose(root.Long) + "\n\n| Command | |\n|---|---|\n")
+	b.WriteString(prose(root.Long) + "\n")
 	all := verbs(root)
-	for _, cmd := range all {
-		fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", path(cmd), anchor(cmd), cmd.Short)
+	for _, group := range commandGroups {
+		fmt.Fprintf(&b, "\n| %s | |\n|---|---|\n", group.title)
+		for _, cmd := range all {
+			if cmd.GroupID == group.title || cmd.Parent().GroupID == group.title {
+				fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", path(cmd), anchor(cmd), cmd.Short)
+			}
+		}
 	}
-	b.WriteString("\n## Required permissions\n\nThe commands need only these RBAC permissions, in the operator's API group " +
-		"unless another one is named. `-n` and `--as` work as in kubectl, but after `etcd`: `kubectl etcd status -n team`.\n\n" +
-		"| Command | Permissions |\n|---|---|\n")
-	for _, cmd := range all {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", path(cmd), cmd.Annotations[cli.PermissionsAnnotation])
-	}
-	b.WriteString("\nThe ClusterRoles `view` and `edit` of Kubernetes include the permissions on the operator's kinds " +
-		"(`rbac.aggregate` of the chart).\n\nThis Role has all that `status` and `doctor` read in the namespace of the cluster `demo`. Only " +
-		"the zones of the nodes need a ClusterRole, with `list` on `nodes`.\n\n```yaml\n" + readerRole + "```\n")
 	for _, cmd := range all {
 		verbText(&b, cmd)
 	}
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	own.AddFlag(root.PersistentFlags().Lookup("color"))
 	own.AddFlag(root.PersistentFlags().Lookup("credentials-secret"))
-	b.WriteString("\n## Flags of all commands\n\n")
+	b.WriteString("\n## Flags of all commands\n\n" + optionsHelp + "\n\n")
 	flagTable(&b, own)
 	b.WriteString("\nThe other flags are those of kubectl (`kubectl options`): `--namespace`, `--context`, `--kubeconfig`, `--as`, " +
-		"`--request-timeout` and so on.\n")
+		"`--request-timeout` and so on. They come after `etcd`: `kubectl etcd status -n team`.\n")
+	permissionsText(&b, all)
 	return b.String()
+}
+
+func permissionsText(b *strings.Builder, all []*cobra.Command) {
+	b.WriteString("\n## Required permissions\n\n" + prose(permissionsHelp) + "\n\nThe *base permissions* are " + cli.ReadPermissions +
+		". Resources are in the operator's API group unless another one is named.\n\n| Command | Permissions |\n|---|---|\n")
+	for _, cmd := range all {
+		needed := strings.Replace(cmd.Annotations[cli.PermissionsAnnotation], cli.ReadPermissions, "the base permissions", 1)
+		fmt.Fprintf(b, "| `%s` | %s |\n", path(cmd), needed)
+	}
+	b.WriteString("\nThe ClusterRoles `view` and `edit` of Kubernetes include the permissions on the operator's kinds " +
+		"(`rbac.aggregate` of the chart).\n\nThis Role has all that `status` and `doctor` read in the namespace of the cluster `demo`. Only " +
+		"the zones of the nodes need a ClusterRole, with `list` on `nodes`.\n\n```yaml\n" + readerRole + "```\n")
 }
 
 func verbText(b *strings.Builder, cmd *cobra.Command) {

@@ -25,21 +25,10 @@ func Command(s *cli.Session) *cobra.Command {
 		Long: `Show the state of etcd clusters and what the operator is doing. Upgrade and restart clusters, take snapshots,
 and restore them. Defragment databases, and run etcdctl.
 
-The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.
-
-Every command that changes a cluster accepts --dry-run, which overrides --yes and --apply. The exceptions are exec and
-shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.
-
-The plugin connects to members by port forwarding. This needs RBAC permissions: get on etcdclusters, list on
-etcdmembers and pods, and create on pods/portforward.
-
-Some clusters need more permissions:
-  with TLS                  get on ConfigMaps, for the trusted CAs
-  with client certificates  get on the Secret CLUSTER-operator-tls
-  with authentication       get on the Secret CLUSTER-operator-root
-  during upgrades           list on etcdsnapshots and etcdsnapshotschedules (also during defragmentations)
-If a permission is missing, the plugin shows the operator's last recorded status, with a note. It also reads PVCs,
-Services and PDBs. Without permission to read them, it assumes that they are correct.`,
+The argument is the name of a cluster, not of a Pod: NAME or etcdcluster/NAME.`,
+		Example: `  kubectl etcd status demo
+  kubectl etcd doctor demo
+  kubectl etcd exec demo -- get hello`,
 		Version:       version.Get().String(),
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl etcd"},
 		SilenceUsage:  true,
@@ -59,6 +48,7 @@ Services and PDBs. Without permission to read them, it assumes that they are cor
 	acceptSpellings(root)
 	addUsageToArgs(root)
 	addScope(s, root)
+	organizeHelp(root)
 	return root
 }
 

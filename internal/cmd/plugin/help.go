@@ -1,0 +1,55 @@
+package plugin
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// commandGroups are the sections of the help.
+var commandGroups = []struct {
+	title    string
+	commands []string
+}{
+	{"Inspect and troubleshoot", []string{"doctor", "explain", "members", "status", "support-bundle", "top", "usage", "verify"}},
+	{"Connect", []string{"certificate", "exec", "shell"}},
+	{"Upgrade and maintain", []string{"alarm", "compact", "defrag", "move-leader", "restart", "upgrade"}},
+	{"Back up", []string{"archive", "schedule", "snapshot"}},
+	{"Restore and recover", []string{"copy-keys", "promote", "recover", "restore", "restore-keys"}},
+}
+
+const optionsHelp = `Every command that changes a cluster accepts --dry-run, which overrides --yes and --apply. The exceptions are exec and
+shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.`
+
+const permissionsHelp = `The plugin connects to members by port forwarding. This needs RBAC permissions: get on etcdclusters, list on
+etcdmembers and pods, and create on pods/portforward.
+
+Some clusters need more permissions:
+  with TLS                  get on ConfigMaps, for the trusted CAs
+  with client certificates  get on the Secret CLUSTER-operator-tls
+  with authentication       get on the Secret CLUSTER-operator-root
+  during upgrades           list on etcdsnapshots and etcdsnapshotschedules (also during defragmentations)
+If a permission is missing, the plugin shows the operator's last recorded status, with a note. It also reads PVCs,
+Services and PDBs. Without permission to read them, it assumes that they are correct.`
+
+// organizeHelp groups the commands. It moves the global flags and the permissions to help topics, like "kubectl options".
+func organizeHelp(root *cobra.Command) {
+	for _, group := range commandGroups {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
+		for _, cmd := range root.Commands() {
+			if slices.Contains(group.commands, cmd.Name()) {
+				cmd.GroupID = group.title
+			}
+		}
+	}
+	globalFlags := root.PersistentFlags().FlagUsagesWrapped(120)
+	root.AddCommand(
+		&cobra.Command{Use: "options", Short: "Flags of all commands, such as --namespace", Long: optionsHelp + "\n\n" + globalFlags},
+		&cobra.Command{Use: "permissions", Short: "RBAC permissions that the plugin needs", Long: permissionsHelp},
+	)
+	root.SetUsageTemplate(strings.NewReplacer(
+		".LocalFlags.FlagUsages", ".LocalNonPersistentFlags.FlagUsagesWrapped 120",
+		"Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", `Use "kubectl etcd options" for the flags of all commands.`,
+	).Replace(root.UsageTemplate()))
+}

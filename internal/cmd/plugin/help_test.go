@@ -1,0 +1,36 @@
+package plugin
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
+)
+
+func TestEveryCommandHasAGroup(t *testing.T) {
+	for _, cmd := range Command(cli.NewSession(cli.Environment{})).Commands() {
+		if cmd.IsAvailableCommand() && cmd.GroupID == "" {
+			t.Errorf("%s is missing in commandGroups", cmd.Name())
+		}
+	}
+}
+
+func TestGlobalFlagsAndPermissionsHaveTheirOwnHelp(t *testing.T) {
+	for _, tc := range []struct{ args, has, lacks string }{
+		{"--help", "kubectl etcd options", "--kubeconfig"},
+		{"--help", "kubectl etcd permissions", "pods/portforward"},
+		{"restore --help", "--valid-for duration", "--kubeconfig"},
+		{"snapshot create --help", "kubectl etcd options", "--kubeconfig"},
+		{"options", "--kubeconfig", "pods/portforward"},
+		{"permissions", "pods/portforward", "--kubeconfig"},
+	} {
+		var out strings.Builder
+		root := Command(cli.NewSession(cli.Environment{}))
+		root.SetOut(&out)
+		root.SetArgs(strings.Fields(tc.args))
+		err := root.Execute()
+		if help := out.String(); err != nil || !strings.Contains(help, tc.has) || strings.Contains(help, tc.lacks) {
+			t.Errorf("%s: want %q without %q, got %v:\n%s", tc.args, tc.has, tc.lacks, err, help)
+		}
+	}
+}
