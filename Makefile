@@ -91,6 +91,12 @@ build: ## Build the programs: bin/etcd-operator, etcd-launcher, kubectl-etcd and
 plugin: ## Build only bin/kubectl-etcd, which does not need Linux
 	$(BUILD) -o bin/ ./cmd/kubectl-etcd
 
+MKDOCS ?= $(or $(shell type -P mkdocs),$(TOOLS)/mkdocs/bin/mkdocs)
+
+.PHONY: docs
+docs: $(MKDOCS) ## Build the manual as a site in bin/site, and fail on a dead link; needs MkDocs Material or micromamba
+	$(MKDOCS) build --config-file hack/site/mkdocs.yml
+
 .PHONY: status-picture
 status-picture: plugin ## Draw the README's picture from the cluster demo in kubectl's context
 	hack/status-picture.sh
@@ -339,6 +345,10 @@ $(TOOLS)/helm4/bin/helm:
 	if type -P micromamba >/dev/null; then \
 		micromamba create --yes --prefix $(CURDIR)/$(TOOLS)/helm4 --override-channels --channel conda-forge kubernetes-helm=4.2; \
 	else GOBIN=$(CURDIR)/$(@D) go install helm.sh/helm/v4/cmd/helm@v4.2.4; fi
+
+$(TOOLS)/mkdocs/bin/mkdocs:
+	@type -P micromamba >/dev/null || { echo 'install micromamba, or run: pip install -r hack/site/requirements.txt' >&2; exit 1; }
+	micromamba create --yes --prefix $(CURDIR)/$(TOOLS)/mkdocs --override-channels --channel conda-forge --file hack/site/requirements.txt
 
 .PHONY: tools
 tools: $(TOOLS)/golangci-lint $(GOTESTSUM) $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOOLS)/crd-ref-docs $(TESTBED)
