@@ -104,19 +104,14 @@ spec:
           maintains.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -124,9 +119,9 @@ spec:
             description: Spec is the desired cluster.
             properties:
               additionalMetadata:
-                description: |-
-                  AdditionalMetadata is added to every object that the operator creates for this cluster. The operator's own labels
-                  and annotations take precedence.
+                description: AdditionalMetadata is added to every object that the
+                  operator creates for this cluster. The operator's own labels and
+                  annotations take precedence.
                 properties:
                   annotations:
                     additionalProperties:
@@ -140,10 +135,10 @@ spec:
                     type: object
                 type: object
               affinity:
-                description: |-
-                  Affinity defines on which nodes member Pods can run. Members are spread over nodes and zones where
-                  possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
-                  status.spreadWithNodeAffinity, any affinity turns that off.
+                description: Affinity defines on which nodes member Pods can run.
+                  Members are spread over nodes and zones where possible, unless podAffinity,
+                  podAntiAffinity or topologySpreadConstraints is set. In a cluster
+                  without status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
                   nodeAffinity:
                     properties:
@@ -587,9 +582,9 @@ spec:
                   It can be changed on a running cluster.
                 properties:
                   enabled:
-                    description: |-
-                      Enabled turns on etcd's authentication: in a new cluster from its first start, later once all members are healthy.
-                      It needs tls.client.
+                    description: 'Enabled turns on etcd''s authentication: in a new
+                      cluster from its first start, later once all members are healthy.
+                      It needs tls.client.'
                     type: boolean
                   roles:
                     description: Roles that the operator creates and keeps as declared.
@@ -653,10 +648,12 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   rootCredentialsSecretRef:
-                    description: |-
-                      RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
-                      changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-                      bytes. Unset means that root authenticates only with a certificate: tls.client must then require client certificates.
+                    description: 'RootCredentialsSecretRef names a Secret with root''s
+                      password, by default under the key password. When it changes,
+                      the operator changes it in etcd too, and never loses access
+                      meanwhile. The password must have 1 to 72 bytes. Unset means
+                      that root authenticates only with a certificate: tls.client
+                      must then require client certificates.'
                     properties:
                       key:
                         description: Key in the Secret. Default password.
@@ -665,19 +662,17 @@ spec:
                         type: string
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
                   signedTokens:
-                    description: |-
-                      SignedTokens uses JWTs, which stay valid when members restart or are replaced. Any change of a user or role then revokes all
-                      tokens. Changing this field restarts the members.
+                    description: SignedTokens uses JWTs, which stay valid when members
+                      restart or are replaced. Any change of a user or role then revokes
+                      all tokens. Changing this field restarts the members.
                     properties:
                       keyVersion:
                         description: KeyVersion numbers the key. Raise it to replace
@@ -701,16 +696,16 @@ spec:
                             oldSelf.value()
                     type: object
                   users:
-                    description: |-
-                      Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
-                      were created elsewhere are not changed. Users need tls.client.
+                    description: Users that the operator creates in etcd and keeps
+                      equal to this list, even while authentication is off. Users
+                      that were created elsewhere are not changed. Users need tls.client.
                     items:
                       description: AuthUser is a user of etcd.
                       properties:
                         name:
-                          description: |-
-                            Name of the user. If client certificates are required, a client whose certificate has this common name is this user,
-                            and needs no password.
+                          description: Name of the user. If client certificates are
+                            required, a client whose certificate has this common name
+                            is this user, and needs no password.
                           maxLength: 64
                           minLength: 1
                           pattern: ^[A-Za-z0-9]([A-Za-z0-9._:@/-]*[A-Za-z0-9])?$
@@ -722,9 +717,10 @@ spec:
                             rule: (self != 'root') || oldSelf.hasValue() && self ==
                               oldSelf.value()
                         passwordSecretRef:
-                          description: |-
-                            PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
-                            changes, the operator changes it in etcd too. Unset means that the user authenticates only with a certificate.
+                          description: PasswordSecretRef names a Secret with the password
+                            of 1 to 72 bytes, by default under the key password. When
+                            it changes, the operator changes it in etcd too. Unset
+                            means that the user authenticates only with a certificate.
                           properties:
                             key:
                               description: Key in the Secret. Default password.
@@ -733,12 +729,11 @@ spec:
                               type: string
                             name:
                               default: ""
-                              description: |-
-                                Name of the referent.
-                                This field is effectively required, but due to backwards compatibility is
-                                allowed to be empty. Instances of this type with an empty value here are
-                                almost certainly wrong.
-                                More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                              description: 'Name of the referent. This field is effectively
+                                required, but due to backwards compatibility is allowed
+                                to be empty. Instances of this type with an empty
+                                value here are almost certainly wrong. More info:
+                                https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                               type: string
                           type: object
                           x-kubernetes-map-type: atomic
@@ -776,29 +771,29 @@ spec:
                     || has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size()
                     > 0) || oldSelf.hasValue() && self == oldSelf.value()
               bootstrap:
-                description: |-
-                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-                  unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
-                  restore.until while it has no data.
-                  Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
-                  again.
+                description: 'Bootstrap defines the initial data of the cluster, for
+                  example from a snapshot. It cannot be added or changed later, unless
+                  it has restore.orEmpty, or the cluster waits for a decision about
+                  its data. A standby can change restore.source, and restore.until
+                  while it has no data. Remove a snapshot from it once the cluster
+                  has bootstrapped: otherwise, deleting and recreating the EtcdCluster
+                  restores the old data again.'
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
                     properties:
                       orEmpty:
-                        description: |-
-                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
-                          first deployment and for disaster recovery. It can be added to a running cluster.
+                        description: OrEmpty starts the cluster empty if the object
+                          store confirms that the prefix is empty. The same manifest
+                          then works for the first deployment and for disaster recovery.
+                          It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
-                          revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -808,12 +803,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -823,9 +816,9 @@ spec:
                           rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       source:
-                        description: |-
-                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
-                          is decompressed.
+                        description: 'Source is the exact location of a snapshot:
+                          key or pvc.subPath is required. A snapshot whose name ends
+                          in .zst is decompressed.'
                         properties:
                           azure:
                             description: Azure is a location in Azure Blob Storage.
@@ -847,12 +840,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -912,18 +904,18 @@ spec:
                               rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           encryptionSecretRef:
-                            description: |-
-                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            description: EncryptionSecretRef names a Secret with age
+                              private keys in keys.txt. New data is encrypted for
+                              the first key before it leaves the Pod, and all keys
+                              decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -951,12 +943,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -1034,9 +1025,10 @@ spec:
                             - claimName
                             type: object
                           requireEncryption:
-                            description: |-
-                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                              Without it, a restore reads them, and names them in an Event.
+                            description: RequireEncryption makes restores, standbys
+                              and verifications refuse snapshots and archived changes
+                              that are not encrypted. Without it, a restore reads
+                              them, and names them in an Event.
                             type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
@@ -1066,29 +1058,29 @@ spec:
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
+                                description: 'CredentialsSecretRef names a Secret
+                                  with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+                                  and also AWS_SESSION_TOKEN if the credentials are
+                                  temporary. Unset means the identity that the cloud
+                                  gives to the Pod: the web identity of serviceAccountName,
+                                  or the identity of the node.'
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -1106,9 +1098,9 @@ spec:
                                   rule: (self.matches('^https?://[^/?#@]+/?$')) ||
                                     oldSelf.hasValue() && self == oldSelf.value()
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
+                                description: ForcePathStyle puts the name of the bucket
+                                  into the path of the URL instead of the host name.
+                                  Most stores other than Amazon's need it.
                                 type: boolean
                               key:
                                 description: Key is a prefix for new snapshots, for
@@ -1128,9 +1120,10 @@ spec:
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
+                                description: 'ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store. Only its identity
+                                  in the cloud is used. Default: the default ServiceAccount
+                                  of the namespace.'
                                 type: string
                             required:
                             - bucket
@@ -1168,9 +1161,10 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: |-
-                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                              match. "kubectl etcd archive" lists them.
+                            description: Timeline is the etcd cluster ID to restore
+                              from; each recovery or restore starts a new timeline.
+                              It is needed only if several timelines match. "kubectl
+                              etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -1186,9 +1180,9 @@ spec:
                           rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       upload:
-                        description: |-
-                          Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
-                          That command also writes this field.
+                        description: Upload is a snapshot on your own machine. The
+                          cluster waits until "kubectl etcd restore --from FILE --apply"
+                          sends it. That command also writes this field.
                         properties:
                           checksum:
                             description: 'Checksum of the file: "sha256:" and the
@@ -1212,9 +1206,10 @@ spec:
                         - sizeBytes
                         type: object
                       volumes:
-                        description: |-
-                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
-                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        description: Volumes are PVCs of members of a deleted cluster.
+                          The one with the newest data is copied. If orphaned members
+                          of a cluster with this name still run, and all their PVCs
+                          are listed, the operator stops them first.
                         items:
                           maxLength: 253
                           minLength: 1
@@ -1267,10 +1262,11 @@ spec:
                       balancer of a cloud.
                     type: object
                   hosts:
-                    description: |-
-                      Hosts are DNS names and IP addresses at which clients outside Kubernetes reach the cluster, for example
-                      etcd.example.com. The certificates that the operator or cert-manager issues cover them, and the ConfigMap
-                      <cluster>-connection lists them. Default: the addresses of the load balancer.
+                    description: 'Hosts are DNS names and IP addresses at which clients
+                      outside Kubernetes reach the cluster, for example etcd.example.com.
+                      The certificates that the operator or cert-manager issues cover
+                      them, and the ConfigMap <cluster>-connection lists them. Default:
+                      the addresses of the load balancer.'
                     items:
                       maxLength: 253
                       minLength: 1
@@ -1284,15 +1280,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   loadBalancerClass:
-                    description: |-
-                      LoadBalancerClass selects the implementation of the load balancer. Kubernetes does not allow changes while the type
+                    description: LoadBalancerClass selects the implementation of the
+                      load balancer. Kubernetes does not allow changes while the type
                       is LoadBalancer.
                     minLength: 1
                     type: string
                   loadBalancerSourceRanges:
-                    description: |-
-                      LoadBalancerSourceRanges are the client addresses that the load balancer accepts, for example 203.0.113.0/24.
-                      Default: all.
+                    description: 'LoadBalancerSourceRanges are the client addresses
+                      that the load balancer accepts, for example 203.0.113.0/24.
+                      Default: all.'
                     items:
                       pattern: ^[0-9a-fA-F.:]+/[0-9]+$
                       type: string
@@ -1313,8 +1309,8 @@ spec:
                     minimum: 1
                     type: integer
                   trafficDistribution:
-                    description: |-
-                      TrafficDistribution sends clients to members nearby. PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
+                    description: TrafficDistribution sends clients to members nearby.
+                      PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
                       need 1.34.
                     enum:
                     - PreferClose
@@ -1343,9 +1339,10 @@ spec:
                     || has(self.type) && self.type == 'LoadBalancer') || oldSelf.hasValue()
                     && self == oldSelf.value()
               deletionProtection:
-                description: |-
-                  DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
-                  volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+                description: DeletionProtection makes the operator's admission policy
+                  reject the deletion of this EtcdCluster. Without that policy, the
+                  volumes outlive a deletion, and a new cluster with this field waits
+                  for a decision instead of starting empty beside them.
                 type: boolean
               env:
                 description: Env are further environment variables of etcd, such as
@@ -1432,10 +1429,10 @@ spec:
                   rule: (!('feature-gates' in self) || !self['feature-gates'].matches('(Hash|Corrupt)Check|All[AB]'))
                     || oldSelf.hasValue() && self == oldSelf.value()
               headlessService:
-                description: |-
-                  HeadlessService is the name of the Service that gives the members their DNS names. Default: the name of the cluster.
-                  Set it if another Service has that name, for example one that clients of an earlier cluster use. It cannot be changed
-                  later.
+                description: 'HeadlessService is the name of the Service that gives
+                  the members their DNS names. Default: the name of the cluster. Set
+                  it if another Service has that name, for example one that clients
+                  of an earlier cluster use. It cannot be changed later.'
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -1449,26 +1446,23 @@ spec:
                 description: ImagePullSecrets are the Secrets that member Pods use
                   to pull images.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
+                  description: LocalObjectReference contains enough information to
+                    let you locate the referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                      description: 'Name of the referent. This field is effectively
+                        required, but due to backwards compatibility is allowed to
+                        be empty. Instances of this type with an empty value here
+                        are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
               imageRepository:
-                description: |-
-                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
-                  operator's chart.
+                description: 'ImageRepository is the image of etcd without its tag.
+                  Default: that of the operator. It needs allowCustomization in the
+                  operator''s chart.'
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
@@ -1537,53 +1531,54 @@ spec:
                   rule: self.stage != 'Learn' || oldSelf.stage == 'Learn'
               memberReplacement:
                 default: {}
-                description: |-
-                  MemberReplacement defines when a member that has lost its data is replaced by a new one. A change takes effect
-                  immediately.
+                description: MemberReplacement defines when a member that has lost
+                  its data is replaced by a new one. A change takes effect immediately.
                 properties:
                   maxPerHour:
                     default: 5
-                    description: |-
-                      MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-                      ReplacementBudgetSpent. One more is allowed to roll back a failed configuration.
+                    description: MaxPerHour limits how many failed members are replaced
+                      within an hour. Further ones wait, with the reason ReplacementBudgetSpent.
+                      One more is allowed to roll back a failed configuration.
                     format: int32
                     minimum: 1
                     type: integer
                   mode:
                     default: Automatic
-                    description: |-
-                      Mode is Automatic or Manual. With Manual, the condition Stalled names a lost member, and the operator replaces it
-                      once its EtcdMember has the annotation etcd-operator.cozystack.io/replace.
+                    description: Mode is Automatic or Manual. With Manual, the condition
+                      Stalled names a lost member, and the operator replaces it once
+                      its EtcdMember has the annotation etcd-operator.cozystack.io/replace.
                     enum:
                     - Automatic
                     - Manual
                     type: string
                   nodeLossGracePeriodSeconds:
                     default: 300
-                    description: |-
-                      NodeLossGracePeriodSeconds is how long the operator waits for a lost node. It applies to a member whose data exists
-                      only on a node that is gone or down, and to a member that no other member can reach. After this time the member is
-                      replaced.
+                    description: NodeLossGracePeriodSeconds is how long the operator
+                      waits for a lost node. It applies to a member whose data exists
+                      only on a node that is gone or down, and to a member that no
+                      other member can reach. After this time the member is replaced.
                     format: int32
                     minimum: 0
                     type: integer
                   spare:
-                    description: |-
-                      Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
-                      more replicas. Clients must not use the headless Service, which lists the spare too.
+                    description: Spare keeps one learner up to date on a node without
+                      a voter, and promotes it when a voter is lost. It needs three
+                      or more replicas. Clients must not use the headless Service,
+                      which lists the spare too.
                     type: boolean
                   spareGracePeriodSeconds:
-                    description: |-
-                      SpareGracePeriodSeconds is how long a voter may be unreachable, for the operator and for etcd's leader, before a ready spare
-                      replaces it. Default 15.
+                    description: SpareGracePeriodSeconds is how long a voter may be
+                      unreachable, for the operator and for etcd's leader, before
+                      a ready spare replaces it. Default 15.
                     format: int32
                     minimum: 10
                     type: integer
                 type: object
               networkPolicy:
-                description: |-
-                  NetworkPolicy makes the operator create NetworkPolicies that allow the connections of this cluster, and no others. The
-                  operator needs the chart value networkPolicy.forClusters. A change takes effect immediately.
+                description: NetworkPolicy makes the operator create NetworkPolicies
+                  that allow the connections of this cluster, and no others. The operator
+                  needs the chart value networkPolicy.forClusters. A change takes
+                  effect immediately.
                 properties:
                   clients:
                     description: 'Clients may connect to port 2379. Default: all Pods
@@ -1670,9 +1665,9 @@ spec:
                     maxItems: 32
                     type: array
                   stores:
-                    description: |-
-                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's token service. Default: anywhere. An empty
-                      list allows none.
+                    description: 'Stores lists where Pods may connect to save or fetch
+                      a snapshot: S3, a proxy, the cloud''s token service. Default:
+                      anywhere. An empty list allows none.'
                     items:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
@@ -1729,30 +1724,30 @@ spec:
                 description: Options are settings of etcd itself.
                 properties:
                   authTokenTTLSeconds:
-                    description: |-
-                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
-                      auth.signedTokens.
+                    description: AuthTokenTTLSeconds is how long an unused simple
+                      token stays valid. Default 300. It has no effect with auth.signedTokens.
                     format: int32
                     minimum: 10
                     type: integer
                   autoCompactionMode:
-                    description: |-
-                      AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
+                    description: AutoCompactionMode defines whether etcd keeps its
+                      history by time (periodic, the default) or by number of revisions
                       (revision).
                     enum:
                     - periodic
                     - revision
                     type: string
                   autoCompactionRetention:
-                    description: |-
-                      AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator compacts when 70 % of the quota is in use.
+                    description: AutoCompactionRetention is how much history etcd
+                      keeps. With mode periodic, it is a duration such as 30m, or
+                      a number of hours; with mode revision, it is a number of revisions.
+                      Unset or "0" turns etcd's compaction off. If it is unset, the
+                      operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
-                    description: |-
-                      BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
+                    description: BackendBatchInterval is the longest time for which
+                      etcd collects writes before it commits them to the database
                       together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1805,8 +1800,8 @@ spec:
                         'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' in self) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   compactHashCheckTime:
-                    description: |-
-                      CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
+                    description: CompactHashCheckTime is how often the leader compares
+                      hashes of the data that the members have compacted. Default
                       1m.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1835,9 +1830,10 @@ spec:
                       rule: (duration(self) > duration('0s') && duration(self) <=
                         duration('1m')) || oldSelf.hasValue() && self == oldSelf.value()
                   corruptCheckTime:
-                    description: |-
-                      CorruptCheckTime is how often the leader compares the complete data of all members. Each check reads the whole
-                      database. Default 0s (never): the operator compares the data by itself, and compactHashCheckTime costs less.
+                    description: 'CorruptCheckTime is how often the leader compares
+                      the complete data of all members. Each check reads the whole
+                      database. Default 0s (never): the operator compares the data
+                      by itself, and compactHashCheckTime costs less.'
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1848,16 +1844,17 @@ spec:
                       rule: (duration(self) == duration('0s') || duration(self) >=
                         duration('1m')) || oldSelf.hasValue() && self == oldSelf.value()
                   electionTimeoutMilliseconds:
-                    description: |-
-                      ElectionTimeoutMilliseconds is how long a member waits for a heartbeat before it starts an election, in
-                      milliseconds. It must be at least 5 times the heartbeat interval; 10 times is better. Default 1000.
+                    description: ElectionTimeoutMilliseconds is how long a member
+                      waits for a heartbeat before it starts an election, in milliseconds.
+                      It must be at least 5 times the heartbeat interval; 10 times
+                      is better. Default 1000.
                     format: int32
                     maximum: 50000
                     minimum: 50
                     type: integer
                   grpcKeepAliveInterval:
-                    description: |-
-                      GRPCKeepAliveInterval is how often etcd pings an idle client to check the connection. Default 2h. If this or
+                    description: GRPCKeepAliveInterval is how often etcd pings an
+                      idle client to check the connection. Default 2h. If this or
                       grpcKeepAliveTimeout is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1880,9 +1877,10 @@ spec:
                       rule: (duration(self) >= duration('100ms')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   grpcKeepAliveTimeout:
-                    description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
-                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
+                    description: GRPCKeepAliveTimeout is how long etcd waits for the
+                      response to such a ping before it closes the connection. Default
+                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults
+                      of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1893,9 +1891,9 @@ spec:
                       rule: (duration(self) == duration('0s') || duration(self) >=
                         duration('1s')) || oldSelf.hasValue() && self == oldSelf.value()
                   heartbeatIntervalMilliseconds:
-                    description: |-
-                      HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-                      to about the round-trip time between members. Default 100.
+                    description: HeartbeatIntervalMilliseconds is how often the leader
+                      sends heartbeats to the other members, in milliseconds. Set
+                      it to about the round-trip time between members. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -1917,8 +1915,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxRequestBytes:
-                    description: |-
-                      MaxRequestBytes is the size of the largest request that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
+                    description: MaxRequestBytes is the size of the largest request
+                      that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
                       advises against more than 10 MiB.
                     format: int64
                     maximum: 104857600
@@ -1954,24 +1952,22 @@ spec:
                     description: |-
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
-                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
-                      against more than 8 GiB.
+                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises against more than 8 GiB.
                     format: int64
                     minimum: 0
                     type: integer
                   snapshotCatchUpEntries:
-                    description: |-
-                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the Raft log. Default 5000.
+                    description: SnapshotCatchUpEntries is how many Raft entries etcd
+                      keeps after a snapshot, so that slow followers can catch up
+                      from the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
-                    description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+                    description: SnapshotCount is the number of committed transactions
+                      after which etcd writes a snapshot to disk, and truncates its
+                      Raft log. Unset means 100 to 10000, so that the WAL fits the
+                      volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1994,9 +1990,9 @@ spec:
                       rule: (duration(self) > duration('0s')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   warningUnaryRequestDuration:
-                    description: |-
-                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
-                      does not support it.
+                    description: WarningUnaryRequestDuration is how long serving a
+                      request may take before etcd logs a warning. Default 300ms.
+                      etcd 3.5 does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -2006,9 +2002,10 @@ spec:
                       rule: (duration(self) > duration('0s')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   watchProgressNotifyInterval:
-                    description: |-
-                      WatchProgressNotifyInterval is how often watchers that request progress notifications get the current revision while
-                      nothing changes. Default 5s, as Kubernetes sets it for its own etcd (etcd's own default is 10m).
+                    description: WatchProgressNotifyInterval is how often watchers
+                      that request progress notifications get the current revision
+                      while nothing changes. Default 5s, as Kubernetes sets it for
+                      its own etcd (etcd's own default is 10m).
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -2051,30 +2048,34 @@ spec:
                     && self == oldSelf.value()
               progressDeadlineSeconds:
                 default: 600
-                description: |-
-                  ProgressDeadlineSeconds is how long the cluster may make no progress before the condition Progressing becomes False
-                  with the reason DeadlineExceeded. The operator only reports this, and keeps trying.
+                description: ProgressDeadlineSeconds is how long the cluster may make
+                  no progress before the condition Progressing becomes False with
+                  the reason DeadlineExceeded. The operator only reports this, and
+                  keeps trying.
                 format: int32
                 minimum: 1
                 type: integer
               recovery:
-                description: |-
-                  Recovery re-bootstraps the cluster from one copy of its data: after quorum loss, or to restore a snapshot in place.
-                  It needs a token, and each token works once. "kubectl etcd recover" writes this field.
+                description: 'Recovery re-bootstraps the cluster from one copy of
+                  its data: after quorum loss, or to restore a snapshot in place.
+                  It needs a token, and each token works once. "kubectl etcd recover"
+                  writes this field.'
                 properties:
                   cancel:
                     description: Cancel cancels the request with this token, like
                       its removal.
                     type: boolean
                   force:
-                    description: |-
-                      Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-                      It also stops the members early if no node has capacity for one more, and stops in-memory members whose data cannot be saved.
+                    description: Force recovers a cluster even if enough members could
+                      still come back. Data that only they have is then lost. It also
+                      stops the members early if no node has capacity for one more,
+                      and stops in-memory members whose data cannot be saved.
                     type: boolean
                   nodesOff:
-                    description: |-
-                      NodesOff are nodes that you know to be powered off, although Kubernetes only sees that they do not respond. The
-                      recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
+                    description: 'NodesOff are nodes that you know to be powered off,
+                      although Kubernetes only sees that they do not respond. The
+                      recovery does not wait for members on them to stop. Be sure:
+                      a member that still ran there would serve old data.'
                     items:
                       type: string
                     maxItems: 64
@@ -2086,12 +2087,10 @@ spec:
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -2123,12 +2122,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2188,18 +2186,17 @@ spec:
                           rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
-                        description: |-
-                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        description: EncryptionSecretRef names a Secret with age private
+                          keys in keys.txt. New data is encrypted for the first key
+                          before it leaves the Pod, and all keys decrypt. Keep a copy
+                          outside Kubernetes.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -2227,12 +2224,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2310,9 +2306,10 @@ spec:
                         - claimName
                         type: object
                       requireEncryption:
-                        description: |-
-                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                          Without it, a restore reads them, and names them in an Event.
+                        description: RequireEncryption makes restores, standbys and
+                          verifications refuse snapshots and archived changes that
+                          are not encrypted. Without it, a restore reads them, and
+                          names them in an Event.
                         type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
@@ -2342,29 +2339,29 @@ spec:
                                 type: string
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
                           credentialsSecretRef:
-                            description: |-
-                              CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                              the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                              serviceAccountName, or the identity of the node.
+                            description: 'CredentialsSecretRef names a Secret with
+                              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also
+                              AWS_SESSION_TOKEN if the credentials are temporary.
+                              Unset means the identity that the cloud gives to the
+                              Pod: the web identity of serviceAccountName, or the
+                              identity of the node.'
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2382,9 +2379,9 @@ spec:
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           forcePathStyle:
-                            description: |-
-                              ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                              Amazon's need it.
+                            description: ForcePathStyle puts the name of the bucket
+                              into the path of the URL instead of the host name. Most
+                              stores other than Amazon's need it.
                             type: boolean
                           key:
                             description: Key is a prefix for new snapshots, for example
@@ -2404,9 +2401,10 @@ spec:
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
                           serviceAccountName:
-                            description: |-
-                              ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                              Default: the default ServiceAccount of the namespace.
+                            description: 'ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store. Only its identity
+                              in the cloud is used. Default: the default ServiceAccount
+                              of the namespace.'
                             type: string
                         required:
                         - bucket
@@ -2424,9 +2422,9 @@ spec:
                         || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
                         self == oldSelf.value()
                   timeoutSeconds:
-                    description: |-
-                      TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800, and 900 more for
-                      each GiB of quota above 2 GiB.
+                    description: TimeoutSeconds is how long the request is valid until
+                      the members begin to stop. If unset, it is 1800, and 900 more
+                      for each GiB of quota above 2 GiB.
                     format: int32
                     maximum: 86400
                     minimum: 1
@@ -2435,8 +2433,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
-                      restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -2461,9 +2458,10 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: |-
-                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                          match. "kubectl etcd archive" lists them.
+                        description: Timeline is the etcd cluster ID to restore from;
+                          each recovery or restore starts a new timeline. It is needed
+                          only if several timelines match. "kubectl etcd archive"
+                          lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2479,10 +2477,12 @@ spec:
                       rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   volumes:
-                    description: |-
-                      Volumes are PersistentVolumeClaims of current or earlier members of this cluster. The one with the newest data is used. If
-                      snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-                      <pvc>/<directory> names data that was set aside on a volume that a later member uses.
+                    description: Volumes are PersistentVolumeClaims of current or
+                      earlier members of this cluster. The one with the newest data
+                      is used. If snapshotRef, source and volumes are unset, the operator
+                      uses the data in status.quorumLoss, or newer data. <pvc>/<directory>
+                      names data that was set aside on a volume that a later member
+                      uses.
                     items:
                       type: string
                     maxItems: 16
@@ -2520,33 +2520,28 @@ spec:
                   optionalOldSelf: true
                   rule: (self >= 0) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the etcd container. Default: requests of 100m CPU and 128Mi memory, no
-                  limits.
+                description: 'Resources are the requests and limits of the etcd container.
+                  Default: requests of 100m CPU and 128Mi memory, no limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -2562,9 +2557,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -2573,11 +2567,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
               schedulerName:
@@ -2591,9 +2585,9 @@ spec:
                   rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               standby:
-                description: |-
-                  Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
-                  It has no effect once status.promotion is set.
+                description: Standby makes a new cluster follow the archive in bootstrap.restore
+                  instead of serving. False promotes it, which is final. It has no
+                  effect once status.promotion is set.
                 type: boolean
               storage:
                 default:
@@ -2620,15 +2614,16 @@ spec:
                       rule: (self.size() == 0 || self == 'Memory') || oldSelf.hasValue()
                         && self == oldSelf.value()
                   persistentVolumeClaimRetentionPolicy:
-                    description: |-
-                      PersistentVolumeClaimRetentionPolicy defines whether volumes are deleted or retained when the cluster is deleted or
-                      scaled down. A change takes effect immediately, also for existing volumes.
+                    description: PersistentVolumeClaimRetentionPolicy defines whether
+                      volumes are deleted or retained when the cluster is deleted
+                      or scaled down. A change takes effect immediately, also for
+                      existing volumes.
                     properties:
                       whenDeleted:
                         default: Delete
-                        description: |-
-                          WhenDeleted applies to the volumes that exist when the EtcdCluster is deleted. With Retain, their
-                          PersistentVolumeClaims have no owner reference, so they stay.
+                        description: WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
+                          have no owner reference, so they stay.
                         enum:
                         - Delete
                         - Retain
@@ -2638,8 +2633,7 @@ spec:
                         description: |-
                           WhenScaled applies to the volumes of members that are removed because replicas was reduced.
 
-                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used
-                          again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
+                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
                         enum:
                         - Delete
                         - Retain
@@ -2650,9 +2644,7 @@ spec:
                     description: |-
                       ReplacedVolumeTTLSeconds is how long the volume of a lost member is kept after the member was replaced.
 
-                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not
-                      deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect
-                      immediately, also for volumes that are already set aside.
+                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect immediately, also for volumes that are already set aside.
                     format: int64
                     minimum: 0
                     type: integer
@@ -2664,8 +2656,7 @@ spec:
                     description: |-
                       Size is the size of each member's volume; with medium Memory, the limit of the tmpfs. Default 1Gi.
 
-                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are
-                      replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
+                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
@@ -2688,22 +2679,25 @@ spec:
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
                     'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               tls:
-                description: |-
-                  TLS encrypts the connections of clients and between members. Each can use your own Secrets, cert-manager, or a CA
-                  that the operator creates for this cluster (auto). All of it can be changed on a running cluster.
+                description: TLS encrypts the connections of clients and between members.
+                  Each can use your own Secrets, cert-manager, or a CA that the operator
+                  creates for this cluster (auto). All of it can be changed on a running
+                  cluster.
                 properties:
                   client:
                     description: Client is TLS between clients and members.
                     properties:
                       acceptPlaintext:
-                        description: |-
-                          AcceptPlaintext also lets clients connect without TLS and without a certificate, on the same port. Use it while
-                          clients move to or from TLS: set it together with tls.client, and again before you remove tls.client.
+                        description: 'AcceptPlaintext also lets clients connect without
+                          TLS and without a certificate, on the same port. Use it
+                          while clients move to or from TLS: set it together with
+                          tls.client, and again before you remove tls.client.'
                         type: boolean
                       additionalCASecretRef:
-                        description: |-
-                          AdditionalCASecretRef names a Secret with further CAs whose client certificates members accept. Such a CA can issue a
-                          certificate for any user, also for root. A change restarts the members, one at a time.
+                        description: AdditionalCASecretRef names a Secret with further
+                          CAs whose client certificates members accept. Such a CA
+                          can issue a certificate for any user, also for root. A change
+                          restarts the members, one at a time.
                         properties:
                           key:
                             description: Key in the Secret. Default ca.crt.
@@ -2730,9 +2724,10 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           certificateDuration:
-                            description: |-
-                              CertificateDuration is how long a certificate is valid. It is renewed after two thirds of that time. Default 8760h
-                              (a year). A change applies from the next certificate on.
+                            description: CertificateDuration is how long a certificate
+                              is valid. It is renewed after two thirds of that time.
+                              Default 8760h (a year). A change applies from the next
+                              certificate on.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2768,9 +2763,9 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           operatorClientIssuerRef:
-                            description: |-
-                              OperatorClientIssuerRef names the issuer of the operator's client certificate. With it, all clients need
-                              certificates (mTLS).
+                            description: OperatorClientIssuerRef names the issuer
+                              of the operator's client certificate. With it, all clients
+                              need certificates (mTLS).
                             properties:
                               group:
                                 description: Group is the API group of an external
@@ -2801,9 +2796,9 @@ spec:
                                 || has(self.group) && self.group != 'cert-manager.io')
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           privateKey:
-                            description: |-
-                              PrivateKey defines the private keys of the certificates. The operator creates Certificates with ECDSA keys of 256
-                              bits.
+                            description: PrivateKey defines the private keys of the
+                              certificates. The operator creates Certificates with
+                              ECDSA keys of 256 bits.
                             properties:
                               algorithm:
                                 description: Algorithm is RSA, ECDSA or Ed25519.
@@ -2890,35 +2885,33 @@ spec:
                             < duration(has(self.duration) ? self.duration : ''2160h''))
                             || oldSelf.hasValue() && self == oldSelf.value()'
                       operatorClientSecretRef:
-                        description: |-
-                          OperatorClientSecretRef names a Secret with tls.crt and tls.key: the client certificate of the operator. With it,
-                          all clients need certificates (mTLS). With auth, its common name must be root.
+                        description: 'OperatorClientSecretRef names a Secret with
+                          tls.crt and tls.key: the client certificate of the operator.
+                          With it, all clients need certificates (mTLS). With auth,
+                          its common name must be root.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       serverSecretRef:
-                        description: |-
-                          ServerSecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use as their server certificate.
-                          The certificate must cover <cluster>.<namespace>.svc and *.<cluster>.<namespace>.svc. A changed certificate is
+                        description: ServerSecretRef names a Secret with tls.crt,
+                          tls.key and ca.crt, which all members use as their server
+                          certificate. The certificate must cover <cluster>.<namespace>.svc
+                          and *.<cluster>.<namespace>.svc. A changed certificate is
                           checked, and applied without a restart.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -2959,9 +2952,10 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           certificateDuration:
-                            description: |-
-                              CertificateDuration is how long a certificate is valid. It is renewed after two thirds of that time. Default 8760h
-                              (a year). A change applies from the next certificate on.
+                            description: CertificateDuration is how long a certificate
+                              is valid. It is renewed after two thirds of that time.
+                              Default 8760h (a year). A change applies from the next
+                              certificate on.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -3021,9 +3015,9 @@ spec:
                                 || has(self.group) && self.group != 'cert-manager.io')
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           privateKey:
-                            description: |-
-                              PrivateKey defines the private keys of the certificates. The operator creates Certificates with ECDSA keys of 256
-                              bits.
+                            description: PrivateKey defines the private keys of the
+                              certificates. The operator creates Certificates with
+                              ECDSA keys of 256 bits.
                             properties:
                               algorithm:
                                 description: Algorithm is RSA, ECDSA or Ed25519.
@@ -3078,18 +3072,17 @@ spec:
                             < duration(has(self.duration) ? self.duration : ''2160h''))
                             || oldSelf.hasValue() && self == oldSelf.value()'
                       secretRef:
-                        description: |-
-                          SecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use. The certificate must cover
-                          *.<cluster>.<namespace>.svc, and allow both server and client authentication.
+                        description: SecretRef names a Secret with tls.crt, tls.key
+                          and ca.crt, which all members use. The certificate must
+                          cover *.<cluster>.<namespace>.svc, and allow both server
+                          and client authentication.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -3105,40 +3098,42 @@ spec:
                 description: Tolerations let member Pods run on nodes with taints.
                   Startup check and snapshot Pods inherit them.
                 items:
-                  description: |-
-                    The pod this Toleration is attached to tolerates any taint that matches
-                    the triple <key,value,effect> using the matching operator <operator>.
+                  description: The pod this Toleration is attached to tolerates any
+                    taint that matches the triple <key,value,effect> using the matching
+                    operator <operator>.
                   properties:
                     effect:
-                      description: |-
-                        Effect indicates the taint effect to match. Empty means match all taint effects.
-                        When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
+                      description: Effect indicates the taint effect to match. Empty
+                        means match all taint effects. When specified, allowed values
+                        are NoSchedule, PreferNoSchedule and NoExecute.
                       type: string
                     key:
-                      description: |-
-                        Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                        If the key is empty, operator must be Exists; this combination means to match all values and all keys.
+                      description: Key is the taint key that the toleration applies
+                        to. Empty means match all taint keys. If the key is empty,
+                        operator must be Exists; this combination means to match all
+                        values and all keys.
                       type: string
                     operator:
-                      description: |-
-                        Operator represents a key's relationship to the value.
-                        Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                        Exists is equivalent to wildcard for value, so that a pod can
-                        tolerate all taints of a particular category.
-                        Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
+                      description: Operator represents a key's relationship to the
+                        value. Valid operators are Exists, Equal, Lt, and Gt. Defaults
+                        to Equal. Exists is equivalent to wildcard for value, so that
+                        a pod can tolerate all taints of a particular category. Lt
+                        and Gt perform numeric comparisons (requires feature gate
+                        TaintTolerationComparisonOperators).
                       type: string
                     tolerationSeconds:
-                      description: |-
-                        TolerationSeconds represents the period of time the toleration (which must be
-                        of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                        it is not set, which means tolerate the taint forever (do not evict). Zero and
-                        negative values will be treated as 0 (evict immediately) by the system.
+                      description: TolerationSeconds represents the period of time
+                        the toleration (which must be of effect NoExecute, otherwise
+                        this field is ignored) tolerates the taint. By default, it
+                        is not set, which means tolerate the taint forever (do not
+                        evict). Zero and negative values will be treated as 0 (evict
+                        immediately) by the system.
                       format: int64
                       type: integer
                     value:
-                      description: |-
-                        Value is the taint value the toleration matches to.
-                        If the operator is Exists, the value should be empty, otherwise just a regular string.
+                      description: Value is the taint value the toleration matches
+                        to. If the operator is Exists, the value should be empty,
+                        otherwise just a regular string.
                       type: string
                   type: object
                   x-kubernetes-validations:
@@ -3155,42 +3150,40 @@ spec:
                 maxItems: 64
                 type: array
               topologySpreadConstraints:
-                description: |-
-                  TopologySpreadConstraints define how member Pods are spread over nodes and zones. They replace the
-                  default spreading.
+                description: TopologySpreadConstraints define how member Pods are
+                  spread over nodes and zones. They replace the default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
                     pods among the given topology.
                   properties:
                     labelSelector:
-                      description: |-
-                        LabelSelector is used to find matching pods.
-                        Pods that match this label selector are counted to determine the number of pods
-                        in their corresponding topology domain.
+                      description: LabelSelector is used to find matching pods. Pods
+                        that match this label selector are counted to determine the
+                        number of pods in their corresponding topology domain.
                       properties:
                         matchExpressions:
                           description: matchExpressions is a list of label selector
                             requirements. The requirements are ANDed.
                           items:
-                            description: |-
-                              A label selector requirement is a selector that contains values, a key, and an operator that
-                              relates the key and values.
+                            description: A label selector requirement is a selector
+                              that contains values, a key, and an operator that relates
+                              the key and values.
                             properties:
                               key:
                                 description: key is the label key that the selector
                                   applies to.
                                 type: string
                               operator:
-                                description: |-
-                                  operator represents a key's relationship to a set of values.
-                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                description: operator represents a key's relationship
+                                  to a set of values. Valid operators are In, NotIn,
+                                  Exists and DoesNotExist.
                                 type: string
                               values:
-                                description: |-
-                                  values is an array of string values. If the operator is In or NotIn,
-                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                  the values array must be empty. This array is replaced during a strategic
-                                  merge patch.
+                                description: values is an array of string values.
+                                  If the operator is In or NotIn, the values array
+                                  must be non-empty. If the operator is Exists or
+                                  DoesNotExist, the values array must be empty. This
+                                  array is replaced during a strategic merge patch.
                                 items:
                                   type: string
                                 type: array
@@ -3204,23 +3197,17 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: |-
-                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                            map is equivalent to an element of matchExpressions, whose key field is "key", the
-                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                          description: matchLabels is a map of {key,value} pairs.
+                            A single {key,value} in the matchLabels map is equivalent
+                            to an element of matchExpressions, whose key field is
+                            "key", the operator is "In", and the values array contains
+                            only "value". The requirements are ANDed.
                           type: object
                       type: object
                       x-kubernetes-map-type: atomic
                     matchLabelKeys:
                       description: |-
-                        MatchLabelKeys is a set of pod label keys to select the pods over which
-                        spreading will be calculated. The keys are used to lookup values from the
-                        incoming pod labels, those key-value labels are ANDed with labelSelector
-                        to select the group of existing pods over which spreading will be calculated
-                        for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector.
-                        MatchLabelKeys cannot be set when LabelSelector isn't set.
-                        Keys that don't exist in the incoming pod labels will
-                        be ignored. A null or empty list means only match against labelSelector.
+                        MatchLabelKeys is a set of pod label keys to select the pods over which spreading will be calculated. The keys are used to lookup values from the incoming pod labels, those key-value labels are ANDed with labelSelector to select the group of existing pods over which spreading will be calculated for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector. MatchLabelKeys cannot be set when LabelSelector isn't set. Keys that don't exist in the incoming pod labels will be ignored. A null or empty list means only match against labelSelector.
 
                         This is a beta field and requires the MatchLabelKeysInPodTopologySpread feature gate to be enabled (enabled by default).
                       items:
@@ -3229,52 +3216,21 @@ spec:
                       x-kubernetes-list-type: atomic
                     maxSkew:
                       description: |-
-                        MaxSkew describes the degree to which pods may be unevenly distributed.
-                        When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference
-                        between the number of matching pods in the target topology and the global minimum.
-                        The global minimum is the minimum number of matching pods in an eligible domain
-                        or zero if the number of eligible domains is less than MinDomains.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 2/2/1:
-                        In this case, the global minimum is 1.
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |   P   |
-                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2;
-                        scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2)
-                        violate MaxSkew(1).
-                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone.
-                        When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence
-                        to topologies that satisfy it.
-                        It's a required field. Default value is 1 and 0 is not allowed.
+                        MaxSkew describes the degree to which pods may be unevenly distributed. When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference between the number of matching pods in the target topology and the global minimum. The global minimum is the minimum number of matching pods in an eligible domain or zero if the number of eligible domains is less than MinDomains. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 2/2/1: In this case, the global minimum is 1. | zone1 | zone2 | zone3 | |  P P  |  P P  |   P   |
+                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2; scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2) violate MaxSkew(1).
+                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone. When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence to topologies that satisfy it. It's a required field. Default value is 1 and 0 is not allowed.
                       format: int32
                       type: integer
                     minDomains:
                       description: |-
-                        MinDomains indicates a minimum number of eligible domains.
-                        When the number of eligible domains with matching topology keys is less than minDomains,
-                        Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed.
-                        And when the number of eligible domains with matching topology keys equals or greater than minDomains,
-                        this value has no effect on scheduling.
-                        As a result, when the number of eligible domains is less than minDomains,
-                        scheduler won't schedule more than maxSkew Pods to those domains.
-                        If value is nil, the constraint behaves as if MinDomains is equal to 1.
-                        Valid values are integers greater than 0.
-                        When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
+                        MinDomains indicates a minimum number of eligible domains. When the number of eligible domains with matching topology keys is less than minDomains, Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed. And when the number of eligible domains with matching topology keys equals or greater than minDomains, this value has no effect on scheduling. As a result, when the number of eligible domains is less than minDomains, scheduler won't schedule more than maxSkew Pods to those domains. If value is nil, the constraint behaves as if MinDomains is equal to 1. Valid values are integers greater than 0. When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
 
-                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same
-                        labelSelector spread as 2/2/2:
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |  P P  |
-                        The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0.
-                        In this situation, new pod with the same labelSelector cannot be scheduled,
-                        because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones,
-                        it will violate MaxSkew.
+                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same labelSelector spread as 2/2/2: | zone1 | zone2 | zone3 | |  P P  |  P P  |  P P  | The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0. In this situation, new pod with the same labelSelector cannot be scheduled, because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones, it will violate MaxSkew.
                       format: int32
                       type: integer
                     nodeAffinityPolicy:
                       description: |-
-                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector
-                        when calculating pod topology spread skew. Options are:
+                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector when calculating pod topology spread skew. Options are:
                         - Honor: only nodes matching nodeAffinity/nodeSelector are included in the calculations.
                         - Ignore: nodeAffinity/nodeSelector are ignored. All nodes are included in the calculations.
 
@@ -3282,47 +3238,30 @@ spec:
                       type: string
                     nodeTaintsPolicy:
                       description: |-
-                        NodeTaintsPolicy indicates how we will treat node taints when calculating
-                        pod topology spread skew. Options are:
-                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod
-                        has a toleration, are included.
+                        NodeTaintsPolicy indicates how we will treat node taints when calculating pod topology spread skew. Options are:
+                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod has a toleration, are included.
                         - Ignore: node taints are ignored. All nodes are included.
 
                         If this value is nil, the behavior is equivalent to the Ignore policy.
                       type: string
                     topologyKey:
-                      description: |-
-                        TopologyKey is the key of node labels. Nodes that have a label with this key
-                        and identical values are considered to be in the same topology.
-                        We consider each <key, value> as a "bucket", and try to put balanced number
-                        of pods into each bucket.
-                        We define a domain as a particular instance of a topology.
-                        Also, we define an eligible domain as a domain whose nodes meet the requirements of
-                        nodeAffinityPolicy and nodeTaintsPolicy.
-                        e.g. If TopologyKey is "kubernetes.io/hostname", each Node is a domain of that topology.
-                        And, if TopologyKey is "topology.kubernetes.io/zone", each zone is a domain of that topology.
-                        It's a required field.
+                      description: TopologyKey is the key of node labels. Nodes that
+                        have a label with this key and identical values are considered
+                        to be in the same topology. We consider each <key, value>
+                        as a "bucket", and try to put balanced number of pods into
+                        each bucket. We define a domain as a particular instance of
+                        a topology. Also, we define an eligible domain as a domain
+                        whose nodes meet the requirements of nodeAffinityPolicy and
+                        nodeTaintsPolicy. e.g. If TopologyKey is "kubernetes.io/hostname",
+                        each Node is a domain of that topology. And, if TopologyKey
+                        is "topology.kubernetes.io/zone", each zone is a domain of
+                        that topology. It's a required field.
                       type: string
                     whenUnsatisfiable:
                       description: |-
-                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy
-                        the spread constraint.
+                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy the spread constraint.
                         - DoNotSchedule (default) tells the scheduler not to schedule it.
-                        - ScheduleAnyway tells the scheduler to schedule the pod in any location,
-                          but giving higher precedence to topologies that would help reduce the
-                          skew.
-                        A constraint is considered "Unsatisfiable" for an incoming pod
-                        if and only if every possible node assignment for that pod would violate
-                        "MaxSkew" on some topology.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 3/1/1:
-                        | zone1 | zone2 | zone3 |
-                        | P P P |   P   |   P   |
-                        If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled
-                        to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies
-                        MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler
-                        won't make it *more* imbalanced.
-                        It's a required field.
+                        - ScheduleAnyway tells the scheduler to schedule the pod in any location, but giving higher precedence to topologies that would help reduce the skew. A constraint is considered "Unsatisfiable" for an incoming pod if and only if every possible node assignment for that pod would violate "MaxSkew" on some topology. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 3/1/1: | zone1 | zone2 | zone3 | | P P P |   P   |   P   | If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler won't make it *more* imbalanced. It's a required field.
                       type: string
                   required:
                   - maxSkew
@@ -3340,12 +3279,9 @@ spec:
                     description: |-
                       Type is RollingUpdate or OnDelete.
 
-                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
-                      settings when you delete their Pods.
+                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
-                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
-                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -3355,10 +3291,7 @@ spec:
                 description: |-
                   Version is the version of etcd, for example 3.6.16. The tag of the image is "v" and this version.
 
-                  A running cluster can move up or down by one minor version at a time. If this operator does not support the minor
-                  version yet, the condition Stalled reports it, and the change is applied once a newer operator runs. Without a
-                  version, the operator picks the newest one that it supports when it creates the cluster, and keeps it: see
-                  status.wantedVersion.
+                  A running cluster can move up or down by one minor version at a time. If this operator does not support the minor version yet, the condition Stalled reports it, and the change is applied once a newer operator runs. Without a version, the operator picks the newest one that it supports when it creates the cluster, and keeps it: see status.wantedVersion.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -3368,9 +3301,9 @@ spec:
                   rule: (self.matches('^[0-9]+[.][0-9]+[.][0-9]+$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               verticalAutoscaling:
-                description: |-
-                  VerticalAutoscaling gives members the CPU and memory that a VerticalPodAutoscaler with this EtcdCluster as its
-                  targetRef recommends. When you turn it off, members return to spec.resources.
+                description: VerticalAutoscaling gives members the CPU and memory
+                  that a VerticalPodAutoscaler with this EtcdCluster as its targetRef
+                  recommends. When you turn it off, members return to spec.resources.
                 type: boolean
             type: object
             x-kubernetes-validations:
@@ -3485,21 +3418,24 @@ spec:
                 description: Auth is what the operator has recorded about authentication.
                 properties:
                   adopted:
-                    description: |-
-                      Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
-                      spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
+                    description: Adopted matters for a cluster that was restored from
+                      a snapshot, whose data may already have users and roles of spec.auth.
+                      It is true once the operator has recorded those as its own.
+                      After that, it changes only recorded ones.
                     type: boolean
                   held:
                     additionalProperties:
                       type: string
-                    description: |-
-                      Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
-                      Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
+                    description: Held lists the users, roles and passwords for which
+                      a promoted standby keeps the primary's state although spec.auth
+                      differs. Each value identifies the entry's declaration at the
+                      promotion. The operator reconciles the entry once that declaration
+                      changes.
                     type: object
                   keptOn:
-                    description: |-
-                      KeptOn is true if the operator has enabled authentication and keeps it on. It is false if authentication is off, or
-                      was enabled elsewhere.
+                    description: KeptOn is true if the operator has enabled authentication
+                      and keeps it on. It is false if authentication is off, or was
+                      enabled elsewhere.
                     type: boolean
                   roles:
                     description: Roles that the operator created. It never changes
@@ -3518,9 +3454,11 @@ spec:
                           description: Name of the user.
                           type: string
                         passwordDigest:
-                          description: |-
-                            PasswordDigest shows whether the password still matches the user's Secret. It is a keyed digest: without the Secret
-                            <cluster>-operator-root, it reveals nothing else. It is empty while the password is being set.
+                          description: 'PasswordDigest shows whether the password
+                            still matches the user''s Secret. It is a keyed digest:
+                            without the Secret <cluster>-operator-root, it reveals
+                            nothing else. It is empty while the password is being
+                            set.'
                           type: string
                       required:
                       - name
@@ -3638,20 +3576,20 @@ spec:
                   it.
                 type: string
               clusterToken:
-                description: |-
-                  ClusterToken is etcd's initial cluster token: <namespace>-<cluster>-<uid>, and after a recovery also a number. Only a
-                  recovery changes it.
+                description: 'ClusterToken is etcd''s initial cluster token: <namespace>-<cluster>-<uid>,
+                  and after a recovery also a number. Only a recovery changes it.'
                 type: string
               clusterVersion:
-                description: |-
-                  ClusterVersion is the minor version that the members have last agreed on, for example 3.6. It is recorded because an
-                  older etcd does not start on their data, which matters even when no member responds any more.
+                description: ClusterVersion is the minor version that the members
+                  have last agreed on, for example 3.6. It is recorded because an
+                  older etcd does not start on their data, which matters even when
+                  no member responds any more.
                 maxLength: 32
                 type: string
               compaction:
-                description: |-
-                  Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
-                  while the database is well below its quota.
+                description: Compaction is the last compaction that the operator has
+                  planned or done to free space in the database. It is unset while
+                  the database is well below its quota.
                 properties:
                   bytesInUse:
                     description: BytesInUse is how much of the database was in use
@@ -3662,8 +3600,8 @@ spec:
                     description: Done is true once the compaction is complete.
                     type: boolean
                   revision:
-                    description: |-
-                      Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
+                    description: Revision is the newest revision when the compaction
+                      was planned. The compaction removes keys that were deleted before
                       then from the database.
                     format: int64
                     type: integer
@@ -3676,39 +3614,41 @@ spec:
                 - time
                 type: object
               conditions:
-                description: |-
-                  Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. The others are
-                  Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume, VolumeGrowthBlocked and AtRisk.
+                description: Conditions describe the state of the cluster. Ready,
+                  Reconciling and Stalled follow kstatus. The others are Available,
+                  Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume,
+                  VolumeGrowthBlocked and AtRisk.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -3777,9 +3717,9 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: |-
-                      SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
-                      means that its data is a copy of the sender's.
+                    description: SnapshotsReceived maps each voter's ID to the number
+                      of Raft snapshots that it has received since it started. An
+                      increase means that its data is a copy of the sender's.
                     type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
@@ -3818,14 +3758,14 @@ spec:
                   items:
                     type: string
                   type: array
-                description: |-
-                  CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-                  in comparisons, until a comparison ends with Agreed.
+                description: CopiedFrom maps the ID of a member to the IDs of those
+                  whose database it may have copied. They count as one vote in comparisons,
+                  until a comparison ends with Agreed.
                 type: object
               corruptSince:
-                description: |-
-                  CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
-                  later comparison of the data clears the alarm.
+                description: CorruptSince is when the operator first saw etcd's alarm
+                  CORRUPT. It is unset while the alarm is not raised. Only a later
+                  comparison of the data clears the alarm.
                 format: date-time
                 type: string
               dbSize:
@@ -3837,9 +3777,8 @@ spec:
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               externalEndpoints:
-                description: |-
-                  ExternalEndpoints are the addresses and ports at which clients outside Kubernetes reach the cluster, as in
-                  spec.clientService.
+                description: ExternalEndpoints are the addresses and ports at which
+                  clients outside Kubernetes reach the cluster, as in spec.clientService.
                 items:
                   type: string
                 type: array
@@ -3853,18 +3792,17 @@ spec:
                       cluster starts empty.
                     properties:
                       orEmpty:
-                        description: |-
-                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
-                          first deployment and for disaster recovery. It can be added to a running cluster.
+                        description: OrEmpty starts the cluster empty if the object
+                          store confirms that the prefix is empty. The same manifest
+                          then works for the first deployment and for disaster recovery.
+                          It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
-                          revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -3874,19 +3812,17 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       source:
-                        description: |-
-                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
-                          is decompressed.
+                        description: 'Source is the exact location of a snapshot:
+                          key or pvc.subPath is required. A snapshot whose name ends
+                          in .zst is decompressed.'
                         properties:
                           azure:
                             description: Azure is a location in Azure Blob Storage.
@@ -3902,12 +3838,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -3949,18 +3884,18 @@ spec:
                             - endpoint
                             type: object
                           encryptionSecretRef:
-                            description: |-
-                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            description: EncryptionSecretRef names a Secret with age
+                              private keys in keys.txt. New data is encrypted for
+                              the first key before it leaves the Pod, and all keys
+                              decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -3977,12 +3912,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -4032,9 +3966,10 @@ spec:
                             - claimName
                             type: object
                           requireEncryption:
-                            description: |-
-                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                              Without it, a restore reads them, and names them in an Event.
+                            description: RequireEncryption makes restores, standbys
+                              and verifications refuse snapshots and archived changes
+                              that are not encrypted. Without it, a restore reads
+                              them, and names them in an Event.
                             type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
@@ -4058,29 +3993,29 @@ spec:
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
+                                description: 'CredentialsSecretRef names a Secret
+                                  with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+                                  and also AWS_SESSION_TOKEN if the credentials are
+                                  temporary. Unset means the identity that the cloud
+                                  gives to the Pod: the web identity of serviceAccountName,
+                                  or the identity of the node.'
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -4090,9 +4025,9 @@ spec:
                                 maxLength: 512
                                 type: string
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
+                                description: ForcePathStyle puts the name of the bucket
+                                  into the path of the URL instead of the host name.
+                                  Most stores other than Amazon's need it.
                                 type: boolean
                               key:
                                 description: Key is a prefix for new snapshots, for
@@ -4107,9 +4042,10 @@ spec:
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
+                                description: 'ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store. Only its identity
+                                  in the cloud is used. Default: the default ServiceAccount
+                                  of the namespace.'
                                 type: string
                             required:
                             - bucket
@@ -4132,16 +4068,17 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: |-
-                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                              match. "kubectl etcd archive" lists them.
+                            description: Timeline is the etcd cluster ID to restore
+                              from; each recovery or restore starts a new timeline.
+                              It is needed only if several timelines match. "kubectl
+                              etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
                       upload:
-                        description: |-
-                          Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
-                          That command also writes this field.
+                        description: Upload is a snapshot on your own machine. The
+                          cluster waits until "kubectl etcd restore --from FILE --apply"
+                          sends it. That command also writes this field.
                         properties:
                           checksum:
                             description: 'Checksum of the file: "sha256:" and the
@@ -4165,9 +4102,10 @@ spec:
                         - sizeBytes
                         type: object
                       volumes:
-                        description: |-
-                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
-                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        description: Volumes are PVCs of members of a deleted cluster.
+                          The one with the newest data is copied. If orphaned members
+                          of a cluster with this name still run, and all their PVCs
+                          are listed, the operator stops them first.
                         items:
                           maxLength: 253
                           minLength: 1
@@ -4206,15 +4144,15 @@ spec:
                   meanwhile.
                 type: boolean
               highestRevision:
-                description: |-
-                  HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
-                  revisions are above it, so that clients never mistake old data for new.
+                description: HighestRevision is an upper bound of the cluster's revisions
+                  so far, in steps of a million. After a recovery, all revisions are
+                  above it, so that clients never mistake old data for new.
                 format: int64
                 type: integer
               initialMembers:
-                description: |-
-                  InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
-                  created. Only a recovery changes them.
+                description: InitialMembers are the names of the members that bootstrap
+                  the cluster. They are recorded before the first of them is created.
+                  Only a recovery changes them.
                 items:
                   type: string
                 type: array
@@ -4312,15 +4250,14 @@ spec:
                 format: int64
                 type: integer
               lastProgressTime:
-                description: |-
-                  LastProgressTime is when the operator last took a step, or had nothing left to do. progressDeadlineSeconds counts
-                  from it.
+                description: LastProgressTime is when the operator last took a step,
+                  or had nothing left to do. progressDeadlineSeconds counts from it.
                 format: date-time
                 type: string
               lastReplicas:
-                description: |-
-                  LastReplicas is the last value of spec.replicas above 0. If a pause would lose data, the cluster keeps running at
-                  this size.
+                description: LastReplicas is the last value of spec.replicas above
+                  0. If a pause would lose data, the cluster keeps running at this
+                  size.
                 format: int32
                 type: integer
               lastSnapshot:
@@ -4489,19 +4426,19 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               observed:
-                description: |-
-                  Observed is a copy of the part of the spec that the operator is working towards, with defaults filled in. All members
-                  are ready when readyMembers equals observed.replicas.
+                description: Observed is a copy of the part of the spec that the operator
+                  is working towards, with defaults filled in. All members are ready
+                  when readyMembers equals observed.replicas.
                 x-kubernetes-preserve-unknown-fields: true
               observedGeneration:
-                description: |-
-                  ObservedGeneration is the generation of the spec that this status describes. -1 means that the operator has not seen
-                  the cluster yet.
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes. -1 means that the operator has not seen the
+                  cluster yet.
                 format: int64
                 type: integer
               oldestClusterVersion:
-                description: |-
-                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' WALs may still have entries
+                description: OldestClusterVersion is the lowest clusterVersion that
+                  the operator has seen. The members' WALs may still have entries
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
@@ -4642,9 +4579,9 @@ spec:
                     format: date-time
                     type: string
                   token:
-                    description: |-
-                      Token is the value for spec.recovery.token that permits a recovery from this quorum loss. It changes after use, and when a
-                      recovery would lose more data than before.
+                    description: Token is the value for spec.recovery.token that permits
+                      a recovery from this quorum loss. It changes after use, and
+                      when a recovery would lose more data than before.
                     type: string
                 required:
                 - since
@@ -4700,9 +4637,9 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: |-
-                      FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
-                      which remove the field while the recovery runs.
+                    description: FollowsSpec is true if removing spec.recovery cancels
+                      the request. It is false for requests by older versions of kubectl
+                      etcd, which remove the field while the recovery runs.
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -5282,9 +5219,9 @@ spec:
                       description: Member is the name of the affected member, if any.
                       type: string
                     outcome:
-                      description: |-
-                        Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
-                        bytesInUse changes.
+                      description: Outcome is Pending, Helped, NoEffect or OOMKilled.
+                        After NoEffect or OOMKilled, the step is not retried until
+                        limitsHash or bytesInUse changes.
                       type: string
                     step:
                       description: Step is MoveLeader, MoveClients, Defragment, Compact
@@ -5306,9 +5243,8 @@ spec:
                   type: object
                 type: array
               replacements:
-                description: |-
-                  Replacements are the replacements of members that began within the last hour. Each is recorded before its first
-                  step.
+                description: Replacements are the replacements of members that began
+                  within the last hour. Each is recorded before its first step.
                 items:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
@@ -5426,9 +5362,9 @@ spec:
                         description: Reason is the kind of failure, in one word.
                         type: string
                       retryTime:
-                        description: |-
-                          RetryTime is when the template is retried. It is set if Kubernetes rejected the template, and no member was stopped
-                          for it.
+                        description: RetryTime is when the template is retried. It
+                          is set if Kubernetes rejected the template, and no member
+                          was stopped for it.
                         format: date-time
                         type: string
                       template:
@@ -5445,9 +5381,9 @@ spec:
                     - time
                     type: object
                   rehearsal:
-                    description: |-
-                      Rehearsal is the result of the last startup check: etcd is started once with the new settings, in a Pod of its own
-                      and without data, before any member is restarted.
+                    description: 'Rehearsal is the result of the last startup check:
+                      etcd is started once with the new settings, in a Pod of its
+                      own and without data, before any member is restarted.'
                     properties:
                       message:
                         description: Message describes why the check failed.
@@ -5456,9 +5392,9 @@ spec:
                         description: Result is Passed, Failed or Prevented.
                         type: string
                       template:
-                        description: |-
-                          Template is the hash of the settings that were checked: the version, the options, the limits, the source of the
-                          image, and the last requested restart.
+                        description: 'Template is the hash of the settings that were
+                          checked: the version, the options, the limits, the source
+                          of the image, and the last requested restart.'
                         type: string
                       time:
                         description: Time is when the check ended.
@@ -5612,9 +5548,10 @@ spec:
                 - name
                 type: object
               spreadWithNodeAffinity:
-                description: |-
-                  SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-                  is created. Clusters that older operator versions created do not have it.
+                description: SpreadWithNodeAffinity is true if a node affinity alone
+                  does not disable the default spreading of members. It is set when
+                  the cluster is created. Clusters that older operator versions created
+                  do not have it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -5735,41 +5672,44 @@ spec:
                     type: object
                 type: object
               takeOver:
-                description: |-
-                  TakeOver is the progress of adopting a cluster that version 0.5 of the operator created, and what its members ran
-                  with. It is unset for all other clusters.
+                description: TakeOver is the progress of adopting a cluster that version
+                  0.5 of the operator created, and what its members ran with. It is
+                  unset for all other clusters.
                 properties:
                   options:
-                    description: |-
-                      Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
-                      until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
+                    description: Options are settings that members ran with under
+                      version 0.5, but that spec.options does not set. Members keep
+                      them until spec.options sets other values. Otherwise the quota,
+                      for example, could drop below the size of the database.
                     properties:
                       authTokenTTLSeconds:
-                        description: |-
-                          AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
-                          auth.signedTokens.
+                        description: AuthTokenTTLSeconds is how long an unused simple
+                          token stays valid. Default 300. It has no effect with auth.signedTokens.
                         format: int32
                         minimum: 10
                         type: integer
                       autoCompactionMode:
-                        description: |-
-                          AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
-                          (revision).
+                        description: AutoCompactionMode defines whether etcd keeps
+                          its history by time (periodic, the default) or by number
+                          of revisions (revision).
                         enum:
                         - periodic
                         - revision
                         type: string
                       autoCompactionRetention:
-                        description: |-
-                          AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                          If it is unset, the operator compacts when 70 % of the quota is in use.
+                        description: AutoCompactionRetention is how much history etcd
+                          keeps. With mode periodic, it is a duration such as 30m,
+                          or a number of hours; with mode revision, it is a number
+                          of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator compacts when 70 % of the quota
+                          is in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
-                        description: |-
-                          BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                          together. They are in the WAL before that. Default 100ms.
+                        description: BackendBatchInterval is the longest time for
+                          which etcd collects writes before it commits them to the
+                          database together. They are in the WAL before that. Default
+                          100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5809,9 +5749,9 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       compactHashCheckTime:
-                        description: |-
-                          CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
-                          1m.
+                        description: CompactHashCheckTime is how often the leader
+                          compares hashes of the data that the members have compacted.
+                          Default 1m.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5828,24 +5768,27 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       corruptCheckTime:
-                        description: |-
-                          CorruptCheckTime is how often the leader compares the complete data of all members. Each check reads the whole
-                          database. Default 0s (never): the operator compares the data by itself, and compactHashCheckTime costs less.
+                        description: 'CorruptCheckTime is how often the leader compares
+                          the complete data of all members. Each check reads the whole
+                          database. Default 0s (never): the operator compares the
+                          data by itself, and compactHashCheckTime costs less.'
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       electionTimeoutMilliseconds:
-                        description: |-
-                          ElectionTimeoutMilliseconds is how long a member waits for a heartbeat before it starts an election, in
-                          milliseconds. It must be at least 5 times the heartbeat interval; 10 times is better. Default 1000.
+                        description: ElectionTimeoutMilliseconds is how long a member
+                          waits for a heartbeat before it starts an election, in milliseconds.
+                          It must be at least 5 times the heartbeat interval; 10 times
+                          is better. Default 1000.
                         format: int32
                         maximum: 50000
                         minimum: 50
                         type: integer
                       grpcKeepAliveInterval:
-                        description: |-
-                          GRPCKeepAliveInterval is how often etcd pings an idle client to check the connection. Default 2h. If this or
-                          grpcKeepAliveTimeout is 0s, etcd uses the defaults of both.
+                        description: GRPCKeepAliveInterval is how often etcd pings
+                          an idle client to check the connection. Default 2h. If this
+                          or grpcKeepAliveTimeout is 0s, etcd uses the defaults of
+                          both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5856,16 +5799,18 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       grpcKeepAliveTimeout:
-                        description: |-
-                          GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
-                          20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
+                        description: GRPCKeepAliveTimeout is how long etcd waits for
+                          the response to such a ping before it closes the connection.
+                          Default 20s. If this or grpcKeepAliveInterval is 0s, etcd
+                          uses the defaults of both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       heartbeatIntervalMilliseconds:
-                        description: |-
-                          HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-                          to about the round-trip time between members. Default 100.
+                        description: HeartbeatIntervalMilliseconds is how often the
+                          leader sends heartbeats to the other members, in milliseconds.
+                          Set it to about the round-trip time between members. Default
+                          100.
                         format: int32
                         maximum: 10000
                         minimum: 10
@@ -5888,9 +5833,9 @@ spec:
                         minimum: 1
                         type: integer
                       maxRequestBytes:
-                        description: |-
-                          MaxRequestBytes is the size of the largest request that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
-                          advises against more than 10 MiB.
+                        description: MaxRequestBytes is the size of the largest request
+                          that etcd accepts, in bytes. Default 1572864 (1.5 MiB).
+                          etcd advises against more than 10 MiB.
                         format: int64
                         maximum: 104857600
                         minimum: 1024
@@ -5925,24 +5870,22 @@ spec:
                         description: |-
                           QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
-                          Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                          volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
-                          against more than 8 GiB.
+                          Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises against more than 8 GiB.
                         format: int64
                         minimum: 0
                         type: integer
                       snapshotCatchUpEntries:
-                        description: |-
-                          SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
-                          the Raft log. Default 5000.
+                        description: SnapshotCatchUpEntries is how many Raft entries
+                          etcd keeps after a snapshot, so that slow followers can
+                          catch up from the Raft log. Default 5000.
                         format: int64
                         minimum: 1
                         type: integer
                       snapshotCount:
-                        description: |-
-                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-                          its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+                        description: SnapshotCount is the number of committed transactions
+                          after which etcd writes a snapshot to disk, and truncates
+                          its Raft log. Unset means 100 to 10000, so that the WAL
+                          fits the volume even with the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -5960,16 +5903,17 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       warningUnaryRequestDuration:
-                        description: |-
-                          WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
-                          does not support it.
+                        description: WarningUnaryRequestDuration is how long serving
+                          a request may take before etcd logs a warning. Default 300ms.
+                          etcd 3.5 does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       watchProgressNotifyInterval:
-                        description: |-
-                          WatchProgressNotifyInterval is how often watchers that request progress notifications get the current revision while
-                          nothing changes. Default 5s, as Kubernetes sets it for its own etcd (etcd's own default is 10m).
+                        description: WatchProgressNotifyInterval is how often watchers
+                          that request progress notifications get the current revision
+                          while nothing changes. Default 5s, as Kubernetes sets it
+                          for its own etcd (etcd's own default is 10m).
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5991,9 +5935,9 @@ spec:
                 - since
                 type: object
               template:
-                description: |-
-                  Template is the last known good configuration: all members were healthy with it. Members that are added or repaired use it
-                  while the spec cannot be applied.
+                description: 'Template is the last known good configuration: all members
+                  were healthy with it. Members that are added or repaired use it
+                  while the spec cannot be applied.'
                 properties:
                   affinity:
                     properties:
@@ -6770,14 +6714,14 @@ spec:
                     description: Client is the state of TLS between clients and members.
                     properties:
                       atOnce:
-                        description: |-
-                          AtOnce is true if the members have to be restarted although not all of them are healthy, because they do not accept
-                          each other's certificates any more.
+                        description: AtOnce is true if the members have to be restarted
+                          although not all of them are healthy, because they do not
+                          accept each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: |-
-                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
-                          with this hash.
+                        description: Bundle is the hash of the trusted CAs that members
+                          are started with. The name of the ConfigMap with these CAs
+                          ends with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -6795,9 +6739,10 @@ spec:
                                 digest of the CA's certificate.
                               type: string
                             since:
-                              description: |-
-                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
-                                of a new CA only after clients have had time to trust it.
+                              description: Since is the time since which the CA has
+                                been published to clients without interruption. Members
+                                use certificates of a new CA only after clients have
+                                had time to trust it.
                               format: date-time
                               type: string
                           required:
@@ -6822,8 +6767,7 @@ spec:
 
                             - Settled: no change.
                             - Renewing: certificates change, their CA does not.
-                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one,
-                              then stop trusting the old one.
+                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one, then stop trusting the old one.
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
@@ -6836,12 +6780,10 @@ spec:
                           Stage defines how members accept connections. While it changes, members are restarted one at a time.
 
                             - Plain: without TLS.
-                            - Prepared (between members only): members have certificates for each other, and still accept connections without
-                              TLS.
+                            - Prepared (between members only): members have certificates for each other, and still accept connections without TLS.
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
-                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
+                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6853,14 +6795,14 @@ spec:
                     description: Peer is the state of TLS between members.
                     properties:
                       atOnce:
-                        description: |-
-                          AtOnce is true if the members have to be restarted although not all of them are healthy, because they do not accept
-                          each other's certificates any more.
+                        description: AtOnce is true if the members have to be restarted
+                          although not all of them are healthy, because they do not
+                          accept each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: |-
-                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
-                          with this hash.
+                        description: Bundle is the hash of the trusted CAs that members
+                          are started with. The name of the ConfigMap with these CAs
+                          ends with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -6878,9 +6820,10 @@ spec:
                                 digest of the CA's certificate.
                               type: string
                             since:
-                              description: |-
-                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
-                                of a new CA only after clients have had time to trust it.
+                              description: Since is the time since which the CA has
+                                been published to clients without interruption. Members
+                                use certificates of a new CA only after clients have
+                                had time to trust it.
                               format: date-time
                               type: string
                           required:
@@ -6905,8 +6848,7 @@ spec:
 
                             - Settled: no change.
                             - Renewing: certificates change, their CA does not.
-                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one,
-                              then stop trusting the old one.
+                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one, then stop trusting the old one.
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
@@ -6919,12 +6861,10 @@ spec:
                           Stage defines how members accept connections. While it changes, members are restarted one at a time.
 
                             - Plain: without TLS.
-                            - Prepared (between members only): members have certificates for each other, and still accept connections without
-                              TLS.
+                            - Prepared (between members only): members have certificates for each other, and still accept connections without TLS.
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
-                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
+                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6934,9 +6874,9 @@ spec:
                     type: object
                 type: object
               updatedMembers:
-                description: |-
-                  UpdatedMembers is the number of members that have the desired configuration. A member without a Pod, as in a paused
-                  cluster, counts if it will start with it.
+                description: UpdatedMembers is the number of members that have the
+                  desired configuration. A member without a Pod, as in a paused cluster,
+                  counts if it will start with it.
                 format: int32
                 type: integer
               version:
@@ -6953,9 +6893,9 @@ spec:
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               wantedVersion:
-                description: |-
-                  WantedVersion is spec.version. If the spec has no version, it is the last one that the spec had, or the one that the
-                  operator chose.
+                description: WantedVersion is spec.version. If the spec has no version,
+                  it is the last one that the spec had, or the one that the operator
+                  chose.
                 maxLength: 32
                 type: string
             type: object
@@ -7145,24 +7085,18 @@ spec:
     name: v1alpha2
     schema:
       openAPIV3Schema:
-        description: |-
-          EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects members of a cluster: at any time, or only in
-          scheduled time windows.
+        description: 'EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects
+          members of a cluster: at any time, or only in scheduled time windows.'
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -7175,12 +7109,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -7191,9 +7123,10 @@ spec:
                     && self == oldSelf.value()
               concurrencyPolicy:
                 default: Forbid
-                description: |-
-                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
-                  Allow creates the next EtcdDefrag, which then waits for the earlier one.
+                description: 'ConcurrencyPolicy defines what happens if an earlier
+                  EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
+                  Allow creates the next EtcdDefrag, which then waits for the earlier
+                  one.'
                 enum:
                 - Allow
                 - Forbid
@@ -7229,9 +7162,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
-                      member. Default: 32Mi.
+                    description: 'MinReclaim is the free space that a database needs
+                      at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.'
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -7260,8 +7193,7 @@ spec:
                     || oldSelf.hasValue() && self == oldSelf.value()
               schedule:
                 description: |-
-                  Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
-                  EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
+                  Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
 
                   Unset means at any time, but at most once an hour, or once a day after a failure.
 
@@ -7281,8 +7213,8 @@ spec:
                 - cron
                 x-kubernetes-preserve-unknown-fields: true
               startingDeadlineSeconds:
-                description: |-
-                  StartingDeadlineSeconds is how long after a scheduled time the operator may begin to defragment a member. So it is the
+                description: StartingDeadlineSeconds is how long after a scheduled
+                  time the operator may begin to defragment a member. So it is the
                   length of the window. Unset or 0 means one hour.
                 format: int64
                 minimum: 0
@@ -7296,9 +7228,9 @@ spec:
                   Europe/Berlin. Default: UTC.'
                 type: string
               ttlSecondsAfterFinished:
-                description: |-
-                  TTLSecondsAfterFinished is how long each EtcdDefrag is kept after it has ended. A failed one is kept for at least a
-                  day. Unset means no limit.
+                description: TTLSecondsAfterFinished is how long each EtcdDefrag is
+                  kept after it has ended. A failed one is kept for at least a day.
+                  Unset means no limit.
                 format: int32
                 minimum: 0
                 type: integer
@@ -7321,18 +7253,15 @@ spec:
               active:
                 description: Active names the unfinished EtcdDefrags.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
+                  description: LocalObjectReference contains enough information to
+                    let you locate the referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                      description: 'Name of the referent. This field is effectively
+                        required, but due to backwards compatibility is allowed to
+                        be empty. Instances of this type with an empty value here
+                        are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
@@ -7346,31 +7275,32 @@ spec:
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -7473,23 +7403,17 @@ spec:
         description: |-
           EtcdDefrag defragments the databases of a cluster once. This returns the space of deleted data to the volumes.
 
-          The operator defragments one member at a time, the leader last, and only while all members are healthy and nothing
-          else changes.
+          The operator defragments one member at a time, the leader last, and only while all members are healthy and nothing else changes.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -7501,12 +7425,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -7550,9 +7472,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
-                      member. Default: 32Mi.
+                    description: 'MinReclaim is the free space that a database needs
+                      at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.'
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -7580,9 +7502,9 @@ spec:
                   rule: (!has(self.minReclaim) || has(self.quotaUsageAbove) || has(self.freeShareAbove))
                     || oldSelf.hasValue() && self == oldSelf.value()
               startingDeadlineSeconds:
-                description: |-
-                  StartingDeadlineSeconds is how long after its creation the EtcdDefrag may begin to defragment a member. Members that
-                  have not started by then are skipped. Unset means no limit.
+                description: StartingDeadlineSeconds is how long after its creation
+                  the EtcdDefrag may begin to defragment a member. Members that have
+                  not started by then are skipped. Unset means no limit.
                 format: int64
                 minimum: 1
                 type: integer
@@ -7618,31 +7540,32 @@ spec:
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -7804,23 +7727,17 @@ spec:
         description: |-
           EtcdMember is one member of an etcd cluster.
 
-          The operator creates, changes and deletes EtcdMembers. It records each change of a member here before it makes the
-          change. Do not edit them; to replace a member, annotate its EtcdMember with etcd-operator.cozystack.io/replace.
+          The operator creates, changes and deletes EtcdMembers. It records each change of a member here before it makes the change. Do not edit them; to replace a member, annotate its EtcdMember with etcd-operator.cozystack.io/replace.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -7849,20 +7766,22 @@ spec:
                       pod.
                     properties:
                       preferredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          The scheduler will prefer to schedule pods to nodes that satisfy
-                          the affinity expressions specified by this field, but it may choose
-                          a node that violates one or more of the expressions. The node that is
-                          most preferred is the one with the greatest sum of weights, i.e.
-                          for each node that meets all of the scheduling requirements (resource
-                          request, requiredDuringScheduling affinity expressions, etc.),
-                          compute a sum by iterating through the elements of this field and adding
-                          "weight" to the sum if the node matches the corresponding matchExpressions; the
-                          node(s) with the highest sum are the most preferred.
+                        description: The scheduler will prefer to schedule pods to
+                          nodes that satisfy the affinity expressions specified by
+                          this field, but it may choose a node that violates one or
+                          more of the expressions. The node that is most preferred
+                          is the one with the greatest sum of weights, i.e. for each
+                          node that meets all of the scheduling requirements (resource
+                          request, requiredDuringScheduling affinity expressions,
+                          etc.), compute a sum by iterating through the elements of
+                          this field and adding "weight" to the sum if the node matches
+                          the corresponding matchExpressions; the node(s) with the
+                          highest sum are the most preferred.
                         items:
-                          description: |-
-                            An empty preferred scheduling term matches all objects with implicit weight 0
-                            (i.e. it's a no-op). A null preferred scheduling term matches no objects (i.e. is also a no-op).
+                          description: An empty preferred scheduling term matches
+                            all objects with implicit weight 0 (i.e. it's a no-op).
+                            A null preferred scheduling term matches no objects (i.e.
+                            is also a no-op).
                           properties:
                             preference:
                               description: A node selector term, associated with the
@@ -7872,26 +7791,30 @@ spec:
                                   description: A list of node selector requirements
                                     by node's labels.
                                   items:
-                                    description: |-
-                                      A node selector requirement is a selector that contains values, a key, and an operator
-                                      that relates the key and values.
+                                    description: A node selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: The label key that the selector
                                           applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          Represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        description: Represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists, DoesNotExist. Gt, and
+                                          Lt.
                                         type: string
                                       values:
-                                        description: |-
-                                          An array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. If the operator is Gt or Lt, the values
-                                          array must have a single element, which will be interpreted as an integer.
-                                          This array is replaced during a strategic merge patch.
+                                        description: An array of string values. If
+                                          the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator
+                                          is Exists or DoesNotExist, the values array
+                                          must be empty. If the operator is Gt or
+                                          Lt, the values array must have a single
+                                          element, which will be interpreted as an
+                                          integer. This array is replaced during a
+                                          strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -7906,26 +7829,30 @@ spec:
                                   description: A list of node selector requirements
                                     by node's fields.
                                   items:
-                                    description: |-
-                                      A node selector requirement is a selector that contains values, a key, and an operator
-                                      that relates the key and values.
+                                    description: A node selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: The label key that the selector
                                           applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          Represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        description: Represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists, DoesNotExist. Gt, and
+                                          Lt.
                                         type: string
                                       values:
-                                        description: |-
-                                          An array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. If the operator is Gt or Lt, the values
-                                          array must have a single element, which will be interpreted as an integer.
-                                          This array is replaced during a strategic merge patch.
+                                        description: An array of string values. If
+                                          the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator
+                                          is Exists or DoesNotExist, the values array
+                                          must be empty. If the operator is Gt or
+                                          Lt, the values array must have a single
+                                          element, which will be interpreted as an
+                                          integer. This array is replaced during a
+                                          strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -7950,46 +7877,50 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       requiredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          If the affinity requirements specified by this field are not met at
-                          scheduling time, the pod will not be scheduled onto the node.
-                          If the affinity requirements specified by this field cease to be met
-                          at some point during pod execution (e.g. due to an update), the system
-                          may or may not try to eventually evict the pod from its node.
+                        description: If the affinity requirements specified by this
+                          field are not met at scheduling time, the pod will not be
+                          scheduled onto the node. If the affinity requirements specified
+                          by this field cease to be met at some point during pod execution
+                          (e.g. due to an update), the system may or may not try to
+                          eventually evict the pod from its node.
                         properties:
                           nodeSelectorTerms:
                             description: Required. A list of node selector terms.
                               The terms are ORed.
                             items:
-                              description: |-
-                                A null or empty node selector term matches no objects. The requirements of
-                                them are ANDed.
-                                The TopologySelectorTerm type implements a subset of the NodeSelectorTerm.
+                              description: A null or empty node selector term matches
+                                no objects. The requirements of them are ANDed. The
+                                TopologySelectorTerm type implements a subset of the
+                                NodeSelectorTerm.
                               properties:
                                 matchExpressions:
                                   description: A list of node selector requirements
                                     by node's labels.
                                   items:
-                                    description: |-
-                                      A node selector requirement is a selector that contains values, a key, and an operator
-                                      that relates the key and values.
+                                    description: A node selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: The label key that the selector
                                           applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          Represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        description: Represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists, DoesNotExist. Gt, and
+                                          Lt.
                                         type: string
                                       values:
-                                        description: |-
-                                          An array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. If the operator is Gt or Lt, the values
-                                          array must have a single element, which will be interpreted as an integer.
-                                          This array is replaced during a strategic merge patch.
+                                        description: An array of string values. If
+                                          the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator
+                                          is Exists or DoesNotExist, the values array
+                                          must be empty. If the operator is Gt or
+                                          Lt, the values array must have a single
+                                          element, which will be interpreted as an
+                                          integer. This array is replaced during a
+                                          strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8004,26 +7935,30 @@ spec:
                                   description: A list of node selector requirements
                                     by node's fields.
                                   items:
-                                    description: |-
-                                      A node selector requirement is a selector that contains values, a key, and an operator
-                                      that relates the key and values.
+                                    description: A node selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: The label key that the selector
                                           applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          Represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists, DoesNotExist. Gt, and Lt.
+                                        description: Represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists, DoesNotExist. Gt, and
+                                          Lt.
                                         type: string
                                       values:
-                                        description: |-
-                                          An array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. If the operator is Gt or Lt, the values
-                                          array must have a single element, which will be interpreted as an integer.
-                                          This array is replaced during a strategic merge patch.
+                                        description: An array of string values. If
+                                          the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator
+                                          is Exists or DoesNotExist, the values array
+                                          must be empty. If the operator is Gt or
+                                          Lt, the values array must have a single
+                                          element, which will be interpreted as an
+                                          integer. This array is replaced during a
+                                          strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8048,15 +7983,16 @@ spec:
                       this pod in the same node, zone, etc. as some other pod(s)).
                     properties:
                       preferredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          The scheduler will prefer to schedule pods to nodes that satisfy
-                          the affinity expressions specified by this field, but it may choose
-                          a node that violates one or more of the expressions. The node that is
-                          most preferred is the one with the greatest sum of weights, i.e.
-                          for each node that meets all of the scheduling requirements (resource
-                          request, requiredDuringScheduling affinity expressions, etc.),
-                          compute a sum by iterating through the elements of this field and adding
-                          "weight" to the sum if the node has pods which matches the corresponding podAffinityTerm; the
+                        description: The scheduler will prefer to schedule pods to
+                          nodes that satisfy the affinity expressions specified by
+                          this field, but it may choose a node that violates one or
+                          more of the expressions. The node that is most preferred
+                          is the one with the greatest sum of weights, i.e. for each
+                          node that meets all of the scheduling requirements (resource
+                          request, requiredDuringScheduling affinity expressions,
+                          etc.), compute a sum by iterating through the elements of
+                          this field and adding "weight" to the sum if the node has
+                          pods which matches the corresponding podAffinityTerm; the
                           node(s) with the highest sum are the most preferred.
                         items:
                           description: The weights of all of the matched WeightedPodAffinityTerm
@@ -8067,33 +8003,37 @@ spec:
                                 with the corresponding weight.
                               properties:
                                 labelSelector:
-                                  description: |-
-                                    A label query over a set of resources, in this case pods.
-                                    If it's null, this PodAffinityTerm matches with no Pods.
+                                  description: A label query over a set of resources,
+                                    in this case pods. If it's null, this PodAffinityTerm
+                                    matches with no Pods.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions is a list of label
                                         selector requirements. The requirements are
                                         ANDed.
                                       items:
-                                        description: |-
-                                          A label selector requirement is a selector that contains values, a key, and an operator that
-                                          relates the key and values.
+                                        description: A label selector requirement
+                                          is a selector that contains values, a key,
+                                          and an operator that relates the key and
+                                          values.
                                         properties:
                                           key:
                                             description: key is the label key that
                                               the selector applies to.
                                             type: string
                                           operator:
-                                            description: |-
-                                              operator represents a key's relationship to a set of values.
-                                              Valid operators are In, NotIn, Exists and DoesNotExist.
+                                            description: operator represents a key's
+                                              relationship to a set of values. Valid
+                                              operators are In, NotIn, Exists and
+                                              DoesNotExist.
                                             type: string
                                           values:
-                                            description: |-
-                                              values is an array of string values. If the operator is In or NotIn,
-                                              the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                              the values array must be empty. This array is replaced during a strategic
+                                            description: values is an array of string
+                                              values. If the operator is In or NotIn,
+                                              the values array must be non-empty.
+                                              If the operator is Exists or DoesNotExist,
+                                              the values array must be empty. This
+                                              array is replaced during a strategic
                                               merge patch.
                                             items:
                                               type: string
@@ -8108,72 +8048,87 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: |-
-                                        matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                        map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                        operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                      description: matchLabels is a map of {key,value}
+                                        pairs. A single {key,value} in the matchLabels
+                                        map is equivalent to an element of matchExpressions,
+                                        whose key field is "key", the operator is
+                                        "In", and the values array contains only "value".
+                                        The requirements are ANDed.
                                       type: object
                                   type: object
                                   x-kubernetes-map-type: atomic
                                 matchLabelKeys:
-                                  description: |-
-                                    MatchLabelKeys is a set of pod label keys to select which pods will
-                                    be taken into consideration. The keys are used to lookup values from the
-                                    incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
-                                    to select the group of existing pods which pods will be taken into consideration
-                                    for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                    pod labels will be ignored. The default value is empty.
-                                    The same key is forbidden to exist in both matchLabelKeys and labelSelector.
-                                    Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                  description: MatchLabelKeys is a set of pod label
+                                    keys to select which pods will be taken into consideration.
+                                    The keys are used to lookup values from the incoming
+                                    pod labels, those key-value labels are merged
+                                    with `labelSelector` as `key in (value)` to select
+                                    the group of existing pods which pods will be
+                                    taken into consideration for the incoming pod's
+                                    pod (anti) affinity. Keys that don't exist in
+                                    the incoming pod labels will be ignored. The default
+                                    value is empty. The same key is forbidden to exist
+                                    in both matchLabelKeys and labelSelector. Also,
+                                    matchLabelKeys cannot be set when labelSelector
+                                    isn't set.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: |-
-                                    MismatchLabelKeys is a set of pod label keys to select which pods will
-                                    be taken into consideration. The keys are used to lookup values from the
-                                    incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
-                                    to select the group of existing pods which pods will be taken into consideration
-                                    for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                    pod labels will be ignored. The default value is empty.
-                                    The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
-                                    Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                  description: MismatchLabelKeys is a set of pod label
+                                    keys to select which pods will be taken into consideration.
+                                    The keys are used to lookup values from the incoming
+                                    pod labels, those key-value labels are merged
+                                    with `labelSelector` as `key notin (value)` to
+                                    select the group of existing pods which pods will
+                                    be taken into consideration for the incoming pod's
+                                    pod (anti) affinity. Keys that don't exist in
+                                    the incoming pod labels will be ignored. The default
+                                    value is empty. The same key is forbidden to exist
+                                    in both mismatchLabelKeys and labelSelector. Also,
+                                    mismatchLabelKeys cannot be set when labelSelector
+                                    isn't set.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
-                                  description: |-
-                                    A label query over the set of namespaces that the term applies to.
-                                    The term is applied to the union of the namespaces selected by this field
-                                    and the ones listed in the namespaces field.
-                                    null selector and null or empty namespaces list means "this pod's namespace".
-                                    An empty selector ({}) matches all namespaces.
+                                  description: A label query over the set of namespaces
+                                    that the term applies to. The term is applied
+                                    to the union of the namespaces selected by this
+                                    field and the ones listed in the namespaces field.
+                                    null selector and null or empty namespaces list
+                                    means "this pod's namespace". An empty selector
+                                    ({}) matches all namespaces.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions is a list of label
                                         selector requirements. The requirements are
                                         ANDed.
                                       items:
-                                        description: |-
-                                          A label selector requirement is a selector that contains values, a key, and an operator that
-                                          relates the key and values.
+                                        description: A label selector requirement
+                                          is a selector that contains values, a key,
+                                          and an operator that relates the key and
+                                          values.
                                         properties:
                                           key:
                                             description: key is the label key that
                                               the selector applies to.
                                             type: string
                                           operator:
-                                            description: |-
-                                              operator represents a key's relationship to a set of values.
-                                              Valid operators are In, NotIn, Exists and DoesNotExist.
+                                            description: operator represents a key's
+                                              relationship to a set of values. Valid
+                                              operators are In, NotIn, Exists and
+                                              DoesNotExist.
                                             type: string
                                           values:
-                                            description: |-
-                                              values is an array of string values. If the operator is In or NotIn,
-                                              the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                              the values array must be empty. This array is replaced during a strategic
+                                            description: values is an array of string
+                                              values. If the operator is In or NotIn,
+                                              the values array must be non-empty.
+                                              If the operator is Exists or DoesNotExist,
+                                              the values array must be empty. This
+                                              array is replaced during a strategic
                                               merge patch.
                                             items:
                                               type: string
@@ -8188,38 +8143,41 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: |-
-                                        matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                        map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                        operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                      description: matchLabels is a map of {key,value}
+                                        pairs. A single {key,value} in the matchLabels
+                                        map is equivalent to an element of matchExpressions,
+                                        whose key field is "key", the operator is
+                                        "In", and the values array contains only "value".
+                                        The requirements are ANDed.
                                       type: object
                                   type: object
                                   x-kubernetes-map-type: atomic
                                 namespaces:
-                                  description: |-
-                                    namespaces specifies a static list of namespace names that the term applies to.
-                                    The term is applied to the union of the namespaces listed in this field
-                                    and the ones selected by namespaceSelector.
-                                    null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                  description: namespaces specifies a static list
+                                    of namespace names that the term applies to. The
+                                    term is applied to the union of the namespaces
+                                    listed in this field and the ones selected by
+                                    namespaceSelector. null or empty namespaces list
+                                    and null namespaceSelector means "this pod's namespace".
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: |-
-                                    This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
-                                    the labelSelector in the specified namespaces, where co-located is defined as running on a node
-                                    whose value of the label with key topologyKey matches that of any node on which any of the
-                                    selected pods is running.
-                                    Empty topologyKey is not allowed.
+                                  description: This pod should be co-located (affinity)
+                                    or not co-located (anti-affinity) with the pods
+                                    matching the labelSelector in the specified namespaces,
+                                    where co-located is defined as running on a node
+                                    whose value of the label with key topologyKey
+                                    matches that of any node on which any of the selected
+                                    pods is running. Empty topologyKey is not allowed.
                                   type: string
                               required:
                               - topologyKey
                               type: object
                             weight:
-                              description: |-
-                                weight associated with matching the corresponding podAffinityTerm,
-                                in the range 1-100.
+                              description: weight associated with matching the corresponding
+                                podAffinityTerm, in the range 1-100.
                               format: int32
                               type: integer
                           required:
@@ -8229,51 +8187,53 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       requiredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          If the affinity requirements specified by this field are not met at
-                          scheduling time, the pod will not be scheduled onto the node.
-                          If the affinity requirements specified by this field cease to be met
-                          at some point during pod execution (e.g. due to a pod label update), the
-                          system may or may not try to eventually evict the pod from its node.
-                          When there are multiple elements, the lists of nodes corresponding to each
-                          podAffinityTerm are intersected, i.e. all terms must be satisfied.
+                        description: If the affinity requirements specified by this
+                          field are not met at scheduling time, the pod will not be
+                          scheduled onto the node. If the affinity requirements specified
+                          by this field cease to be met at some point during pod execution
+                          (e.g. due to a pod label update), the system may or may
+                          not try to eventually evict the pod from its node. When
+                          there are multiple elements, the lists of nodes corresponding
+                          to each podAffinityTerm are intersected, i.e. all terms
+                          must be satisfied.
                         items:
-                          description: |-
-                            Defines a set of pods (namely those matching the labelSelector
-                            relative to the given namespace(s)) that this pod should be
-                            co-located (affinity) or not co-located (anti-affinity) with,
-                            where co-located is defined as running on a node whose value of
-                            the label with key <topologyKey> matches that of any node on which
-                            a pod of the set of pods is running
+                          description: Defines a set of pods (namely those matching
+                            the labelSelector relative to the given namespace(s))
+                            that this pod should be co-located (affinity) or not co-located
+                            (anti-affinity) with, where co-located is defined as running
+                            on a node whose value of the label with key <topologyKey>
+                            matches that of any node on which a pod of the set of
+                            pods is running
                           properties:
                             labelSelector:
-                              description: |-
-                                A label query over a set of resources, in this case pods.
-                                If it's null, this PodAffinityTerm matches with no Pods.
+                              description: A label query over a set of resources,
+                                in this case pods. If it's null, this PodAffinityTerm
+                                matches with no Pods.
                               properties:
                                 matchExpressions:
                                   description: matchExpressions is a list of label
                                     selector requirements. The requirements are ANDed.
                                   items:
-                                    description: |-
-                                      A label selector requirement is a selector that contains values, a key, and an operator that
-                                      relates the key and values.
+                                    description: A label selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: key is the label key that the
                                           selector applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          operator represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists and DoesNotExist.
+                                        description: operator represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists and DoesNotExist.
                                         type: string
                                       values:
-                                        description: |-
-                                          values is an array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. This array is replaced during a strategic
-                                          merge patch.
+                                        description: values is an array of string
+                                          values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the
+                                          operator is Exists or DoesNotExist, the
+                                          values array must be empty. This array is
+                                          replaced during a strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8287,72 +8247,81 @@ spec:
                                 matchLabels:
                                   additionalProperties:
                                     type: string
-                                  description: |-
-                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                    map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                    operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                  description: matchLabels is a map of {key,value}
+                                    pairs. A single {key,value} in the matchLabels
+                                    map is equivalent to an element of matchExpressions,
+                                    whose key field is "key", the operator is "In",
+                                    and the values array contains only "value". The
+                                    requirements are ANDed.
                                   type: object
                               type: object
                               x-kubernetes-map-type: atomic
                             matchLabelKeys:
-                              description: |-
-                                MatchLabelKeys is a set of pod label keys to select which pods will
-                                be taken into consideration. The keys are used to lookup values from the
-                                incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
-                                to select the group of existing pods which pods will be taken into consideration
-                                for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                pod labels will be ignored. The default value is empty.
-                                The same key is forbidden to exist in both matchLabelKeys and labelSelector.
-                                Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                              description: MatchLabelKeys is a set of pod label keys
+                                to select which pods will be taken into consideration.
+                                The keys are used to lookup values from the incoming
+                                pod labels, those key-value labels are merged with
+                                `labelSelector` as `key in (value)` to select the
+                                group of existing pods which pods will be taken into
+                                consideration for the incoming pod's pod (anti) affinity.
+                                Keys that don't exist in the incoming pod labels will
+                                be ignored. The default value is empty. The same key
+                                is forbidden to exist in both matchLabelKeys and labelSelector.
+                                Also, matchLabelKeys cannot be set when labelSelector
+                                isn't set.
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             mismatchLabelKeys:
-                              description: |-
-                                MismatchLabelKeys is a set of pod label keys to select which pods will
-                                be taken into consideration. The keys are used to lookup values from the
-                                incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
-                                to select the group of existing pods which pods will be taken into consideration
-                                for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                pod labels will be ignored. The default value is empty.
-                                The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
-                                Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                              description: MismatchLabelKeys is a set of pod label
+                                keys to select which pods will be taken into consideration.
+                                The keys are used to lookup values from the incoming
+                                pod labels, those key-value labels are merged with
+                                `labelSelector` as `key notin (value)` to select the
+                                group of existing pods which pods will be taken into
+                                consideration for the incoming pod's pod (anti) affinity.
+                                Keys that don't exist in the incoming pod labels will
+                                be ignored. The default value is empty. The same key
+                                is forbidden to exist in both mismatchLabelKeys and
+                                labelSelector. Also, mismatchLabelKeys cannot be set
+                                when labelSelector isn't set.
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             namespaceSelector:
-                              description: |-
-                                A label query over the set of namespaces that the term applies to.
-                                The term is applied to the union of the namespaces selected by this field
-                                and the ones listed in the namespaces field.
-                                null selector and null or empty namespaces list means "this pod's namespace".
-                                An empty selector ({}) matches all namespaces.
+                              description: A label query over the set of namespaces
+                                that the term applies to. The term is applied to the
+                                union of the namespaces selected by this field and
+                                the ones listed in the namespaces field. null selector
+                                and null or empty namespaces list means "this pod's
+                                namespace". An empty selector ({}) matches all namespaces.
                               properties:
                                 matchExpressions:
                                   description: matchExpressions is a list of label
                                     selector requirements. The requirements are ANDed.
                                   items:
-                                    description: |-
-                                      A label selector requirement is a selector that contains values, a key, and an operator that
-                                      relates the key and values.
+                                    description: A label selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: key is the label key that the
                                           selector applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          operator represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists and DoesNotExist.
+                                        description: operator represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists and DoesNotExist.
                                         type: string
                                       values:
-                                        description: |-
-                                          values is an array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. This array is replaced during a strategic
-                                          merge patch.
+                                        description: values is an array of string
+                                          values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the
+                                          operator is Exists or DoesNotExist, the
+                                          values array must be empty. This array is
+                                          replaced during a strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8366,29 +8335,33 @@ spec:
                                 matchLabels:
                                   additionalProperties:
                                     type: string
-                                  description: |-
-                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                    map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                    operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                  description: matchLabels is a map of {key,value}
+                                    pairs. A single {key,value} in the matchLabels
+                                    map is equivalent to an element of matchExpressions,
+                                    whose key field is "key", the operator is "In",
+                                    and the values array contains only "value". The
+                                    requirements are ANDed.
                                   type: object
                               type: object
                               x-kubernetes-map-type: atomic
                             namespaces:
-                              description: |-
-                                namespaces specifies a static list of namespace names that the term applies to.
-                                The term is applied to the union of the namespaces listed in this field
-                                and the ones selected by namespaceSelector.
-                                null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                              description: namespaces specifies a static list of namespace
+                                names that the term applies to. The term is applied
+                                to the union of the namespaces listed in this field
+                                and the ones selected by namespaceSelector. null or
+                                empty namespaces list and null namespaceSelector means
+                                "this pod's namespace".
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             topologyKey:
-                              description: |-
-                                This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
-                                the labelSelector in the specified namespaces, where co-located is defined as running on a node
-                                whose value of the label with key topologyKey matches that of any node on which any of the
-                                selected pods is running.
+                              description: This pod should be co-located (affinity)
+                                or not co-located (anti-affinity) with the pods matching
+                                the labelSelector in the specified namespaces, where
+                                co-located is defined as running on a node whose value
+                                of the label with key topologyKey matches that of
+                                any node on which any of the selected pods is running.
                                 Empty topologyKey is not allowed.
                               type: string
                           required:
@@ -8403,16 +8376,17 @@ spec:
                       other pod(s)).
                     properties:
                       preferredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          The scheduler will prefer to schedule pods to nodes that satisfy
-                          the anti-affinity expressions specified by this field, but it may choose
-                          a node that violates one or more of the expressions. The node that is
-                          most preferred is the one with the greatest sum of weights, i.e.
-                          for each node that meets all of the scheduling requirements (resource
-                          request, requiredDuringScheduling anti-affinity expressions, etc.),
-                          compute a sum by iterating through the elements of this field and subtracting
-                          "weight" from the sum if the node has pods which matches the corresponding podAffinityTerm; the
-                          node(s) with the highest sum are the most preferred.
+                        description: The scheduler will prefer to schedule pods to
+                          nodes that satisfy the anti-affinity expressions specified
+                          by this field, but it may choose a node that violates one
+                          or more of the expressions. The node that is most preferred
+                          is the one with the greatest sum of weights, i.e. for each
+                          node that meets all of the scheduling requirements (resource
+                          request, requiredDuringScheduling anti-affinity expressions,
+                          etc.), compute a sum by iterating through the elements of
+                          this field and subtracting "weight" from the sum if the
+                          node has pods which matches the corresponding podAffinityTerm;
+                          the node(s) with the highest sum are the most preferred.
                         items:
                           description: The weights of all of the matched WeightedPodAffinityTerm
                             fields are added per-node to find the most preferred node(s)
@@ -8422,33 +8396,37 @@ spec:
                                 with the corresponding weight.
                               properties:
                                 labelSelector:
-                                  description: |-
-                                    A label query over a set of resources, in this case pods.
-                                    If it's null, this PodAffinityTerm matches with no Pods.
+                                  description: A label query over a set of resources,
+                                    in this case pods. If it's null, this PodAffinityTerm
+                                    matches with no Pods.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions is a list of label
                                         selector requirements. The requirements are
                                         ANDed.
                                       items:
-                                        description: |-
-                                          A label selector requirement is a selector that contains values, a key, and an operator that
-                                          relates the key and values.
+                                        description: A label selector requirement
+                                          is a selector that contains values, a key,
+                                          and an operator that relates the key and
+                                          values.
                                         properties:
                                           key:
                                             description: key is the label key that
                                               the selector applies to.
                                             type: string
                                           operator:
-                                            description: |-
-                                              operator represents a key's relationship to a set of values.
-                                              Valid operators are In, NotIn, Exists and DoesNotExist.
+                                            description: operator represents a key's
+                                              relationship to a set of values. Valid
+                                              operators are In, NotIn, Exists and
+                                              DoesNotExist.
                                             type: string
                                           values:
-                                            description: |-
-                                              values is an array of string values. If the operator is In or NotIn,
-                                              the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                              the values array must be empty. This array is replaced during a strategic
+                                            description: values is an array of string
+                                              values. If the operator is In or NotIn,
+                                              the values array must be non-empty.
+                                              If the operator is Exists or DoesNotExist,
+                                              the values array must be empty. This
+                                              array is replaced during a strategic
                                               merge patch.
                                             items:
                                               type: string
@@ -8463,72 +8441,87 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: |-
-                                        matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                        map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                        operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                      description: matchLabels is a map of {key,value}
+                                        pairs. A single {key,value} in the matchLabels
+                                        map is equivalent to an element of matchExpressions,
+                                        whose key field is "key", the operator is
+                                        "In", and the values array contains only "value".
+                                        The requirements are ANDed.
                                       type: object
                                   type: object
                                   x-kubernetes-map-type: atomic
                                 matchLabelKeys:
-                                  description: |-
-                                    MatchLabelKeys is a set of pod label keys to select which pods will
-                                    be taken into consideration. The keys are used to lookup values from the
-                                    incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
-                                    to select the group of existing pods which pods will be taken into consideration
-                                    for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                    pod labels will be ignored. The default value is empty.
-                                    The same key is forbidden to exist in both matchLabelKeys and labelSelector.
-                                    Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                                  description: MatchLabelKeys is a set of pod label
+                                    keys to select which pods will be taken into consideration.
+                                    The keys are used to lookup values from the incoming
+                                    pod labels, those key-value labels are merged
+                                    with `labelSelector` as `key in (value)` to select
+                                    the group of existing pods which pods will be
+                                    taken into consideration for the incoming pod's
+                                    pod (anti) affinity. Keys that don't exist in
+                                    the incoming pod labels will be ignored. The default
+                                    value is empty. The same key is forbidden to exist
+                                    in both matchLabelKeys and labelSelector. Also,
+                                    matchLabelKeys cannot be set when labelSelector
+                                    isn't set.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: |-
-                                    MismatchLabelKeys is a set of pod label keys to select which pods will
-                                    be taken into consideration. The keys are used to lookup values from the
-                                    incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
-                                    to select the group of existing pods which pods will be taken into consideration
-                                    for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                    pod labels will be ignored. The default value is empty.
-                                    The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
-                                    Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                                  description: MismatchLabelKeys is a set of pod label
+                                    keys to select which pods will be taken into consideration.
+                                    The keys are used to lookup values from the incoming
+                                    pod labels, those key-value labels are merged
+                                    with `labelSelector` as `key notin (value)` to
+                                    select the group of existing pods which pods will
+                                    be taken into consideration for the incoming pod's
+                                    pod (anti) affinity. Keys that don't exist in
+                                    the incoming pod labels will be ignored. The default
+                                    value is empty. The same key is forbidden to exist
+                                    in both mismatchLabelKeys and labelSelector. Also,
+                                    mismatchLabelKeys cannot be set when labelSelector
+                                    isn't set.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
-                                  description: |-
-                                    A label query over the set of namespaces that the term applies to.
-                                    The term is applied to the union of the namespaces selected by this field
-                                    and the ones listed in the namespaces field.
-                                    null selector and null or empty namespaces list means "this pod's namespace".
-                                    An empty selector ({}) matches all namespaces.
+                                  description: A label query over the set of namespaces
+                                    that the term applies to. The term is applied
+                                    to the union of the namespaces selected by this
+                                    field and the ones listed in the namespaces field.
+                                    null selector and null or empty namespaces list
+                                    means "this pod's namespace". An empty selector
+                                    ({}) matches all namespaces.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions is a list of label
                                         selector requirements. The requirements are
                                         ANDed.
                                       items:
-                                        description: |-
-                                          A label selector requirement is a selector that contains values, a key, and an operator that
-                                          relates the key and values.
+                                        description: A label selector requirement
+                                          is a selector that contains values, a key,
+                                          and an operator that relates the key and
+                                          values.
                                         properties:
                                           key:
                                             description: key is the label key that
                                               the selector applies to.
                                             type: string
                                           operator:
-                                            description: |-
-                                              operator represents a key's relationship to a set of values.
-                                              Valid operators are In, NotIn, Exists and DoesNotExist.
+                                            description: operator represents a key's
+                                              relationship to a set of values. Valid
+                                              operators are In, NotIn, Exists and
+                                              DoesNotExist.
                                             type: string
                                           values:
-                                            description: |-
-                                              values is an array of string values. If the operator is In or NotIn,
-                                              the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                              the values array must be empty. This array is replaced during a strategic
+                                            description: values is an array of string
+                                              values. If the operator is In or NotIn,
+                                              the values array must be non-empty.
+                                              If the operator is Exists or DoesNotExist,
+                                              the values array must be empty. This
+                                              array is replaced during a strategic
                                               merge patch.
                                             items:
                                               type: string
@@ -8543,38 +8536,41 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: |-
-                                        matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                        map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                        operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                      description: matchLabels is a map of {key,value}
+                                        pairs. A single {key,value} in the matchLabels
+                                        map is equivalent to an element of matchExpressions,
+                                        whose key field is "key", the operator is
+                                        "In", and the values array contains only "value".
+                                        The requirements are ANDed.
                                       type: object
                                   type: object
                                   x-kubernetes-map-type: atomic
                                 namespaces:
-                                  description: |-
-                                    namespaces specifies a static list of namespace names that the term applies to.
-                                    The term is applied to the union of the namespaces listed in this field
-                                    and the ones selected by namespaceSelector.
-                                    null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                  description: namespaces specifies a static list
+                                    of namespace names that the term applies to. The
+                                    term is applied to the union of the namespaces
+                                    listed in this field and the ones selected by
+                                    namespaceSelector. null or empty namespaces list
+                                    and null namespaceSelector means "this pod's namespace".
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: |-
-                                    This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
-                                    the labelSelector in the specified namespaces, where co-located is defined as running on a node
-                                    whose value of the label with key topologyKey matches that of any node on which any of the
-                                    selected pods is running.
-                                    Empty topologyKey is not allowed.
+                                  description: This pod should be co-located (affinity)
+                                    or not co-located (anti-affinity) with the pods
+                                    matching the labelSelector in the specified namespaces,
+                                    where co-located is defined as running on a node
+                                    whose value of the label with key topologyKey
+                                    matches that of any node on which any of the selected
+                                    pods is running. Empty topologyKey is not allowed.
                                   type: string
                               required:
                               - topologyKey
                               type: object
                             weight:
-                              description: |-
-                                weight associated with matching the corresponding podAffinityTerm,
-                                in the range 1-100.
+                              description: weight associated with matching the corresponding
+                                podAffinityTerm, in the range 1-100.
                               format: int32
                               type: integer
                           required:
@@ -8584,51 +8580,53 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       requiredDuringSchedulingIgnoredDuringExecution:
-                        description: |-
-                          If the anti-affinity requirements specified by this field are not met at
-                          scheduling time, the pod will not be scheduled onto the node.
-                          If the anti-affinity requirements specified by this field cease to be met
-                          at some point during pod execution (e.g. due to a pod label update), the
-                          system may or may not try to eventually evict the pod from its node.
-                          When there are multiple elements, the lists of nodes corresponding to each
-                          podAffinityTerm are intersected, i.e. all terms must be satisfied.
+                        description: If the anti-affinity requirements specified by
+                          this field are not met at scheduling time, the pod will
+                          not be scheduled onto the node. If the anti-affinity requirements
+                          specified by this field cease to be met at some point during
+                          pod execution (e.g. due to a pod label update), the system
+                          may or may not try to eventually evict the pod from its
+                          node. When there are multiple elements, the lists of nodes
+                          corresponding to each podAffinityTerm are intersected, i.e.
+                          all terms must be satisfied.
                         items:
-                          description: |-
-                            Defines a set of pods (namely those matching the labelSelector
-                            relative to the given namespace(s)) that this pod should be
-                            co-located (affinity) or not co-located (anti-affinity) with,
-                            where co-located is defined as running on a node whose value of
-                            the label with key <topologyKey> matches that of any node on which
-                            a pod of the set of pods is running
+                          description: Defines a set of pods (namely those matching
+                            the labelSelector relative to the given namespace(s))
+                            that this pod should be co-located (affinity) or not co-located
+                            (anti-affinity) with, where co-located is defined as running
+                            on a node whose value of the label with key <topologyKey>
+                            matches that of any node on which a pod of the set of
+                            pods is running
                           properties:
                             labelSelector:
-                              description: |-
-                                A label query over a set of resources, in this case pods.
-                                If it's null, this PodAffinityTerm matches with no Pods.
+                              description: A label query over a set of resources,
+                                in this case pods. If it's null, this PodAffinityTerm
+                                matches with no Pods.
                               properties:
                                 matchExpressions:
                                   description: matchExpressions is a list of label
                                     selector requirements. The requirements are ANDed.
                                   items:
-                                    description: |-
-                                      A label selector requirement is a selector that contains values, a key, and an operator that
-                                      relates the key and values.
+                                    description: A label selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: key is the label key that the
                                           selector applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          operator represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists and DoesNotExist.
+                                        description: operator represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists and DoesNotExist.
                                         type: string
                                       values:
-                                        description: |-
-                                          values is an array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. This array is replaced during a strategic
-                                          merge patch.
+                                        description: values is an array of string
+                                          values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the
+                                          operator is Exists or DoesNotExist, the
+                                          values array must be empty. This array is
+                                          replaced during a strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8642,72 +8640,81 @@ spec:
                                 matchLabels:
                                   additionalProperties:
                                     type: string
-                                  description: |-
-                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                    map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                    operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                  description: matchLabels is a map of {key,value}
+                                    pairs. A single {key,value} in the matchLabels
+                                    map is equivalent to an element of matchExpressions,
+                                    whose key field is "key", the operator is "In",
+                                    and the values array contains only "value". The
+                                    requirements are ANDed.
                                   type: object
                               type: object
                               x-kubernetes-map-type: atomic
                             matchLabelKeys:
-                              description: |-
-                                MatchLabelKeys is a set of pod label keys to select which pods will
-                                be taken into consideration. The keys are used to lookup values from the
-                                incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)`
-                                to select the group of existing pods which pods will be taken into consideration
-                                for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                pod labels will be ignored. The default value is empty.
-                                The same key is forbidden to exist in both matchLabelKeys and labelSelector.
-                                Also, matchLabelKeys cannot be set when labelSelector isn't set.
+                              description: MatchLabelKeys is a set of pod label keys
+                                to select which pods will be taken into consideration.
+                                The keys are used to lookup values from the incoming
+                                pod labels, those key-value labels are merged with
+                                `labelSelector` as `key in (value)` to select the
+                                group of existing pods which pods will be taken into
+                                consideration for the incoming pod's pod (anti) affinity.
+                                Keys that don't exist in the incoming pod labels will
+                                be ignored. The default value is empty. The same key
+                                is forbidden to exist in both matchLabelKeys and labelSelector.
+                                Also, matchLabelKeys cannot be set when labelSelector
+                                isn't set.
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             mismatchLabelKeys:
-                              description: |-
-                                MismatchLabelKeys is a set of pod label keys to select which pods will
-                                be taken into consideration. The keys are used to lookup values from the
-                                incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)`
-                                to select the group of existing pods which pods will be taken into consideration
-                                for the incoming pod's pod (anti) affinity. Keys that don't exist in the incoming
-                                pod labels will be ignored. The default value is empty.
-                                The same key is forbidden to exist in both mismatchLabelKeys and labelSelector.
-                                Also, mismatchLabelKeys cannot be set when labelSelector isn't set.
+                              description: MismatchLabelKeys is a set of pod label
+                                keys to select which pods will be taken into consideration.
+                                The keys are used to lookup values from the incoming
+                                pod labels, those key-value labels are merged with
+                                `labelSelector` as `key notin (value)` to select the
+                                group of existing pods which pods will be taken into
+                                consideration for the incoming pod's pod (anti) affinity.
+                                Keys that don't exist in the incoming pod labels will
+                                be ignored. The default value is empty. The same key
+                                is forbidden to exist in both mismatchLabelKeys and
+                                labelSelector. Also, mismatchLabelKeys cannot be set
+                                when labelSelector isn't set.
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             namespaceSelector:
-                              description: |-
-                                A label query over the set of namespaces that the term applies to.
-                                The term is applied to the union of the namespaces selected by this field
-                                and the ones listed in the namespaces field.
-                                null selector and null or empty namespaces list means "this pod's namespace".
-                                An empty selector ({}) matches all namespaces.
+                              description: A label query over the set of namespaces
+                                that the term applies to. The term is applied to the
+                                union of the namespaces selected by this field and
+                                the ones listed in the namespaces field. null selector
+                                and null or empty namespaces list means "this pod's
+                                namespace". An empty selector ({}) matches all namespaces.
                               properties:
                                 matchExpressions:
                                   description: matchExpressions is a list of label
                                     selector requirements. The requirements are ANDed.
                                   items:
-                                    description: |-
-                                      A label selector requirement is a selector that contains values, a key, and an operator that
-                                      relates the key and values.
+                                    description: A label selector requirement is a
+                                      selector that contains values, a key, and an
+                                      operator that relates the key and values.
                                     properties:
                                       key:
                                         description: key is the label key that the
                                           selector applies to.
                                         type: string
                                       operator:
-                                        description: |-
-                                          operator represents a key's relationship to a set of values.
-                                          Valid operators are In, NotIn, Exists and DoesNotExist.
+                                        description: operator represents a key's relationship
+                                          to a set of values. Valid operators are
+                                          In, NotIn, Exists and DoesNotExist.
                                         type: string
                                       values:
-                                        description: |-
-                                          values is an array of string values. If the operator is In or NotIn,
-                                          the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                          the values array must be empty. This array is replaced during a strategic
-                                          merge patch.
+                                        description: values is an array of string
+                                          values. If the operator is In or NotIn,
+                                          the values array must be non-empty. If the
+                                          operator is Exists or DoesNotExist, the
+                                          values array must be empty. This array is
+                                          replaced during a strategic merge patch.
                                         items:
                                           type: string
                                         type: array
@@ -8721,29 +8728,33 @@ spec:
                                 matchLabels:
                                   additionalProperties:
                                     type: string
-                                  description: |-
-                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                                    map is equivalent to an element of matchExpressions, whose key field is "key", the
-                                    operator is "In", and the values array contains only "value". The requirements are ANDed.
+                                  description: matchLabels is a map of {key,value}
+                                    pairs. A single {key,value} in the matchLabels
+                                    map is equivalent to an element of matchExpressions,
+                                    whose key field is "key", the operator is "In",
+                                    and the values array contains only "value". The
+                                    requirements are ANDed.
                                   type: object
                               type: object
                               x-kubernetes-map-type: atomic
                             namespaces:
-                              description: |-
-                                namespaces specifies a static list of namespace names that the term applies to.
-                                The term is applied to the union of the namespaces listed in this field
-                                and the ones selected by namespaceSelector.
-                                null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                              description: namespaces specifies a static list of namespace
+                                names that the term applies to. The term is applied
+                                to the union of the namespaces listed in this field
+                                and the ones selected by namespaceSelector. null or
+                                empty namespaces list and null namespaceSelector means
+                                "this pod's namespace".
                               items:
                                 type: string
                               type: array
                               x-kubernetes-list-type: atomic
                             topologyKey:
-                              description: |-
-                                This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching
-                                the labelSelector in the specified namespaces, where co-located is defined as running on a node
-                                whose value of the label with key topologyKey matches that of any node on which any of the
-                                selected pods is running.
+                              description: This pod should be co-located (affinity)
+                                or not co-located (anti-affinity) with the pods matching
+                                the labelSelector in the specified namespaces, where
+                                co-located is defined as running on a node whose value
+                                of the label with key topologyKey matches that of
+                                any node on which any of the selected pods is running.
                                 Empty topologyKey is not allowed.
                               type: string
                           required:
@@ -8754,9 +8765,9 @@ spec:
                     type: object
                 type: object
               avoid:
-                description: |-
-                  Avoid lists where the first Pod of a new member should not run, because enough other members are there. Later Pods
-                  follow the volume.
+                description: Avoid lists where the first Pod of a new member should
+                  not run, because enough other members are there. Later Pods follow
+                  the volume.
                 properties:
                   crowdedZones:
                     description: CrowdedZones are used only if no other zone has capacity.
@@ -8770,9 +8781,9 @@ spec:
                       type: string
                     type: array
                   strict:
-                    description: |-
-                      Strict means that the Pod never runs on these nodes or in these zones, and waits instead. Otherwise it runs there if no
-                      other node has capacity.
+                    description: Strict means that the Pod never runs on these nodes
+                      or in these zones, and waits instead. Otherwise it runs there
+                      if no other node has capacity.
                     type: boolean
                   zones:
                     description: Zones as in the node label topology.kubernetes.io/zone.
@@ -8785,9 +8796,9 @@ spec:
                   the cluster, and false for a member that joins later.
                 type: boolean
               claimName:
-                description: |-
-                  ClaimName is the name of the member's PersistentVolumeClaim. If unset, it is data-<member>. Members that came from
-                  another operator keep their volumes, whose names differ.
+                description: ClaimName is the name of the member's PersistentVolumeClaim.
+                  If unset, it is data-<member>. Members that came from another operator
+                  keep their volumes, whose names differ.
                 maxLength: 253
                 type: string
               clientsFreed:
@@ -8832,9 +8843,10 @@ spec:
                 - message: clusterToken is immutable
                   rule: self == oldSelf
               dataDirectory:
-                description: |-
-                  DataDirectory is the directory with etcd's data, relative to the root of the volume. If unset, it is "data". Members
-                  that version 0.5 of the operator created keep their data where it is, for example in ".".
+                description: DataDirectory is the directory with etcd's data, relative
+                  to the root of the volume. If unset, it is "data". Members that
+                  version 0.5 of the operator created keep their data where it is,
+                  for example in ".".
                 maxLength: 253
                 pattern: ^(\.|[A-Za-z0-9_][A-Za-z0-9._-]*)$
                 type: string
@@ -8939,26 +8951,23 @@ spec:
               imagePullSecrets:
                 description: ImagePullSecrets of the member's Pod.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
+                  description: LocalObjectReference contains enough information to
+                    let you locate the referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                      description: 'Name of the referent. This field is effectively
+                        required, but due to backwards compatibility is allowed to
+                        be empty. Instances of this type with an empty value here
+                        are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
               imageRepository:
-                description: |-
-                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
-                  operator's chart.
+                description: 'ImageRepository is the image of etcd without its tag.
+                  Default: that of the operator. It needs allowCustomization in the
+                  operator''s chart.'
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
@@ -8979,17 +8988,17 @@ spec:
                   rule: (self.matches('^-[A-Za-z0-9_.-]+$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               initialAuth:
-                description: |-
-                  InitialAuth enables authentication in the data of an initial member before etcd accepts clients. The value says how root
+                description: InitialAuth enables authentication in the data of an
+                  initial member before etcd accepts clients. The value says how root
                   authenticates. All initial members of a cluster have the same value.
                 enum:
                 - Password
                 - Certificate
                 type: string
               initialCluster:
-                description: |-
-                  InitialCluster is etcd's --initial-cluster. For a joining member it is empty until the member is in etcd's member
-                  list: its Pod waits for that.
+                description: 'InitialCluster is etcd''s --initial-cluster. For a joining
+                  member it is empty until the member is in etcd''s member list: its
+                  Pod waits for that.'
                 type: string
               nodeSelector:
                 additionalProperties:
@@ -9000,30 +9009,30 @@ spec:
                 description: Options are settings of etcd itself.
                 properties:
                   authTokenTTLSeconds:
-                    description: |-
-                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
-                      auth.signedTokens.
+                    description: AuthTokenTTLSeconds is how long an unused simple
+                      token stays valid. Default 300. It has no effect with auth.signedTokens.
                     format: int32
                     minimum: 10
                     type: integer
                   autoCompactionMode:
-                    description: |-
-                      AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
+                    description: AutoCompactionMode defines whether etcd keeps its
+                      history by time (periodic, the default) or by number of revisions
                       (revision).
                     enum:
                     - periodic
                     - revision
                     type: string
                   autoCompactionRetention:
-                    description: |-
-                      AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator compacts when 70 % of the quota is in use.
+                    description: AutoCompactionRetention is how much history etcd
+                      keeps. With mode periodic, it is a duration such as 30m, or
+                      a number of hours; with mode revision, it is a number of revisions.
+                      Unset or "0" turns etcd's compaction off. If it is unset, the
+                      operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
-                    description: |-
-                      BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
+                    description: BackendBatchInterval is the longest time for which
+                      etcd collects writes before it commits them to the database
                       together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -9063,8 +9072,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   compactHashCheckTime:
-                    description: |-
-                      CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
+                    description: CompactHashCheckTime is how often the leader compares
+                      hashes of the data that the members have compacted. Default
                       1m.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -9082,23 +9091,25 @@ spec:
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   corruptCheckTime:
-                    description: |-
-                      CorruptCheckTime is how often the leader compares the complete data of all members. Each check reads the whole
-                      database. Default 0s (never): the operator compares the data by itself, and compactHashCheckTime costs less.
+                    description: 'CorruptCheckTime is how often the leader compares
+                      the complete data of all members. Each check reads the whole
+                      database. Default 0s (never): the operator compares the data
+                      by itself, and compactHashCheckTime costs less.'
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   electionTimeoutMilliseconds:
-                    description: |-
-                      ElectionTimeoutMilliseconds is how long a member waits for a heartbeat before it starts an election, in
-                      milliseconds. It must be at least 5 times the heartbeat interval; 10 times is better. Default 1000.
+                    description: ElectionTimeoutMilliseconds is how long a member
+                      waits for a heartbeat before it starts an election, in milliseconds.
+                      It must be at least 5 times the heartbeat interval; 10 times
+                      is better. Default 1000.
                     format: int32
                     maximum: 50000
                     minimum: 50
                     type: integer
                   grpcKeepAliveInterval:
-                    description: |-
-                      GRPCKeepAliveInterval is how often etcd pings an idle client to check the connection. Default 2h. If this or
+                    description: GRPCKeepAliveInterval is how often etcd pings an
+                      idle client to check the connection. Default 2h. If this or
                       grpcKeepAliveTimeout is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -9110,16 +9121,17 @@ spec:
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   grpcKeepAliveTimeout:
-                    description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
-                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
+                    description: GRPCKeepAliveTimeout is how long etcd waits for the
+                      response to such a ping before it closes the connection. Default
+                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults
+                      of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   heartbeatIntervalMilliseconds:
-                    description: |-
-                      HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-                      to about the round-trip time between members. Default 100.
+                    description: HeartbeatIntervalMilliseconds is how often the leader
+                      sends heartbeats to the other members, in milliseconds. Set
+                      it to about the round-trip time between members. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -9141,8 +9153,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxRequestBytes:
-                    description: |-
-                      MaxRequestBytes is the size of the largest request that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
+                    description: MaxRequestBytes is the size of the largest request
+                      that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
                       advises against more than 10 MiB.
                     format: int64
                     maximum: 104857600
@@ -9178,24 +9190,22 @@ spec:
                     description: |-
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
-                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
-                      against more than 8 GiB.
+                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises against more than 8 GiB.
                     format: int64
                     minimum: 0
                     type: integer
                   snapshotCatchUpEntries:
-                    description: |-
-                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the Raft log. Default 5000.
+                    description: SnapshotCatchUpEntries is how many Raft entries etcd
+                      keeps after a snapshot, so that slow followers can catch up
+                      from the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
-                    description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+                    description: SnapshotCount is the number of committed transactions
+                      after which etcd writes a snapshot to disk, and truncates its
+                      Raft log. Unset means 100 to 10000, so that the WAL fits the
+                      volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -9213,24 +9223,25 @@ spec:
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   warningUnaryRequestDuration:
-                    description: |-
-                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
-                      does not support it.
+                    description: WarningUnaryRequestDuration is how long serving a
+                      request may take before etcd logs a warning. Default 300ms.
+                      etcd 3.5 does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                   watchProgressNotifyInterval:
-                    description: |-
-                      WatchProgressNotifyInterval is how often watchers that request progress notifications get the current revision while
-                      nothing changes. Default 5s, as Kubernetes sets it for its own etcd (etcd's own default is 10m).
+                    description: WatchProgressNotifyInterval is how often watchers
+                      that request progress notifications get the current revision
+                      while nothing changes. Default 5s, as Kubernetes sets it for
+                      its own etcd (etcd's own default is 10m).
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
                 type: object
               peerURL:
-                description: |-
-                  PeerURL is the address at which the other members reach this one. It is never given to another member. Its scheme
-                  changes when TLS between members is turned on or off.
+                description: PeerURL is the address at which the other members reach
+                  this one. It is never given to another member. Its scheme changes
+                  when TLS between members is turned on or off.
                 maxLength: 512
                 type: string
                 x-kubernetes-validations:
@@ -9249,8 +9260,8 @@ spec:
                       etcd's member list. Only then are its Pod and its volume deleted.
                     type: boolean
                   keepVolume:
-                    description: |-
-                      KeepVolume sets the member's volume aside, with the label etcd-operator.cozystack.io/set-aside, instead of deleting
+                    description: KeepVolume sets the member's volume aside, with the
+                      label etcd-operator.cozystack.io/set-aside, instead of deleting
                       it.
                     type: boolean
                   reason:
@@ -9278,27 +9289,23 @@ spec:
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -9314,9 +9321,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -9325,17 +9331,17 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
               restartedAt:
-                description: |-
-                  RestartedAt is the last requested restart that the member got: the value of the annotation
-                  kubectl.kubernetes.io/restartedAt on the EtcdCluster.
+                description: 'RestartedAt is the last requested restart that the member
+                  got: the value of the annotation kubectl.kubernetes.io/restartedAt
+                  on the EtcdCluster.'
                 type: string
               restore:
                 description: Restore is the snapshot that the member's initial data
@@ -9398,9 +9404,9 @@ spec:
                         format: int64
                         type: integer
                       totalKeys:
-                        description: |-
-                          TotalKeys is the number of keys at this revision, as counted by the member. It is unset if the member had already
-                          compacted the revision.
+                        description: TotalKeys is the number of keys at this revision,
+                          as counted by the member. It is unset if the member had
+                          already compacted the revision.
                         format: int64
                         type: integer
                       uri:
@@ -9430,9 +9436,9 @@ spec:
                       before the member was created.
                     type: boolean
                   revisionBump:
-                    description: |-
-                      RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted. 0 keeps
-                      the revisions.
+                    description: RevisionBump is added to the revision of the snapshot,
+                      and all earlier revisions are marked as compacted. 0 keeps the
+                      revisions.
                     format: int64
                     type: integer
                   snapshot:
@@ -9462,12 +9468,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -9527,18 +9532,17 @@ spec:
                           rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
-                        description: |-
-                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        description: EncryptionSecretRef names a Secret with age private
+                          keys in keys.txt. New data is encrypted for the first key
+                          before it leaves the Pod, and all keys decrypt. Keep a copy
+                          outside Kubernetes.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -9566,12 +9570,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -9649,9 +9652,10 @@ spec:
                         - claimName
                         type: object
                       requireEncryption:
-                        description: |-
-                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                          Without it, a restore reads them, and names them in an Event.
+                        description: RequireEncryption makes restores, standbys and
+                          verifications refuse snapshots and archived changes that
+                          are not encrypted. Without it, a restore reads them, and
+                          names them in an Event.
                         type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
@@ -9681,29 +9685,29 @@ spec:
                                 type: string
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
                           credentialsSecretRef:
-                            description: |-
-                              CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                              the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                              serviceAccountName, or the identity of the node.
+                            description: 'CredentialsSecretRef names a Secret with
+                              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also
+                              AWS_SESSION_TOKEN if the credentials are temporary.
+                              Unset means the identity that the cloud gives to the
+                              Pod: the web identity of serviceAccountName, or the
+                              identity of the node.'
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -9721,9 +9725,9 @@ spec:
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           forcePathStyle:
-                            description: |-
-                              ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                              Amazon's need it.
+                            description: ForcePathStyle puts the name of the bucket
+                              into the path of the URL instead of the host name. Most
+                              stores other than Amazon's need it.
                             type: boolean
                           key:
                             description: Key is a prefix for new snapshots, for example
@@ -9743,9 +9747,10 @@ spec:
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
                           serviceAccountName:
-                            description: |-
-                              ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                              Default: the default ServiceAccount of the namespace.
+                            description: 'ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store. Only its identity
+                              in the cloud is used. Default: the default ServiceAccount
+                              of the namespace.'
                             type: string
                         required:
                         - bucket
@@ -9780,9 +9785,10 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: |-
-                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                          match. "kubectl etcd archive" lists them.
+                        description: Timeline is the etcd cluster ID to restore from;
+                          each recovery or restore starts a new timeline. It is needed
+                          only if several timelines match. "kubectl etcd archive"
+                          lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -9842,9 +9848,8 @@ spec:
                   status.
                 type: boolean
               start:
-                description: |-
-                  Start counts how often the member got settings that need a new Pod. A Pod with a lower number is outdated, and is
-                  replaced.
+                description: Start counts how often the member got settings that need
+                  a new Pod. A Pod with a lower number is outdated, and is replaced.
                 format: int64
                 type: integer
                 x-kubernetes-validations:
@@ -9873,15 +9878,16 @@ spec:
                       rule: (self.size() == 0 || self == 'Memory') || oldSelf.hasValue()
                         && self == oldSelf.value()
                   persistentVolumeClaimRetentionPolicy:
-                    description: |-
-                      PersistentVolumeClaimRetentionPolicy defines whether volumes are deleted or retained when the cluster is deleted or
-                      scaled down. A change takes effect immediately, also for existing volumes.
+                    description: PersistentVolumeClaimRetentionPolicy defines whether
+                      volumes are deleted or retained when the cluster is deleted
+                      or scaled down. A change takes effect immediately, also for
+                      existing volumes.
                     properties:
                       whenDeleted:
                         default: Delete
-                        description: |-
-                          WhenDeleted applies to the volumes that exist when the EtcdCluster is deleted. With Retain, their
-                          PersistentVolumeClaims have no owner reference, so they stay.
+                        description: WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
+                          have no owner reference, so they stay.
                         enum:
                         - Delete
                         - Retain
@@ -9891,8 +9897,7 @@ spec:
                         description: |-
                           WhenScaled applies to the volumes of members that are removed because replicas was reduced.
 
-                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used
-                          again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
+                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
                         enum:
                         - Delete
                         - Retain
@@ -9903,9 +9908,7 @@ spec:
                     description: |-
                       ReplacedVolumeTTLSeconds is how long the volume of a lost member is kept after the member was replaced.
 
-                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not
-                      deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect
-                      immediately, also for volumes that are already set aside.
+                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect immediately, also for volumes that are already set aside.
                     format: int64
                     minimum: 0
                     type: integer
@@ -9917,8 +9920,7 @@ spec:
                     description: |-
                       Size is the size of each member's volume; with medium Memory, the limit of the tmpfs. Default 1Gi.
 
-                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are
-                      replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
+                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
@@ -9961,72 +9963,66 @@ spec:
                       TLS.
                     type: boolean
                   clientServerSecretRef:
-                    description: |-
-                      ClientServerSecretRef names the Secret with the server certificate for clients. Unset means that clients connect
-                      without TLS.
+                    description: ClientServerSecretRef names the Secret with the server
+                      certificate for clients. Unset means that clients connect without
+                      TLS.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
                   clientTrustRef:
-                    description: |-
-                      ClientTrustRef names the ConfigMap with the trusted CAs of clients. It is never changed: a different set of CAs gets
-                      a new ConfigMap.
+                    description: 'ClientTrustRef names the ConfigMap with the trusted
+                      CAs of clients. It is never changed: a different set of CAs
+                      gets a new ConfigMap.'
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
                   peerAutoTLS:
-                    description: |-
-                      PeerAutoTLS lets etcd create the certificate for other members by itself. It does not prove the identity of the
-                      member. It is set only if the cluster was inherited that way from operator 0.5 or through etcd-migrate, and only until spec.tls.peer is
-                      set.
+                    description: PeerAutoTLS lets etcd create the certificate for
+                      other members by itself. It does not prove the identity of the
+                      member. It is set only if the cluster was inherited that way
+                      from operator 0.5 or through etcd-migrate, and only until spec.tls.peer
+                      is set.
                     type: boolean
                   peerSecretRef:
-                    description: |-
-                      PeerSecretRef names the Secret with the certificate for other members. Unset means that the member uses no TLS with
-                      other members. The scheme of peerURL defines whether the member accepts connections with this certificate.
+                    description: PeerSecretRef names the Secret with the certificate
+                      for other members. Unset means that the member uses no TLS with
+                      other members. The scheme of peerURL defines whether the member
+                      accepts connections with this certificate.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
                   peerTrustRef:
-                    description: |-
-                      PeerTrustRef names the ConfigMap with the trusted CAs of other members. It is never changed: a different set of CAs
-                      gets a new ConfigMap.
+                    description: 'PeerTrustRef names the ConfigMap with the trusted
+                      CAs of other members. It is never changed: a different set of
+                      CAs gets a new ConfigMap.'
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -10034,40 +10030,42 @@ spec:
               tolerations:
                 description: Tolerations of the member's Pod.
                 items:
-                  description: |-
-                    The pod this Toleration is attached to tolerates any taint that matches
-                    the triple <key,value,effect> using the matching operator <operator>.
+                  description: The pod this Toleration is attached to tolerates any
+                    taint that matches the triple <key,value,effect> using the matching
+                    operator <operator>.
                   properties:
                     effect:
-                      description: |-
-                        Effect indicates the taint effect to match. Empty means match all taint effects.
-                        When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
+                      description: Effect indicates the taint effect to match. Empty
+                        means match all taint effects. When specified, allowed values
+                        are NoSchedule, PreferNoSchedule and NoExecute.
                       type: string
                     key:
-                      description: |-
-                        Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                        If the key is empty, operator must be Exists; this combination means to match all values and all keys.
+                      description: Key is the taint key that the toleration applies
+                        to. Empty means match all taint keys. If the key is empty,
+                        operator must be Exists; this combination means to match all
+                        values and all keys.
                       type: string
                     operator:
-                      description: |-
-                        Operator represents a key's relationship to the value.
-                        Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                        Exists is equivalent to wildcard for value, so that a pod can
-                        tolerate all taints of a particular category.
-                        Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
+                      description: Operator represents a key's relationship to the
+                        value. Valid operators are Exists, Equal, Lt, and Gt. Defaults
+                        to Equal. Exists is equivalent to wildcard for value, so that
+                        a pod can tolerate all taints of a particular category. Lt
+                        and Gt perform numeric comparisons (requires feature gate
+                        TaintTolerationComparisonOperators).
                       type: string
                     tolerationSeconds:
-                      description: |-
-                        TolerationSeconds represents the period of time the toleration (which must be
-                        of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                        it is not set, which means tolerate the taint forever (do not evict). Zero and
-                        negative values will be treated as 0 (evict immediately) by the system.
+                      description: TolerationSeconds represents the period of time
+                        the toleration (which must be of effect NoExecute, otherwise
+                        this field is ignored) tolerates the taint. By default, it
+                        is not set, which means tolerate the taint forever (do not
+                        evict). Zero and negative values will be treated as 0 (evict
+                        immediately) by the system.
                       format: int64
                       type: integer
                     value:
-                      description: |-
-                        Value is the taint value the toleration matches to.
-                        If the operator is Exists, the value should be empty, otherwise just a regular string.
+                      description: Value is the taint value the toleration matches
+                        to. If the operator is Exists, the value should be empty,
+                        otherwise just a regular string.
                       type: string
                   type: object
                 type: array
@@ -10078,34 +10076,33 @@ spec:
                     pods among the given topology.
                   properties:
                     labelSelector:
-                      description: |-
-                        LabelSelector is used to find matching pods.
-                        Pods that match this label selector are counted to determine the number of pods
-                        in their corresponding topology domain.
+                      description: LabelSelector is used to find matching pods. Pods
+                        that match this label selector are counted to determine the
+                        number of pods in their corresponding topology domain.
                       properties:
                         matchExpressions:
                           description: matchExpressions is a list of label selector
                             requirements. The requirements are ANDed.
                           items:
-                            description: |-
-                              A label selector requirement is a selector that contains values, a key, and an operator that
-                              relates the key and values.
+                            description: A label selector requirement is a selector
+                              that contains values, a key, and an operator that relates
+                              the key and values.
                             properties:
                               key:
                                 description: key is the label key that the selector
                                   applies to.
                                 type: string
                               operator:
-                                description: |-
-                                  operator represents a key's relationship to a set of values.
-                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                description: operator represents a key's relationship
+                                  to a set of values. Valid operators are In, NotIn,
+                                  Exists and DoesNotExist.
                                 type: string
                               values:
-                                description: |-
-                                  values is an array of string values. If the operator is In or NotIn,
-                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                  the values array must be empty. This array is replaced during a strategic
-                                  merge patch.
+                                description: values is an array of string values.
+                                  If the operator is In or NotIn, the values array
+                                  must be non-empty. If the operator is Exists or
+                                  DoesNotExist, the values array must be empty. This
+                                  array is replaced during a strategic merge patch.
                                 items:
                                   type: string
                                 type: array
@@ -10119,23 +10116,17 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: |-
-                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                            map is equivalent to an element of matchExpressions, whose key field is "key", the
-                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                          description: matchLabels is a map of {key,value} pairs.
+                            A single {key,value} in the matchLabels map is equivalent
+                            to an element of matchExpressions, whose key field is
+                            "key", the operator is "In", and the values array contains
+                            only "value". The requirements are ANDed.
                           type: object
                       type: object
                       x-kubernetes-map-type: atomic
                     matchLabelKeys:
                       description: |-
-                        MatchLabelKeys is a set of pod label keys to select the pods over which
-                        spreading will be calculated. The keys are used to lookup values from the
-                        incoming pod labels, those key-value labels are ANDed with labelSelector
-                        to select the group of existing pods over which spreading will be calculated
-                        for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector.
-                        MatchLabelKeys cannot be set when LabelSelector isn't set.
-                        Keys that don't exist in the incoming pod labels will
-                        be ignored. A null or empty list means only match against labelSelector.
+                        MatchLabelKeys is a set of pod label keys to select the pods over which spreading will be calculated. The keys are used to lookup values from the incoming pod labels, those key-value labels are ANDed with labelSelector to select the group of existing pods over which spreading will be calculated for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector. MatchLabelKeys cannot be set when LabelSelector isn't set. Keys that don't exist in the incoming pod labels will be ignored. A null or empty list means only match against labelSelector.
 
                         This is a beta field and requires the MatchLabelKeysInPodTopologySpread feature gate to be enabled (enabled by default).
                       items:
@@ -10144,52 +10135,21 @@ spec:
                       x-kubernetes-list-type: atomic
                     maxSkew:
                       description: |-
-                        MaxSkew describes the degree to which pods may be unevenly distributed.
-                        When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference
-                        between the number of matching pods in the target topology and the global minimum.
-                        The global minimum is the minimum number of matching pods in an eligible domain
-                        or zero if the number of eligible domains is less than MinDomains.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 2/2/1:
-                        In this case, the global minimum is 1.
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |   P   |
-                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2;
-                        scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2)
-                        violate MaxSkew(1).
-                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone.
-                        When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence
-                        to topologies that satisfy it.
-                        It's a required field. Default value is 1 and 0 is not allowed.
+                        MaxSkew describes the degree to which pods may be unevenly distributed. When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference between the number of matching pods in the target topology and the global minimum. The global minimum is the minimum number of matching pods in an eligible domain or zero if the number of eligible domains is less than MinDomains. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 2/2/1: In this case, the global minimum is 1. | zone1 | zone2 | zone3 | |  P P  |  P P  |   P   |
+                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2; scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2) violate MaxSkew(1).
+                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone. When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence to topologies that satisfy it. It's a required field. Default value is 1 and 0 is not allowed.
                       format: int32
                       type: integer
                     minDomains:
                       description: |-
-                        MinDomains indicates a minimum number of eligible domains.
-                        When the number of eligible domains with matching topology keys is less than minDomains,
-                        Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed.
-                        And when the number of eligible domains with matching topology keys equals or greater than minDomains,
-                        this value has no effect on scheduling.
-                        As a result, when the number of eligible domains is less than minDomains,
-                        scheduler won't schedule more than maxSkew Pods to those domains.
-                        If value is nil, the constraint behaves as if MinDomains is equal to 1.
-                        Valid values are integers greater than 0.
-                        When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
+                        MinDomains indicates a minimum number of eligible domains. When the number of eligible domains with matching topology keys is less than minDomains, Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed. And when the number of eligible domains with matching topology keys equals or greater than minDomains, this value has no effect on scheduling. As a result, when the number of eligible domains is less than minDomains, scheduler won't schedule more than maxSkew Pods to those domains. If value is nil, the constraint behaves as if MinDomains is equal to 1. Valid values are integers greater than 0. When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
 
-                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same
-                        labelSelector spread as 2/2/2:
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |  P P  |
-                        The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0.
-                        In this situation, new pod with the same labelSelector cannot be scheduled,
-                        because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones,
-                        it will violate MaxSkew.
+                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same labelSelector spread as 2/2/2: | zone1 | zone2 | zone3 | |  P P  |  P P  |  P P  | The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0. In this situation, new pod with the same labelSelector cannot be scheduled, because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones, it will violate MaxSkew.
                       format: int32
                       type: integer
                     nodeAffinityPolicy:
                       description: |-
-                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector
-                        when calculating pod topology spread skew. Options are:
+                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector when calculating pod topology spread skew. Options are:
                         - Honor: only nodes matching nodeAffinity/nodeSelector are included in the calculations.
                         - Ignore: nodeAffinity/nodeSelector are ignored. All nodes are included in the calculations.
 
@@ -10197,47 +10157,30 @@ spec:
                       type: string
                     nodeTaintsPolicy:
                       description: |-
-                        NodeTaintsPolicy indicates how we will treat node taints when calculating
-                        pod topology spread skew. Options are:
-                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod
-                        has a toleration, are included.
+                        NodeTaintsPolicy indicates how we will treat node taints when calculating pod topology spread skew. Options are:
+                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod has a toleration, are included.
                         - Ignore: node taints are ignored. All nodes are included.
 
                         If this value is nil, the behavior is equivalent to the Ignore policy.
                       type: string
                     topologyKey:
-                      description: |-
-                        TopologyKey is the key of node labels. Nodes that have a label with this key
-                        and identical values are considered to be in the same topology.
-                        We consider each <key, value> as a "bucket", and try to put balanced number
-                        of pods into each bucket.
-                        We define a domain as a particular instance of a topology.
-                        Also, we define an eligible domain as a domain whose nodes meet the requirements of
-                        nodeAffinityPolicy and nodeTaintsPolicy.
-                        e.g. If TopologyKey is "kubernetes.io/hostname", each Node is a domain of that topology.
-                        And, if TopologyKey is "topology.kubernetes.io/zone", each zone is a domain of that topology.
-                        It's a required field.
+                      description: TopologyKey is the key of node labels. Nodes that
+                        have a label with this key and identical values are considered
+                        to be in the same topology. We consider each <key, value>
+                        as a "bucket", and try to put balanced number of pods into
+                        each bucket. We define a domain as a particular instance of
+                        a topology. Also, we define an eligible domain as a domain
+                        whose nodes meet the requirements of nodeAffinityPolicy and
+                        nodeTaintsPolicy. e.g. If TopologyKey is "kubernetes.io/hostname",
+                        each Node is a domain of that topology. And, if TopologyKey
+                        is "topology.kubernetes.io/zone", each zone is a domain of
+                        that topology. It's a required field.
                       type: string
                     whenUnsatisfiable:
                       description: |-
-                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy
-                        the spread constraint.
+                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy the spread constraint.
                         - DoNotSchedule (default) tells the scheduler not to schedule it.
-                        - ScheduleAnyway tells the scheduler to schedule the pod in any location,
-                          but giving higher precedence to topologies that would help reduce the
-                          skew.
-                        A constraint is considered "Unsatisfiable" for an incoming pod
-                        if and only if every possible node assignment for that pod would violate
-                        "MaxSkew" on some topology.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 3/1/1:
-                        | zone1 | zone2 | zone3 |
-                        | P P P |   P   |   P   |
-                        If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled
-                        to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies
-                        MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler
-                        won't make it *more* imbalanced.
-                        It's a required field.
+                        - ScheduleAnyway tells the scheduler to schedule the pod in any location, but giving higher precedence to topologies that would help reduce the skew. A constraint is considered "Unsatisfiable" for an incoming pod if and only if every possible node assignment for that pod would violate "MaxSkew" on some topology. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 3/1/1: | zone1 | zone2 | zone3 | | P P P |   P   |   P   | If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler won't make it *more* imbalanced. It's a required field.
                       type: string
                   required:
                   - maxSkew
@@ -10246,21 +10189,17 @@ spec:
                   type: object
                 type: array
               updateStrategy:
-                description: |-
-                  UpdateStrategy defines whether the operator replaces an outdated Pod, or (with OnDelete) waits until a user
-                  deletes it.
+                description: UpdateStrategy defines whether the operator replaces
+                  an outdated Pod, or (with OnDelete) waits until a user deletes it.
                 properties:
                   type:
                     default: RollingUpdate
                     description: |-
                       Type is RollingUpdate or OnDelete.
 
-                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
-                      settings when you delete their Pods.
+                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
-                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
-                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -10344,39 +10283,39 @@ spec:
               it.
             properties:
               conditions:
-                description: |-
-                  Conditions are Ready, Joined, VersionDrifted, PodPending, and VolumeExpanding while the volume is smaller than the spec
-                  requires.
+                description: Conditions are Ready, Joined, VersionDrifted, PodPending,
+                  and VolumeExpanding while the volume is smaller than the spec requires.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -10463,9 +10402,9 @@ spec:
                       that were deleted or are shut down.
                     type: boolean
                   proven:
-                    description: |-
-                      Proven is true if etcd itself has found that its data cannot be used. The operator then does not wait for the failure to
-                      repeat before it replaces the member.
+                    description: Proven is true if etcd itself has found that its
+                      data cannot be used. The operator then does not wait for the
+                      failure to repeat before it replaces the member.
                     type: boolean
                   reason:
                     description: Reason is one of the failures that are defined in
@@ -10491,9 +10430,9 @@ spec:
                 - reason
                 type: object
               grant:
-                description: |-
-                  Grant is the single permission to start etcd on an empty volume. It is recorded as used before the Pod with this
-                  permission can start.
+                description: Grant is the single permission to start etcd on an empty
+                  volume. It is recorded as used before the Pod with this permission
+                  can start.
                 properties:
                   podUID:
                     description: PodUID is the UID of the Pod that the grant was used
@@ -10510,8 +10449,8 @@ spec:
                 - state
                 type: object
               incarnation:
-                description: |-
-                  Incarnation binds the member ID to the volume that holds the member's Raft state. It is recorded once, before the member
+                description: Incarnation binds the member ID to the volume that holds
+                  the member's Raft state. It is recorded once, before the member
                   can vote on writes of clients.
                 properties:
                   memberID:
@@ -10645,19 +10584,14 @@ spec:
           after the stored snapshot was read back with the right checksum.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -10677,12 +10611,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -10700,17 +10632,17 @@ spec:
                 type: string
               deletionPolicy:
                 default: Retain
-                description: |-
-                  DeletionPolicy defines whether the stored snapshot is deleted together with the EtcdSnapshot: Retain keeps it,
-                  Delete deletes it.
+                description: 'DeletionPolicy defines whether the stored snapshot is
+                  deleted together with the EtcdSnapshot: Retain keeps it, Delete
+                  deletes it.'
                 enum:
                 - Retain
                 - Delete
                 type: string
               destination:
-                description: |-
-                  Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
-                  existing object that does not belong to this EtcdSnapshot is never overwritten.
+                description: Destination is where the snapshot is stored, as <prefix>/<name>.db;
+                  a compressed snapshot also ends in .zst. An existing object that
+                  does not belong to this EtcdSnapshot is never overwritten.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -10731,12 +10663,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -10796,18 +10726,17 @@ spec:
                       rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
-                    description: |-
-                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    description: EncryptionSecretRef names a Secret with age private
+                      keys in keys.txt. New data is encrypted for the first key before
+                      it leaves the Pod, and all keys decrypt. Keep a copy outside
+                      Kubernetes.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -10835,12 +10764,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -10915,8 +10842,8 @@ spec:
                     - claimName
                     type: object
                   requireEncryption:
-                    description: |-
-                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                    description: RequireEncryption makes restores, standbys and verifications
+                      refuse snapshots and archived changes that are not encrypted.
                       Without it, a restore reads them, and names them in an Event.
                     type: boolean
                   s3:
@@ -10947,29 +10874,26 @@ spec:
                             type: string
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       credentialsSecretRef:
-                        description: |-
-                          CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                          the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                          serviceAccountName, or the identity of the node.
+                        description: 'CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID
+                          and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
+                          the credentials are temporary. Unset means the identity
+                          that the cloud gives to the Pod: the web identity of serviceAccountName,
+                          or the identity of the node.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -10987,9 +10911,9 @@ spec:
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       forcePathStyle:
-                        description: |-
-                          ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                          Amazon's need it.
+                        description: ForcePathStyle puts the name of the bucket into
+                          the path of the URL instead of the host name. Most stores
+                          other than Amazon's need it.
                         type: boolean
                       key:
                         description: Key is a prefix for new snapshots, for example
@@ -11008,9 +10932,10 @@ spec:
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
                       serviceAccountName:
-                        description: |-
-                          ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                          Default: the default ServiceAccount of the namespace.
+                        description: 'ServiceAccountName is the ServiceAccount of
+                          the Pods that access the store. Only its identity in the
+                          cloud is used. Default: the default ServiceAccount of the
+                          namespace.'
                         type: string
                     required:
                     - bucket
@@ -11055,33 +10980,29 @@ spec:
                     has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
                     oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the Pods that save, verify and delete the snapshot. Default: small requests,
-                  and limits that fit the work if the members of the cluster have limits.
+                description: 'Resources are the requests and limits of the Pods that
+                  save, verify and delete the snapshot. Default: small requests, and
+                  limits that fit the work if the members of the cluster have limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -11097,9 +11018,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -11108,11 +11028,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
             required:
@@ -11129,9 +11049,9 @@ spec:
             description: Status is the progress and the result of the snapshot.
             properties:
               acceptedAt:
-                description: |-
-                  AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it. Time spent queued for a concurrency slot is added to it.
+                description: AcceptedAt is when the operator first saw the EtcdSnapshot,
+                  by the operator's own clock. activeDeadlineSeconds counts from it.
+                  Time spent queued for a concurrency slot is added to it.
                 format: date-time
                 type: string
               artifact:
@@ -11184,8 +11104,8 @@ spec:
                     format: int64
                     type: integer
                   totalKeys:
-                    description: |-
-                      TotalKeys is the number of keys at this revision, as counted by the member. It is unset if the member had already
+                    description: TotalKeys is the number of keys at this revision,
+                      as counted by the member. It is unset if the member had already
                       compacted the revision.
                     format: int64
                     type: integer
@@ -11216,38 +11136,38 @@ spec:
 
                     - Complete, Failed: the snapshot has ended.
                     - Drilling: a verification is running, or waits to begin.
-                    - Verified: the result of verifications. True if the restored data matched, False if it did not. A later
-                      verification that cannot be completed does not change it.
+                    - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -11286,9 +11206,8 @@ spec:
                 format: date-time
                 type: string
               lastProblem:
-                description: |-
-                  LastProblem is why a snapshot Job last waited or failed. It is unset while the first attempt works, and after a
-                  success.
+                description: LastProblem is why a snapshot Job last waited or failed.
+                  It is unset while the first attempt works, and after a success.
                 properties:
                   job:
                     description: Job is the name of the Job.
@@ -11359,9 +11278,9 @@ spec:
                     description: Message describes the result.
                     type: string
                   outcome:
-                    description: |-
-                      Outcome is Verified (the data matches), Failed (the data does not match) or Inconclusive (the verification could not be
-                      completed).
+                    description: Outcome is Verified (the data matches), Failed (the
+                      data does not match) or Inconclusive (the verification could
+                      not be completed).
                     enum:
                     - Verified
                     - Failed
@@ -11459,24 +11378,18 @@ spec:
     name: v1alpha2
     schema:
       openAPIV3Schema:
-        description: |-
-          EtcdSnapshotSchedule takes snapshots of a cluster regularly. It can also delete old ones, and verify that new ones
-          can be restored.
+        description: EtcdSnapshotSchedule takes snapshots of a cluster regularly.
+          It can also delete old ones, and verify that new ones can be restored.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -11497,12 +11410,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -11523,18 +11434,17 @@ spec:
                 type: string
               concurrencyPolicy:
                 default: Forbid
-                description: |-
-                  ConcurrencyPolicy defines what happens if a snapshot is due while another one is unfinished: Forbid skips the new
-                  one, Allow starts it, Replace deletes the unfinished one.
+                description: 'ConcurrencyPolicy defines what happens if a snapshot
+                  is due while another one is unfinished: Forbid skips the new one,
+                  Allow starts it, Replace deletes the unfinished one.'
                 enum:
                 - Forbid
                 - Allow
                 - Replace
                 type: string
               continuous:
-                description: |-
-                  Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
-                  {} is enough.
+                description: Continuous also archives every change under <prefix>/archive/,
+                  for point-in-time recovery. {} is enough.
                 properties:
                   period:
                     description: 'Period is how long the archiver collects changes
@@ -11548,9 +11458,9 @@ spec:
                 type: object
               deletionPolicy:
                 default: Retain
-                description: |-
-                  DeletionPolicy defines whether the snapshots are deleted together with the schedule: Retain keeps them, Delete
-                  deletes them, including the stored data.
+                description: 'DeletionPolicy defines whether the snapshots are deleted
+                  together with the schedule: Retain keeps them, Delete deletes them,
+                  including the stored data.'
                 enum:
                 - Retain
                 - Delete
@@ -11559,9 +11469,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
-                  that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
-                  schedule or the cluster is deleted.
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the schedule or the cluster is deleted.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -11582,12 +11490,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -11647,18 +11553,17 @@ spec:
                       rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
-                    description: |-
-                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    description: EncryptionSecretRef names a Secret with age private
+                      keys in keys.txt. New data is encrypted for the first key before
+                      it leaves the Pod, and all keys decrypt. Keep a copy outside
+                      Kubernetes.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -11686,12 +11591,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -11766,8 +11669,8 @@ spec:
                     - claimName
                     type: object
                   requireEncryption:
-                    description: |-
-                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                    description: RequireEncryption makes restores, standbys and verifications
+                      refuse snapshots and archived changes that are not encrypted.
                       Without it, a restore reads them, and names them in an Event.
                     type: boolean
                   s3:
@@ -11798,29 +11701,26 @@ spec:
                             type: string
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       credentialsSecretRef:
-                        description: |-
-                          CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                          the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                          serviceAccountName, or the identity of the node.
+                        description: 'CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID
+                          and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
+                          the credentials are temporary. Unset means the identity
+                          that the cloud gives to the Pod: the web identity of serviceAccountName,
+                          or the identity of the node.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -11838,9 +11738,9 @@ spec:
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       forcePathStyle:
-                        description: |-
-                          ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                          Amazon's need it.
+                        description: ForcePathStyle puts the name of the bucket into
+                          the path of the URL instead of the host name. Most stores
+                          other than Amazon's need it.
                         type: boolean
                       key:
                         description: Key is a prefix for new snapshots, for example
@@ -11859,9 +11759,10 @@ spec:
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
                       serviceAccountName:
-                        description: |-
-                          ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                          Default: the default ServiceAccount of the namespace.
+                        description: 'ServiceAccountName is the ServiceAccount of
+                          the Pods that access the store. Only its identity in the
+                          cloud is used. Default: the default ServiceAccount of the
+                          namespace.'
                         type: string
                     required:
                     - bucket
@@ -11879,33 +11780,30 @@ spec:
                     has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
                     oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the Pods that save, verify and delete new snapshots. Default: small
-                  requests, and limits that fit the work if the members of the cluster have limits.
+                description: 'Resources are the requests and limits of the Pods that
+                  save, verify and delete new snapshots. Default: small requests,
+                  and limits that fit the work if the members of the cluster have
+                  limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -11921,9 +11819,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -11932,11 +11829,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
               retention:
@@ -11967,8 +11864,7 @@ spec:
                 description: |-
                   Schedule is when to take snapshots, for example "30 2 * * *".
 
-                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at
-                  least 10s, such as "@every 6h", counted from the creation of the schedule.
+                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -11977,29 +11873,27 @@ spec:
                   optionalOldSelf: true
                   rule: (!self.contains('TZ=')) || oldSelf.hasValue() && self == oldSelf.value()
               startingDeadlineSeconds:
-                description: |-
-                  StartingDeadlineSeconds is how late a snapshot may start. A snapshot that is later than this is skipped. Unset means
-                  no limit. If several snapshots were missed, only the last one is taken.
+                description: StartingDeadlineSeconds is how late a snapshot may start.
+                  A snapshot that is later than this is skipped. Unset means no limit.
+                  If several snapshots were missed, only the last one is taken.
                 format: int64
                 minimum: 1
                 type: integer
               suspend:
-                description: |-
-                  Suspend stops new snapshots and archiving. Old ones are still deleted and verified. After the suspension, the last missed snapshot
-                  is taken.
+                description: Suspend stops new snapshots and archiving. Old ones are
+                  still deleted and verified. After the suspension, the last missed
+                  snapshot is taken.
                 type: boolean
               timeZone:
                 description: |-
                   TimeZone is a name of the IANA database, for example Europe/Berlin. Default: UTC.
 
-                  When clocks change, a schedule with fixed hours still runs once for each time: a skipped time runs directly after
-                  the change, and a repeated time runs only the first time. A schedule with * or a step in the hour field follows the
-                  changed clock.
+                  When clocks change, a schedule with fixed hours still runs once for each time: a skipped time runs directly after the change, and a repeated time runs only the first time. A schedule with * or a step in the hour field follows the changed clock.
                 type: string
               verify:
-                description: |-
-                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also verifies the
-                  archive, and the default period is 24h.
+                description: Verify regularly restores the newest snapshot into a
+                  temporary member, to verify it. With continuous, it also verifies
+                  the archive, and the default period is 24h.
                 properties:
                   period:
                     description: Period is the time from one verification to the next,
@@ -12036,40 +11930,42 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               conditions:
-                description: |-
-                  Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
-                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion. With spec.continuous, Archiving is
-                  True while the newest changes can be restored.
+                description: Conditions are Ready, Reconciling and Stalled, which
+                  follow kstatus. Ready is True if the last snapshot succeeded, or
+                  none has ended yet, and if nothing prevents the next snapshot, verification
+                  or deletion. With spec.continuous, Archiving is True while the newest
+                  changes can be restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -12107,8 +12003,8 @@ spec:
                 description: Continuous describes the archive.
                 properties:
                   end:
-                    description: |-
-                      End is the newest point that is known to be restorable. It is set only while archiving is interrupted, for example after
+                    description: End is the newest point that is known to be restorable.
+                      It is set only while archiving is interrupted, for example after
                       quorum loss or during a pause.
                     properties:
                       revision:
@@ -12237,9 +12133,9 @@ spec:
                     type: string
                 type: object
               expectedSince:
-                description: |-
-                  ExpectedSince is the time since which snapshots have been expected without interruption. It is unset while the
-                  schedule is suspended or the cluster is paused.
+                description: ExpectedSince is the time since which snapshots have
+                  been expected without interruption. It is unset while the schedule
+                  is suspended or the cluster is paused.
                 format: date-time
                 type: string
               lastFailure:
@@ -12284,9 +12180,9 @@ spec:
                 format: date-time
                 type: string
               observedGeneration:
-                description: |-
-                  ObservedGeneration is the generation of the spec that this status describes. -1 means that the operator has not seen
-                  the schedule yet.
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes. -1 means that the operator has not seen the
+                  schedule yet.
                 format: int64
                 type: integer
             type: object

@@ -55,19 +55,14 @@ spec:
           maintains.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -75,9 +70,9 @@ spec:
             description: Spec is the desired cluster.
             properties:
               additionalMetadata:
-                description: |-
-                  AdditionalMetadata is added to every object that the operator creates for this cluster. The operator's own labels
-                  and annotations take precedence.
+                description: AdditionalMetadata is added to every object that the
+                  operator creates for this cluster. The operator's own labels and
+                  annotations take precedence.
                 properties:
                   annotations:
                     additionalProperties:
@@ -91,10 +86,10 @@ spec:
                     type: object
                 type: object
               affinity:
-                description: |-
-                  Affinity defines on which nodes member Pods can run. Members are spread over nodes and zones where
-                  possible, unless podAffinity, podAntiAffinity or topologySpreadConstraints is set. In a cluster without
-                  status.spreadWithNodeAffinity, any affinity turns that off.
+                description: Affinity defines on which nodes member Pods can run.
+                  Members are spread over nodes and zones where possible, unless podAffinity,
+                  podAntiAffinity or topologySpreadConstraints is set. In a cluster
+                  without status.spreadWithNodeAffinity, any affinity turns that off.
                 properties:
                   nodeAffinity:
                     properties:
@@ -538,9 +533,9 @@ spec:
                   It can be changed on a running cluster.
                 properties:
                   enabled:
-                    description: |-
-                      Enabled turns on etcd's authentication: in a new cluster from its first start, later once all members are healthy.
-                      It needs tls.client.
+                    description: 'Enabled turns on etcd''s authentication: in a new
+                      cluster from its first start, later once all members are healthy.
+                      It needs tls.client.'
                     type: boolean
                   roles:
                     description: Roles that the operator creates and keeps as declared.
@@ -604,10 +599,12 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   rootCredentialsSecretRef:
-                    description: |-
-                      RootCredentialsSecretRef names a Secret with root's password, by default under the key password. When it
-                      changes, the operator changes it in etcd too, and never loses access meanwhile. The password must have 1 to 72
-                      bytes. Unset means that root authenticates only with a certificate: tls.client must then require client certificates.
+                    description: 'RootCredentialsSecretRef names a Secret with root''s
+                      password, by default under the key password. When it changes,
+                      the operator changes it in etcd too, and never loses access
+                      meanwhile. The password must have 1 to 72 bytes. Unset means
+                      that root authenticates only with a certificate: tls.client
+                      must then require client certificates.'
                     properties:
                       key:
                         description: Key in the Secret. Default password.
@@ -616,19 +613,17 @@ spec:
                         type: string
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
                   signedTokens:
-                    description: |-
-                      SignedTokens uses JWTs, which stay valid when members restart or are replaced. Any change of a user or role then revokes all
-                      tokens. Changing this field restarts the members.
+                    description: SignedTokens uses JWTs, which stay valid when members
+                      restart or are replaced. Any change of a user or role then revokes
+                      all tokens. Changing this field restarts the members.
                     properties:
                       keyVersion:
                         description: KeyVersion numbers the key. Raise it to replace
@@ -652,16 +647,16 @@ spec:
                             oldSelf.value()
                     type: object
                   users:
-                    description: |-
-                      Users that the operator creates in etcd and keeps equal to this list, even while authentication is off. Users that
-                      were created elsewhere are not changed. Users need tls.client.
+                    description: Users that the operator creates in etcd and keeps
+                      equal to this list, even while authentication is off. Users
+                      that were created elsewhere are not changed. Users need tls.client.
                     items:
                       description: AuthUser is a user of etcd.
                       properties:
                         name:
-                          description: |-
-                            Name of the user. If client certificates are required, a client whose certificate has this common name is this user,
-                            and needs no password.
+                          description: Name of the user. If client certificates are
+                            required, a client whose certificate has this common name
+                            is this user, and needs no password.
                           maxLength: 64
                           minLength: 1
                           pattern: ^[A-Za-z0-9]([A-Za-z0-9._:@/-]*[A-Za-z0-9])?$
@@ -673,9 +668,10 @@ spec:
                             rule: (self != 'root') || oldSelf.hasValue() && self ==
                               oldSelf.value()
                         passwordSecretRef:
-                          description: |-
-                            PasswordSecretRef names a Secret with the password of 1 to 72 bytes, by default under the key password. When it
-                            changes, the operator changes it in etcd too. Unset means that the user authenticates only with a certificate.
+                          description: PasswordSecretRef names a Secret with the password
+                            of 1 to 72 bytes, by default under the key password. When
+                            it changes, the operator changes it in etcd too. Unset
+                            means that the user authenticates only with a certificate.
                           properties:
                             key:
                               description: Key in the Secret. Default password.
@@ -684,12 +680,11 @@ spec:
                               type: string
                             name:
                               default: ""
-                              description: |-
-                                Name of the referent.
-                                This field is effectively required, but due to backwards compatibility is
-                                allowed to be empty. Instances of this type with an empty value here are
-                                almost certainly wrong.
-                                More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                              description: 'Name of the referent. This field is effectively
+                                required, but due to backwards compatibility is allowed
+                                to be empty. Instances of this type with an empty
+                                value here are almost certainly wrong. More info:
+                                https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                               type: string
                           type: object
                           x-kubernetes-map-type: atomic
@@ -727,29 +722,29 @@ spec:
                     || has(self.rootCredentialsSecretRef.name) && self.rootCredentialsSecretRef.name.size()
                     > 0) || oldSelf.hasValue() && self == oldSelf.value()
               bootstrap:
-                description: |-
-                  Bootstrap defines the initial data of the cluster, for example from a snapshot. It cannot be added or changed later,
-                  unless it has restore.orEmpty, or the cluster waits for a decision about its data. A standby can change restore.source, and
-                  restore.until while it has no data.
-                  Remove a snapshot from it once the cluster has bootstrapped: otherwise, deleting and recreating the EtcdCluster restores the old data
-                  again.
+                description: 'Bootstrap defines the initial data of the cluster, for
+                  example from a snapshot. It cannot be added or changed later, unless
+                  it has restore.orEmpty, or the cluster waits for a decision about
+                  its data. A standby can change restore.source, and restore.until
+                  while it has no data. Remove a snapshot from it once the cluster
+                  has bootstrapped: otherwise, deleting and recreating the EtcdCluster
+                  restores the old data again.'
                 properties:
                   restore:
                     description: Restore starts the cluster from a snapshot.
                     properties:
                       orEmpty:
-                        description: |-
-                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
-                          first deployment and for disaster recovery. It can be added to a running cluster.
+                        description: OrEmpty starts the cluster empty if the object
+                          store confirms that the prefix is empty. The same manifest
+                          then works for the first deployment and for disaster recovery.
+                          It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
-                          revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -759,12 +754,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -774,9 +767,9 @@ spec:
                           rule: (has(self.name) && self.name.size() > 0) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       source:
-                        description: |-
-                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
-                          is decompressed.
+                        description: 'Source is the exact location of a snapshot:
+                          key or pvc.subPath is required. A snapshot whose name ends
+                          in .zst is decompressed.'
                         properties:
                           azure:
                             description: Azure is a location in Azure Blob Storage.
@@ -798,12 +791,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -863,18 +855,18 @@ spec:
                               rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           encryptionSecretRef:
-                            description: |-
-                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            description: EncryptionSecretRef names a Secret with age
+                              private keys in keys.txt. New data is encrypted for
+                              the first key before it leaves the Pod, and all keys
+                              decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -902,12 +894,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -985,9 +976,10 @@ spec:
                             - claimName
                             type: object
                           requireEncryption:
-                            description: |-
-                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                              Without it, a restore reads them, and names them in an Event.
+                            description: RequireEncryption makes restores, standbys
+                              and verifications refuse snapshots and archived changes
+                              that are not encrypted. Without it, a restore reads
+                              them, and names them in an Event.
                             type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
@@ -1017,29 +1009,29 @@ spec:
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
+                                description: 'CredentialsSecretRef names a Secret
+                                  with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+                                  and also AWS_SESSION_TOKEN if the credentials are
+                                  temporary. Unset means the identity that the cloud
+                                  gives to the Pod: the web identity of serviceAccountName,
+                                  or the identity of the node.'
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -1057,9 +1049,9 @@ spec:
                                   rule: (self.matches('^https?://[^/?#@]+/?$')) ||
                                     oldSelf.hasValue() && self == oldSelf.value()
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
+                                description: ForcePathStyle puts the name of the bucket
+                                  into the path of the URL instead of the host name.
+                                  Most stores other than Amazon's need it.
                                 type: boolean
                               key:
                                 description: Key is a prefix for new snapshots, for
@@ -1079,9 +1071,10 @@ spec:
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
+                                description: 'ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store. Only its identity
+                                  in the cloud is used. Default: the default ServiceAccount
+                                  of the namespace.'
                                 type: string
                             required:
                             - bucket
@@ -1119,9 +1112,10 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: |-
-                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                              match. "kubectl etcd archive" lists them.
+                            description: Timeline is the etcd cluster ID to restore
+                              from; each recovery or restore starts a new timeline.
+                              It is needed only if several timelines match. "kubectl
+                              etcd archive" lists them.
                             maxLength: 16
                             type: string
                             x-kubernetes-validations:
@@ -1137,9 +1131,9 @@ spec:
                           rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       upload:
-                        description: |-
-                          Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
-                          That command also writes this field.
+                        description: Upload is a snapshot on your own machine. The
+                          cluster waits until "kubectl etcd restore --from FILE --apply"
+                          sends it. That command also writes this field.
                         properties:
                           checksum:
                             description: 'Checksum of the file: "sha256:" and the
@@ -1163,9 +1157,10 @@ spec:
                         - sizeBytes
                         type: object
                       volumes:
-                        description: |-
-                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
-                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        description: Volumes are PVCs of members of a deleted cluster.
+                          The one with the newest data is copied. If orphaned members
+                          of a cluster with this name still run, and all their PVCs
+                          are listed, the operator stops them first.
                         items:
                           maxLength: 253
                           minLength: 1
@@ -1218,10 +1213,11 @@ spec:
                       balancer of a cloud.
                     type: object
                   hosts:
-                    description: |-
-                      Hosts are DNS names and IP addresses at which clients outside Kubernetes reach the cluster, for example
-                      etcd.example.com. The certificates that the operator or cert-manager issues cover them, and the ConfigMap
-                      <cluster>-connection lists them. Default: the addresses of the load balancer.
+                    description: 'Hosts are DNS names and IP addresses at which clients
+                      outside Kubernetes reach the cluster, for example etcd.example.com.
+                      The certificates that the operator or cert-manager issues cover
+                      them, and the ConfigMap <cluster>-connection lists them. Default:
+                      the addresses of the load balancer.'
                     items:
                       maxLength: 253
                       minLength: 1
@@ -1235,15 +1231,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   loadBalancerClass:
-                    description: |-
-                      LoadBalancerClass selects the implementation of the load balancer. Kubernetes does not allow changes while the type
+                    description: LoadBalancerClass selects the implementation of the
+                      load balancer. Kubernetes does not allow changes while the type
                       is LoadBalancer.
                     minLength: 1
                     type: string
                   loadBalancerSourceRanges:
-                    description: |-
-                      LoadBalancerSourceRanges are the client addresses that the load balancer accepts, for example 203.0.113.0/24.
-                      Default: all.
+                    description: 'LoadBalancerSourceRanges are the client addresses
+                      that the load balancer accepts, for example 203.0.113.0/24.
+                      Default: all.'
                     items:
                       pattern: ^[0-9a-fA-F.:]+/[0-9]+$
                       type: string
@@ -1264,8 +1260,8 @@ spec:
                     minimum: 1
                     type: integer
                   trafficDistribution:
-                    description: |-
-                      TrafficDistribution sends clients to members nearby. PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
+                    description: TrafficDistribution sends clients to members nearby.
+                      PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
                       need 1.34.
                     enum:
                     - PreferClose
@@ -1294,9 +1290,10 @@ spec:
                     || has(self.type) && self.type == 'LoadBalancer') || oldSelf.hasValue()
                     && self == oldSelf.value()
               deletionProtection:
-                description: |-
-                  DeletionProtection makes the operator's admission policy reject the deletion of this EtcdCluster. Without that policy, the
-                  volumes outlive a deletion, and a new cluster with this field waits for a decision instead of starting empty beside them.
+                description: DeletionProtection makes the operator's admission policy
+                  reject the deletion of this EtcdCluster. Without that policy, the
+                  volumes outlive a deletion, and a new cluster with this field waits
+                  for a decision instead of starting empty beside them.
                 type: boolean
               env:
                 description: Env are further environment variables of etcd, such as
@@ -1383,10 +1380,10 @@ spec:
                   rule: (!('feature-gates' in self) || !self['feature-gates'].matches('(Hash|Corrupt)Check|All[AB]'))
                     || oldSelf.hasValue() && self == oldSelf.value()
               headlessService:
-                description: |-
-                  HeadlessService is the name of the Service that gives the members their DNS names. Default: the name of the cluster.
-                  Set it if another Service has that name, for example one that clients of an earlier cluster use. It cannot be changed
-                  later.
+                description: 'HeadlessService is the name of the Service that gives
+                  the members their DNS names. Default: the name of the cluster. Set
+                  it if another Service has that name, for example one that clients
+                  of an earlier cluster use. It cannot be changed later.'
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -1400,26 +1397,23 @@ spec:
                 description: ImagePullSecrets are the Secrets that member Pods use
                   to pull images.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
+                  description: LocalObjectReference contains enough information to
+                    let you locate the referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                      description: 'Name of the referent. This field is effectively
+                        required, but due to backwards compatibility is allowed to
+                        be empty. Instances of this type with an empty value here
+                        are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
               imageRepository:
-                description: |-
-                  ImageRepository is the image of etcd without its tag. Default: that of the operator. It needs allowCustomization in the
-                  operator's chart.
+                description: 'ImageRepository is the image of etcd without its tag.
+                  Default: that of the operator. It needs allowCustomization in the
+                  operator''s chart.'
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
@@ -1488,53 +1482,54 @@ spec:
                   rule: self.stage != 'Learn' || oldSelf.stage == 'Learn'
               memberReplacement:
                 default: {}
-                description: |-
-                  MemberReplacement defines when a member that has lost its data is replaced by a new one. A change takes effect
-                  immediately.
+                description: MemberReplacement defines when a member that has lost
+                  its data is replaced by a new one. A change takes effect immediately.
                 properties:
                   maxPerHour:
                     default: 5
-                    description: |-
-                      MaxPerHour limits how many failed members are replaced within an hour. Further ones wait, with the reason
-                      ReplacementBudgetSpent. One more is allowed to roll back a failed configuration.
+                    description: MaxPerHour limits how many failed members are replaced
+                      within an hour. Further ones wait, with the reason ReplacementBudgetSpent.
+                      One more is allowed to roll back a failed configuration.
                     format: int32
                     minimum: 1
                     type: integer
                   mode:
                     default: Automatic
-                    description: |-
-                      Mode is Automatic or Manual. With Manual, the condition Stalled names a lost member, and the operator replaces it
-                      once its EtcdMember has the annotation etcd-operator.cozystack.io/replace.
+                    description: Mode is Automatic or Manual. With Manual, the condition
+                      Stalled names a lost member, and the operator replaces it once
+                      its EtcdMember has the annotation etcd-operator.cozystack.io/replace.
                     enum:
                     - Automatic
                     - Manual
                     type: string
                   nodeLossGracePeriodSeconds:
                     default: 300
-                    description: |-
-                      NodeLossGracePeriodSeconds is how long the operator waits for a lost node. It applies to a member whose data exists
-                      only on a node that is gone or down, and to a member that no other member can reach. After this time the member is
-                      replaced.
+                    description: NodeLossGracePeriodSeconds is how long the operator
+                      waits for a lost node. It applies to a member whose data exists
+                      only on a node that is gone or down, and to a member that no
+                      other member can reach. After this time the member is replaced.
                     format: int32
                     minimum: 0
                     type: integer
                   spare:
-                    description: |-
-                      Spare keeps one learner up to date on a node without a voter, and promotes it when a voter is lost. It needs three or
-                      more replicas. Clients must not use the headless Service, which lists the spare too.
+                    description: Spare keeps one learner up to date on a node without
+                      a voter, and promotes it when a voter is lost. It needs three
+                      or more replicas. Clients must not use the headless Service,
+                      which lists the spare too.
                     type: boolean
                   spareGracePeriodSeconds:
-                    description: |-
-                      SpareGracePeriodSeconds is how long a voter may be unreachable, for the operator and for etcd's leader, before a ready spare
-                      replaces it. Default 15.
+                    description: SpareGracePeriodSeconds is how long a voter may be
+                      unreachable, for the operator and for etcd's leader, before
+                      a ready spare replaces it. Default 15.
                     format: int32
                     minimum: 10
                     type: integer
                 type: object
               networkPolicy:
-                description: |-
-                  NetworkPolicy makes the operator create NetworkPolicies that allow the connections of this cluster, and no others. The
-                  operator needs the chart value networkPolicy.forClusters. A change takes effect immediately.
+                description: NetworkPolicy makes the operator create NetworkPolicies
+                  that allow the connections of this cluster, and no others. The operator
+                  needs the chart value networkPolicy.forClusters. A change takes
+                  effect immediately.
                 properties:
                   clients:
                     description: 'Clients may connect to port 2379. Default: all Pods
@@ -1621,9 +1616,9 @@ spec:
                     maxItems: 32
                     type: array
                   stores:
-                    description: |-
-                      Stores lists where Pods may connect to save or fetch a snapshot: S3, a proxy, the cloud's token service. Default: anywhere. An empty
-                      list allows none.
+                    description: 'Stores lists where Pods may connect to save or fetch
+                      a snapshot: S3, a proxy, the cloud''s token service. Default:
+                      anywhere. An empty list allows none.'
                     items:
                       description: NetworkPeer selects Pods, or a range of addresses.
                       properties:
@@ -1680,30 +1675,30 @@ spec:
                 description: Options are settings of etcd itself.
                 properties:
                   authTokenTTLSeconds:
-                    description: |-
-                      AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
-                      auth.signedTokens.
+                    description: AuthTokenTTLSeconds is how long an unused simple
+                      token stays valid. Default 300. It has no effect with auth.signedTokens.
                     format: int32
                     minimum: 10
                     type: integer
                   autoCompactionMode:
-                    description: |-
-                      AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
+                    description: AutoCompactionMode defines whether etcd keeps its
+                      history by time (periodic, the default) or by number of revisions
                       (revision).
                     enum:
                     - periodic
                     - revision
                     type: string
                   autoCompactionRetention:
-                    description: |-
-                      AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                      number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                      If it is unset, the operator compacts when 70 % of the quota is in use.
+                    description: AutoCompactionRetention is how much history etcd
+                      keeps. With mode periodic, it is a duration such as 30m, or
+                      a number of hours; with mode revision, it is a number of revisions.
+                      Unset or "0" turns etcd's compaction off. If it is unset, the
+                      operator compacts when 70 % of the quota is in use.
                     maxLength: 64
                     type: string
                   backendBatchInterval:
-                    description: |-
-                      BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
+                    description: BackendBatchInterval is the longest time for which
+                      etcd collects writes before it commits them to the database
                       together. They are in the WAL before that. Default 100ms.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1756,8 +1751,8 @@ spec:
                         'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' in self) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   compactHashCheckTime:
-                    description: |-
-                      CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
+                    description: CompactHashCheckTime is how often the leader compares
+                      hashes of the data that the members have compacted. Default
                       1m.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1786,9 +1781,10 @@ spec:
                       rule: (duration(self) > duration('0s') && duration(self) <=
                         duration('1m')) || oldSelf.hasValue() && self == oldSelf.value()
                   corruptCheckTime:
-                    description: |-
-                      CorruptCheckTime is how often the leader compares the complete data of all members. Each check reads the whole
-                      database. Default 0s (never): the operator compares the data by itself, and compactHashCheckTime costs less.
+                    description: 'CorruptCheckTime is how often the leader compares
+                      the complete data of all members. Each check reads the whole
+                      database. Default 0s (never): the operator compares the data
+                      by itself, and compactHashCheckTime costs less.'
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1799,16 +1795,17 @@ spec:
                       rule: (duration(self) == duration('0s') || duration(self) >=
                         duration('1m')) || oldSelf.hasValue() && self == oldSelf.value()
                   electionTimeoutMilliseconds:
-                    description: |-
-                      ElectionTimeoutMilliseconds is how long a member waits for a heartbeat before it starts an election, in
-                      milliseconds. It must be at least 5 times the heartbeat interval; 10 times is better. Default 1000.
+                    description: ElectionTimeoutMilliseconds is how long a member
+                      waits for a heartbeat before it starts an election, in milliseconds.
+                      It must be at least 5 times the heartbeat interval; 10 times
+                      is better. Default 1000.
                     format: int32
                     maximum: 50000
                     minimum: 50
                     type: integer
                   grpcKeepAliveInterval:
-                    description: |-
-                      GRPCKeepAliveInterval is how often etcd pings an idle client to check the connection. Default 2h. If this or
+                    description: GRPCKeepAliveInterval is how often etcd pings an
+                      idle client to check the connection. Default 2h. If this or
                       grpcKeepAliveTimeout is 0s, etcd uses the defaults of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
@@ -1831,9 +1828,10 @@ spec:
                       rule: (duration(self) >= duration('100ms')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   grpcKeepAliveTimeout:
-                    description: |-
-                      GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
-                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
+                    description: GRPCKeepAliveTimeout is how long etcd waits for the
+                      response to such a ping before it closes the connection. Default
+                      20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults
+                      of both.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1844,9 +1842,9 @@ spec:
                       rule: (duration(self) == duration('0s') || duration(self) >=
                         duration('1s')) || oldSelf.hasValue() && self == oldSelf.value()
                   heartbeatIntervalMilliseconds:
-                    description: |-
-                      HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-                      to about the round-trip time between members. Default 100.
+                    description: HeartbeatIntervalMilliseconds is how often the leader
+                      sends heartbeats to the other members, in milliseconds. Set
+                      it to about the round-trip time between members. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -1868,8 +1866,8 @@ spec:
                     minimum: 1
                     type: integer
                   maxRequestBytes:
-                    description: |-
-                      MaxRequestBytes is the size of the largest request that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
+                    description: MaxRequestBytes is the size of the largest request
+                      that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
                       advises against more than 10 MiB.
                     format: int64
                     maximum: 104857600
@@ -1905,24 +1903,22 @@ spec:
                     description: |-
                       QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
-                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                      volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
-                      QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
-                      against more than 8 GiB.
+                      Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises against more than 8 GiB.
                     format: int64
                     minimum: 0
                     type: integer
                   snapshotCatchUpEntries:
-                    description: |-
-                      SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
-                      the Raft log. Default 5000.
+                    description: SnapshotCatchUpEntries is how many Raft entries etcd
+                      keeps after a snapshot, so that slow followers can catch up
+                      from the Raft log. Default 5000.
                     format: int64
                     minimum: 1
                     type: integer
                   snapshotCount:
-                    description: |-
-                      SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-                      its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+                    description: SnapshotCount is the number of committed transactions
+                      after which etcd writes a snapshot to disk, and truncates its
+                      Raft log. Unset means 100 to 10000, so that the WAL fits the
+                      volume even with the largest requests.
                     format: int64
                     minimum: 1
                     type: integer
@@ -1945,9 +1941,9 @@ spec:
                       rule: (duration(self) > duration('0s')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   warningUnaryRequestDuration:
-                    description: |-
-                      WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
-                      does not support it.
+                    description: WarningUnaryRequestDuration is how long serving a
+                      request may take before etcd logs a warning. Default 300ms.
+                      etcd 3.5 does not support it.
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -1957,9 +1953,10 @@ spec:
                       rule: (duration(self) > duration('0s')) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   watchProgressNotifyInterval:
-                    description: |-
-                      WatchProgressNotifyInterval is how often watchers that request progress notifications get the current revision while
-                      nothing changes. Default 5s, as Kubernetes sets it for its own etcd (etcd's own default is 10m).
+                    description: WatchProgressNotifyInterval is how often watchers
+                      that request progress notifications get the current revision
+                      while nothing changes. Default 5s, as Kubernetes sets it for
+                      its own etcd (etcd's own default is 10m).
                     maxLength: 32
                     pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                     type: string
@@ -2002,30 +1999,34 @@ spec:
                     && self == oldSelf.value()
               progressDeadlineSeconds:
                 default: 600
-                description: |-
-                  ProgressDeadlineSeconds is how long the cluster may make no progress before the condition Progressing becomes False
-                  with the reason DeadlineExceeded. The operator only reports this, and keeps trying.
+                description: ProgressDeadlineSeconds is how long the cluster may make
+                  no progress before the condition Progressing becomes False with
+                  the reason DeadlineExceeded. The operator only reports this, and
+                  keeps trying.
                 format: int32
                 minimum: 1
                 type: integer
               recovery:
-                description: |-
-                  Recovery re-bootstraps the cluster from one copy of its data: after quorum loss, or to restore a snapshot in place.
-                  It needs a token, and each token works once. "kubectl etcd recover" writes this field.
+                description: 'Recovery re-bootstraps the cluster from one copy of
+                  its data: after quorum loss, or to restore a snapshot in place.
+                  It needs a token, and each token works once. "kubectl etcd recover"
+                  writes this field.'
                 properties:
                   cancel:
                     description: Cancel cancels the request with this token, like
                       its removal.
                     type: boolean
                   force:
-                    description: |-
-                      Force recovers a cluster even if enough members could still come back. Data that only they have is then lost.
-                      It also stops the members early if no node has capacity for one more, and stops in-memory members whose data cannot be saved.
+                    description: Force recovers a cluster even if enough members could
+                      still come back. Data that only they have is then lost. It also
+                      stops the members early if no node has capacity for one more,
+                      and stops in-memory members whose data cannot be saved.
                     type: boolean
                   nodesOff:
-                    description: |-
-                      NodesOff are nodes that you know to be powered off, although Kubernetes only sees that they do not respond. The
-                      recovery does not wait for members on them to stop. Be sure: a member that still ran there would serve old data.
+                    description: 'NodesOff are nodes that you know to be powered off,
+                      although Kubernetes only sees that they do not respond. The
+                      recovery does not wait for members on them to stop. Be sure:
+                      a member that still ran there would serve old data.'
                     items:
                       type: string
                     maxItems: 64
@@ -2037,12 +2038,10 @@ spec:
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -2074,12 +2073,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2139,18 +2137,17 @@ spec:
                           rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                             || oldSelf.hasValue() && self == oldSelf.value()
                       encryptionSecretRef:
-                        description: |-
-                          EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                          leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                        description: EncryptionSecretRef names a Secret with age private
+                          keys in keys.txt. New data is encrypted for the first key
+                          before it leaves the Pod, and all keys decrypt. Keep a copy
+                          outside Kubernetes.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -2178,12 +2175,11 @@ spec:
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2261,9 +2257,10 @@ spec:
                         - claimName
                         type: object
                       requireEncryption:
-                        description: |-
-                          RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                          Without it, a restore reads them, and names them in an Event.
+                        description: RequireEncryption makes restores, standbys and
+                          verifications refuse snapshots and archived changes that
+                          are not encrypted. Without it, a restore reads them, and
+                          names them in an Event.
                         type: boolean
                       s3:
                         description: S3 is a location in an S3-compatible store.
@@ -2293,29 +2290,29 @@ spec:
                                 type: string
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
                           credentialsSecretRef:
-                            description: |-
-                              CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                              the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                              serviceAccountName, or the identity of the node.
+                            description: 'CredentialsSecretRef names a Secret with
+                              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also
+                              AWS_SESSION_TOKEN if the credentials are temporary.
+                              Unset means the identity that the cloud gives to the
+                              Pod: the web identity of serviceAccountName, or the
+                              identity of the node.'
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -2333,9 +2330,9 @@ spec:
                               rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                                 && self == oldSelf.value()
                           forcePathStyle:
-                            description: |-
-                              ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                              Amazon's need it.
+                            description: ForcePathStyle puts the name of the bucket
+                              into the path of the URL instead of the host name. Most
+                              stores other than Amazon's need it.
                             type: boolean
                           key:
                             description: Key is a prefix for new snapshots, for example
@@ -2355,9 +2352,10 @@ spec:
                             pattern: ^[A-Za-z0-9._-]*$
                             type: string
                           serviceAccountName:
-                            description: |-
-                              ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                              Default: the default ServiceAccount of the namespace.
+                            description: 'ServiceAccountName is the ServiceAccount
+                              of the Pods that access the store. Only its identity
+                              in the cloud is used. Default: the default ServiceAccount
+                              of the namespace.'
                             type: string
                         required:
                         - bucket
@@ -2375,9 +2373,9 @@ spec:
                         || has(self.encryptionSecretRef)) || oldSelf.hasValue() &&
                         self == oldSelf.value()
                   timeoutSeconds:
-                    description: |-
-                      TimeoutSeconds is how long the request is valid until the members begin to stop. If unset, it is 1800, and 900 more for
-                      each GiB of quota above 2 GiB.
+                    description: TimeoutSeconds is how long the request is valid until
+                      the members begin to stop. If unset, it is 1800, and 900 more
+                      for each GiB of quota above 2 GiB.
                     format: int32
                     maximum: 86400
                     minimum: 1
@@ -2386,8 +2384,7 @@ spec:
                     description: |-
                       Token permits one recovery of one cluster, so that an old manifest never starts another one.
 
-                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is
-                      restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
+                      After quorum loss, it is status.quorumLoss.token. To replace the data of a cluster at any other time, it is restore-<UID of the EtcdCluster>-<number>, with a higher number than the last token, such as the seconds since 1970.
                     maxLength: 128
                     type: string
                     x-kubernetes-validations:
@@ -2412,9 +2409,10 @@ spec:
                         format: date-time
                         type: string
                       timeline:
-                        description: |-
-                          Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                          match. "kubectl etcd archive" lists them.
+                        description: Timeline is the etcd cluster ID to restore from;
+                          each recovery or restore starts a new timeline. It is needed
+                          only if several timelines match. "kubectl etcd archive"
+                          lists them.
                         maxLength: 16
                         type: string
                         x-kubernetes-validations:
@@ -2430,10 +2428,12 @@ spec:
                       rule: (!has(self.time) || !has(self.revision)) || oldSelf.hasValue()
                         && self == oldSelf.value()
                   volumes:
-                    description: |-
-                      Volumes are PersistentVolumeClaims of current or earlier members of this cluster. The one with the newest data is used. If
-                      snapshotRef, source and volumes are unset, the operator uses the data in status.quorumLoss, or newer data.
-                      <pvc>/<directory> names data that was set aside on a volume that a later member uses.
+                    description: Volumes are PersistentVolumeClaims of current or
+                      earlier members of this cluster. The one with the newest data
+                      is used. If snapshotRef, source and volumes are unset, the operator
+                      uses the data in status.quorumLoss, or newer data. <pvc>/<directory>
+                      names data that was set aside on a volume that a later member
+                      uses.
                     items:
                       type: string
                     maxItems: 16
@@ -2471,33 +2471,28 @@ spec:
                   optionalOldSelf: true
                   rule: (self >= 0) || oldSelf.hasValue() && self == oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the etcd container. Default: requests of 100m CPU and 128Mi memory, no
-                  limits.
+                description: 'Resources are the requests and limits of the etcd container.
+                  Default: requests of 100m CPU and 128Mi memory, no limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -2513,9 +2508,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -2524,11 +2518,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
               schedulerName:
@@ -2542,9 +2536,9 @@ spec:
                   rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               standby:
-                description: |-
-                  Standby makes a new cluster follow the archive in bootstrap.restore instead of serving. False promotes it, which is final.
-                  It has no effect once status.promotion is set.
+                description: Standby makes a new cluster follow the archive in bootstrap.restore
+                  instead of serving. False promotes it, which is final. It has no
+                  effect once status.promotion is set.
                 type: boolean
               storage:
                 default:
@@ -2571,15 +2565,16 @@ spec:
                       rule: (self.size() == 0 || self == 'Memory') || oldSelf.hasValue()
                         && self == oldSelf.value()
                   persistentVolumeClaimRetentionPolicy:
-                    description: |-
-                      PersistentVolumeClaimRetentionPolicy defines whether volumes are deleted or retained when the cluster is deleted or
-                      scaled down. A change takes effect immediately, also for existing volumes.
+                    description: PersistentVolumeClaimRetentionPolicy defines whether
+                      volumes are deleted or retained when the cluster is deleted
+                      or scaled down. A change takes effect immediately, also for
+                      existing volumes.
                     properties:
                       whenDeleted:
                         default: Delete
-                        description: |-
-                          WhenDeleted applies to the volumes that exist when the EtcdCluster is deleted. With Retain, their
-                          PersistentVolumeClaims have no owner reference, so they stay.
+                        description: WhenDeleted applies to the volumes that exist
+                          when the EtcdCluster is deleted. With Retain, their PersistentVolumeClaims
+                          have no owner reference, so they stay.
                         enum:
                         - Delete
                         - Retain
@@ -2589,8 +2584,7 @@ spec:
                         description: |-
                           WhenScaled applies to the volumes of members that are removed because replicas was reduced.
 
-                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used
-                          again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
+                          With Retain, they are set aside with the label etcd-operator.cozystack.io/set-aside=ScaledDown and are never used again. They stay even if this policy is changed back. The policy whenDeleted applies to them too.
                         enum:
                         - Delete
                         - Retain
@@ -2601,9 +2595,7 @@ spec:
                     description: |-
                       ReplacedVolumeTTLSeconds is how long the volume of a lost member is kept after the member was replaced.
 
-                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not
-                      deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect
-                      immediately, also for volumes that are already set aside.
+                      Such a volume is set aside with the label etcd-operator.cozystack.io/set-aside, and is never used again. It is not deleted before the cluster has all its members again; with 0, it is deleted at that point. A change takes effect immediately, also for volumes that are already set aside.
                     format: int64
                     minimum: 0
                     type: integer
@@ -2615,8 +2607,7 @@ spec:
                     description: |-
                       Size is the size of each member's volume; with medium Memory, the limit of the tmpfs. Default 1Gi.
 
-                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are
-                      replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
+                      It can be increased: volumes are expanded in place if their StorageClass allows it, otherwise their members are replaced one by one. It can be reduced again, but not below status.volumeSize, the largest volume.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
@@ -2639,22 +2630,25 @@ spec:
                   rule: (!has(self.maxSize) || !has(self.medium) || self.medium !=
                     'Memory') || oldSelf.hasValue() && self == oldSelf.value()
               tls:
-                description: |-
-                  TLS encrypts the connections of clients and between members. Each can use your own Secrets, cert-manager, or a CA
-                  that the operator creates for this cluster (auto). All of it can be changed on a running cluster.
+                description: TLS encrypts the connections of clients and between members.
+                  Each can use your own Secrets, cert-manager, or a CA that the operator
+                  creates for this cluster (auto). All of it can be changed on a running
+                  cluster.
                 properties:
                   client:
                     description: Client is TLS between clients and members.
                     properties:
                       acceptPlaintext:
-                        description: |-
-                          AcceptPlaintext also lets clients connect without TLS and without a certificate, on the same port. Use it while
-                          clients move to or from TLS: set it together with tls.client, and again before you remove tls.client.
+                        description: 'AcceptPlaintext also lets clients connect without
+                          TLS and without a certificate, on the same port. Use it
+                          while clients move to or from TLS: set it together with
+                          tls.client, and again before you remove tls.client.'
                         type: boolean
                       additionalCASecretRef:
-                        description: |-
-                          AdditionalCASecretRef names a Secret with further CAs whose client certificates members accept. Such a CA can issue a
-                          certificate for any user, also for root. A change restarts the members, one at a time.
+                        description: AdditionalCASecretRef names a Secret with further
+                          CAs whose client certificates members accept. Such a CA
+                          can issue a certificate for any user, also for root. A change
+                          restarts the members, one at a time.
                         properties:
                           key:
                             description: Key in the Secret. Default ca.crt.
@@ -2681,9 +2675,10 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           certificateDuration:
-                            description: |-
-                              CertificateDuration is how long a certificate is valid. It is renewed after two thirds of that time. Default 8760h
-                              (a year). A change applies from the next certificate on.
+                            description: CertificateDuration is how long a certificate
+                              is valid. It is renewed after two thirds of that time.
+                              Default 8760h (a year). A change applies from the next
+                              certificate on.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2719,9 +2714,9 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           operatorClientIssuerRef:
-                            description: |-
-                              OperatorClientIssuerRef names the issuer of the operator's client certificate. With it, all clients need
-                              certificates (mTLS).
+                            description: OperatorClientIssuerRef names the issuer
+                              of the operator's client certificate. With it, all clients
+                              need certificates (mTLS).
                             properties:
                               group:
                                 description: Group is the API group of an external
@@ -2752,9 +2747,9 @@ spec:
                                 || has(self.group) && self.group != 'cert-manager.io')
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           privateKey:
-                            description: |-
-                              PrivateKey defines the private keys of the certificates. The operator creates Certificates with ECDSA keys of 256
-                              bits.
+                            description: PrivateKey defines the private keys of the
+                              certificates. The operator creates Certificates with
+                              ECDSA keys of 256 bits.
                             properties:
                               algorithm:
                                 description: Algorithm is RSA, ECDSA or Ed25519.
@@ -2841,35 +2836,33 @@ spec:
                             < duration(has(self.duration) ? self.duration : ''2160h''))
                             || oldSelf.hasValue() && self == oldSelf.value()'
                       operatorClientSecretRef:
-                        description: |-
-                          OperatorClientSecretRef names a Secret with tls.crt and tls.key: the client certificate of the operator. With it,
-                          all clients need certificates (mTLS). With auth, its common name must be root.
+                        description: 'OperatorClientSecretRef names a Secret with
+                          tls.crt and tls.key: the client certificate of the operator.
+                          With it, all clients need certificates (mTLS). With auth,
+                          its common name must be root.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       serverSecretRef:
-                        description: |-
-                          ServerSecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use as their server certificate.
-                          The certificate must cover <cluster>.<namespace>.svc and *.<cluster>.<namespace>.svc. A changed certificate is
+                        description: ServerSecretRef names a Secret with tls.crt,
+                          tls.key and ca.crt, which all members use as their server
+                          certificate. The certificate must cover <cluster>.<namespace>.svc
+                          and *.<cluster>.<namespace>.svc. A changed certificate is
                           checked, and applied without a restart.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -2910,9 +2903,10 @@ spec:
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
                           certificateDuration:
-                            description: |-
-                              CertificateDuration is how long a certificate is valid. It is renewed after two thirds of that time. Default 8760h
-                              (a year). A change applies from the next certificate on.
+                            description: CertificateDuration is how long a certificate
+                              is valid. It is renewed after two thirds of that time.
+                              Default 8760h (a year). A change applies from the next
+                              certificate on.
                             maxLength: 32
                             pattern: ^([0-9]+(s|m|h))+$
                             type: string
@@ -2972,9 +2966,9 @@ spec:
                                 || has(self.group) && self.group != 'cert-manager.io')
                                 || oldSelf.hasValue() && self == oldSelf.value()
                           privateKey:
-                            description: |-
-                              PrivateKey defines the private keys of the certificates. The operator creates Certificates with ECDSA keys of 256
-                              bits.
+                            description: PrivateKey defines the private keys of the
+                              certificates. The operator creates Certificates with
+                              ECDSA keys of 256 bits.
                             properties:
                               algorithm:
                                 description: Algorithm is RSA, ECDSA or Ed25519.
@@ -3029,18 +3023,17 @@ spec:
                             < duration(has(self.duration) ? self.duration : ''2160h''))
                             || oldSelf.hasValue() && self == oldSelf.value()'
                       secretRef:
-                        description: |-
-                          SecretRef names a Secret with tls.crt, tls.key and ca.crt, which all members use. The certificate must cover
-                          *.<cluster>.<namespace>.svc, and allow both server and client authentication.
+                        description: SecretRef names a Secret with tls.crt, tls.key
+                          and ca.crt, which all members use. The certificate must
+                          cover *.<cluster>.<namespace>.svc, and allow both server
+                          and client authentication.
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -3056,40 +3049,42 @@ spec:
                 description: Tolerations let member Pods run on nodes with taints.
                   Startup check and snapshot Pods inherit them.
                 items:
-                  description: |-
-                    The pod this Toleration is attached to tolerates any taint that matches
-                    the triple <key,value,effect> using the matching operator <operator>.
+                  description: The pod this Toleration is attached to tolerates any
+                    taint that matches the triple <key,value,effect> using the matching
+                    operator <operator>.
                   properties:
                     effect:
-                      description: |-
-                        Effect indicates the taint effect to match. Empty means match all taint effects.
-                        When specified, allowed values are NoSchedule, PreferNoSchedule and NoExecute.
+                      description: Effect indicates the taint effect to match. Empty
+                        means match all taint effects. When specified, allowed values
+                        are NoSchedule, PreferNoSchedule and NoExecute.
                       type: string
                     key:
-                      description: |-
-                        Key is the taint key that the toleration applies to. Empty means match all taint keys.
-                        If the key is empty, operator must be Exists; this combination means to match all values and all keys.
+                      description: Key is the taint key that the toleration applies
+                        to. Empty means match all taint keys. If the key is empty,
+                        operator must be Exists; this combination means to match all
+                        values and all keys.
                       type: string
                     operator:
-                      description: |-
-                        Operator represents a key's relationship to the value.
-                        Valid operators are Exists, Equal, Lt, and Gt. Defaults to Equal.
-                        Exists is equivalent to wildcard for value, so that a pod can
-                        tolerate all taints of a particular category.
-                        Lt and Gt perform numeric comparisons (requires feature gate TaintTolerationComparisonOperators).
+                      description: Operator represents a key's relationship to the
+                        value. Valid operators are Exists, Equal, Lt, and Gt. Defaults
+                        to Equal. Exists is equivalent to wildcard for value, so that
+                        a pod can tolerate all taints of a particular category. Lt
+                        and Gt perform numeric comparisons (requires feature gate
+                        TaintTolerationComparisonOperators).
                       type: string
                     tolerationSeconds:
-                      description: |-
-                        TolerationSeconds represents the period of time the toleration (which must be
-                        of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default,
-                        it is not set, which means tolerate the taint forever (do not evict). Zero and
-                        negative values will be treated as 0 (evict immediately) by the system.
+                      description: TolerationSeconds represents the period of time
+                        the toleration (which must be of effect NoExecute, otherwise
+                        this field is ignored) tolerates the taint. By default, it
+                        is not set, which means tolerate the taint forever (do not
+                        evict). Zero and negative values will be treated as 0 (evict
+                        immediately) by the system.
                       format: int64
                       type: integer
                     value:
-                      description: |-
-                        Value is the taint value the toleration matches to.
-                        If the operator is Exists, the value should be empty, otherwise just a regular string.
+                      description: Value is the taint value the toleration matches
+                        to. If the operator is Exists, the value should be empty,
+                        otherwise just a regular string.
                       type: string
                   type: object
                   x-kubernetes-validations:
@@ -3106,42 +3101,40 @@ spec:
                 maxItems: 64
                 type: array
               topologySpreadConstraints:
-                description: |-
-                  TopologySpreadConstraints define how member Pods are spread over nodes and zones. They replace the
-                  default spreading.
+                description: TopologySpreadConstraints define how member Pods are
+                  spread over nodes and zones. They replace the default spreading.
                 items:
                   description: TopologySpreadConstraint specifies how to spread matching
                     pods among the given topology.
                   properties:
                     labelSelector:
-                      description: |-
-                        LabelSelector is used to find matching pods.
-                        Pods that match this label selector are counted to determine the number of pods
-                        in their corresponding topology domain.
+                      description: LabelSelector is used to find matching pods. Pods
+                        that match this label selector are counted to determine the
+                        number of pods in their corresponding topology domain.
                       properties:
                         matchExpressions:
                           description: matchExpressions is a list of label selector
                             requirements. The requirements are ANDed.
                           items:
-                            description: |-
-                              A label selector requirement is a selector that contains values, a key, and an operator that
-                              relates the key and values.
+                            description: A label selector requirement is a selector
+                              that contains values, a key, and an operator that relates
+                              the key and values.
                             properties:
                               key:
                                 description: key is the label key that the selector
                                   applies to.
                                 type: string
                               operator:
-                                description: |-
-                                  operator represents a key's relationship to a set of values.
-                                  Valid operators are In, NotIn, Exists and DoesNotExist.
+                                description: operator represents a key's relationship
+                                  to a set of values. Valid operators are In, NotIn,
+                                  Exists and DoesNotExist.
                                 type: string
                               values:
-                                description: |-
-                                  values is an array of string values. If the operator is In or NotIn,
-                                  the values array must be non-empty. If the operator is Exists or DoesNotExist,
-                                  the values array must be empty. This array is replaced during a strategic
-                                  merge patch.
+                                description: values is an array of string values.
+                                  If the operator is In or NotIn, the values array
+                                  must be non-empty. If the operator is Exists or
+                                  DoesNotExist, the values array must be empty. This
+                                  array is replaced during a strategic merge patch.
                                 items:
                                   type: string
                                 type: array
@@ -3155,23 +3148,17 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: |-
-                            matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
-                            map is equivalent to an element of matchExpressions, whose key field is "key", the
-                            operator is "In", and the values array contains only "value". The requirements are ANDed.
+                          description: matchLabels is a map of {key,value} pairs.
+                            A single {key,value} in the matchLabels map is equivalent
+                            to an element of matchExpressions, whose key field is
+                            "key", the operator is "In", and the values array contains
+                            only "value". The requirements are ANDed.
                           type: object
                       type: object
                       x-kubernetes-map-type: atomic
                     matchLabelKeys:
                       description: |-
-                        MatchLabelKeys is a set of pod label keys to select the pods over which
-                        spreading will be calculated. The keys are used to lookup values from the
-                        incoming pod labels, those key-value labels are ANDed with labelSelector
-                        to select the group of existing pods over which spreading will be calculated
-                        for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector.
-                        MatchLabelKeys cannot be set when LabelSelector isn't set.
-                        Keys that don't exist in the incoming pod labels will
-                        be ignored. A null or empty list means only match against labelSelector.
+                        MatchLabelKeys is a set of pod label keys to select the pods over which spreading will be calculated. The keys are used to lookup values from the incoming pod labels, those key-value labels are ANDed with labelSelector to select the group of existing pods over which spreading will be calculated for the incoming pod. The same key is forbidden to exist in both MatchLabelKeys and LabelSelector. MatchLabelKeys cannot be set when LabelSelector isn't set. Keys that don't exist in the incoming pod labels will be ignored. A null or empty list means only match against labelSelector.
 
                         This is a beta field and requires the MatchLabelKeysInPodTopologySpread feature gate to be enabled (enabled by default).
                       items:
@@ -3180,52 +3167,21 @@ spec:
                       x-kubernetes-list-type: atomic
                     maxSkew:
                       description: |-
-                        MaxSkew describes the degree to which pods may be unevenly distributed.
-                        When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference
-                        between the number of matching pods in the target topology and the global minimum.
-                        The global minimum is the minimum number of matching pods in an eligible domain
-                        or zero if the number of eligible domains is less than MinDomains.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 2/2/1:
-                        In this case, the global minimum is 1.
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |   P   |
-                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2;
-                        scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2)
-                        violate MaxSkew(1).
-                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone.
-                        When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence
-                        to topologies that satisfy it.
-                        It's a required field. Default value is 1 and 0 is not allowed.
+                        MaxSkew describes the degree to which pods may be unevenly distributed. When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference between the number of matching pods in the target topology and the global minimum. The global minimum is the minimum number of matching pods in an eligible domain or zero if the number of eligible domains is less than MinDomains. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 2/2/1: In this case, the global minimum is 1. | zone1 | zone2 | zone3 | |  P P  |  P P  |   P   |
+                        - if MaxSkew is 1, incoming pod can only be scheduled to zone3 to become 2/2/2; scheduling it onto zone1(zone2) would make the ActualSkew(3-1) on zone1(zone2) violate MaxSkew(1).
+                        - if MaxSkew is 2, incoming pod can be scheduled onto any zone. When `whenUnsatisfiable=ScheduleAnyway`, it is used to give higher precedence to topologies that satisfy it. It's a required field. Default value is 1 and 0 is not allowed.
                       format: int32
                       type: integer
                     minDomains:
                       description: |-
-                        MinDomains indicates a minimum number of eligible domains.
-                        When the number of eligible domains with matching topology keys is less than minDomains,
-                        Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed.
-                        And when the number of eligible domains with matching topology keys equals or greater than minDomains,
-                        this value has no effect on scheduling.
-                        As a result, when the number of eligible domains is less than minDomains,
-                        scheduler won't schedule more than maxSkew Pods to those domains.
-                        If value is nil, the constraint behaves as if MinDomains is equal to 1.
-                        Valid values are integers greater than 0.
-                        When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
+                        MinDomains indicates a minimum number of eligible domains. When the number of eligible domains with matching topology keys is less than minDomains, Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed. And when the number of eligible domains with matching topology keys equals or greater than minDomains, this value has no effect on scheduling. As a result, when the number of eligible domains is less than minDomains, scheduler won't schedule more than maxSkew Pods to those domains. If value is nil, the constraint behaves as if MinDomains is equal to 1. Valid values are integers greater than 0. When value is not nil, WhenUnsatisfiable must be DoNotSchedule.
 
-                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same
-                        labelSelector spread as 2/2/2:
-                        | zone1 | zone2 | zone3 |
-                        |  P P  |  P P  |  P P  |
-                        The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0.
-                        In this situation, new pod with the same labelSelector cannot be scheduled,
-                        because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones,
-                        it will violate MaxSkew.
+                        For example, in a 3-zone cluster, MaxSkew is set to 2, MinDomains is set to 5 and pods with the same labelSelector spread as 2/2/2: | zone1 | zone2 | zone3 | |  P P  |  P P  |  P P  | The number of domains is less than 5(MinDomains), so "global minimum" is treated as 0. In this situation, new pod with the same labelSelector cannot be scheduled, because computed skew will be 3(3 - 0) if new Pod is scheduled to any of the three zones, it will violate MaxSkew.
                       format: int32
                       type: integer
                     nodeAffinityPolicy:
                       description: |-
-                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector
-                        when calculating pod topology spread skew. Options are:
+                        NodeAffinityPolicy indicates how we will treat Pod's nodeAffinity/nodeSelector when calculating pod topology spread skew. Options are:
                         - Honor: only nodes matching nodeAffinity/nodeSelector are included in the calculations.
                         - Ignore: nodeAffinity/nodeSelector are ignored. All nodes are included in the calculations.
 
@@ -3233,47 +3189,30 @@ spec:
                       type: string
                     nodeTaintsPolicy:
                       description: |-
-                        NodeTaintsPolicy indicates how we will treat node taints when calculating
-                        pod topology spread skew. Options are:
-                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod
-                        has a toleration, are included.
+                        NodeTaintsPolicy indicates how we will treat node taints when calculating pod topology spread skew. Options are:
+                        - Honor: nodes without taints, along with tainted nodes for which the incoming pod has a toleration, are included.
                         - Ignore: node taints are ignored. All nodes are included.
 
                         If this value is nil, the behavior is equivalent to the Ignore policy.
                       type: string
                     topologyKey:
-                      description: |-
-                        TopologyKey is the key of node labels. Nodes that have a label with this key
-                        and identical values are considered to be in the same topology.
-                        We consider each <key, value> as a "bucket", and try to put balanced number
-                        of pods into each bucket.
-                        We define a domain as a particular instance of a topology.
-                        Also, we define an eligible domain as a domain whose nodes meet the requirements of
-                        nodeAffinityPolicy and nodeTaintsPolicy.
-                        e.g. If TopologyKey is "kubernetes.io/hostname", each Node is a domain of that topology.
-                        And, if TopologyKey is "topology.kubernetes.io/zone", each zone is a domain of that topology.
-                        It's a required field.
+                      description: TopologyKey is the key of node labels. Nodes that
+                        have a label with this key and identical values are considered
+                        to be in the same topology. We consider each <key, value>
+                        as a "bucket", and try to put balanced number of pods into
+                        each bucket. We define a domain as a particular instance of
+                        a topology. Also, we define an eligible domain as a domain
+                        whose nodes meet the requirements of nodeAffinityPolicy and
+                        nodeTaintsPolicy. e.g. If TopologyKey is "kubernetes.io/hostname",
+                        each Node is a domain of that topology. And, if TopologyKey
+                        is "topology.kubernetes.io/zone", each zone is a domain of
+                        that topology. It's a required field.
                       type: string
                     whenUnsatisfiable:
                       description: |-
-                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy
-                        the spread constraint.
+                        WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy the spread constraint.
                         - DoNotSchedule (default) tells the scheduler not to schedule it.
-                        - ScheduleAnyway tells the scheduler to schedule the pod in any location,
-                          but giving higher precedence to topologies that would help reduce the
-                          skew.
-                        A constraint is considered "Unsatisfiable" for an incoming pod
-                        if and only if every possible node assignment for that pod would violate
-                        "MaxSkew" on some topology.
-                        For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same
-                        labelSelector spread as 3/1/1:
-                        | zone1 | zone2 | zone3 |
-                        | P P P |   P   |   P   |
-                        If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled
-                        to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies
-                        MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler
-                        won't make it *more* imbalanced.
-                        It's a required field.
+                        - ScheduleAnyway tells the scheduler to schedule the pod in any location, but giving higher precedence to topologies that would help reduce the skew. A constraint is considered "Unsatisfiable" for an incoming pod if and only if every possible node assignment for that pod would violate "MaxSkew" on some topology. For example, in a 3-zone cluster, MaxSkew is set to 1, and pods with the same labelSelector spread as 3/1/1: | zone1 | zone2 | zone3 | | P P P |   P   |   P   | If WhenUnsatisfiable is set to DoNotSchedule, incoming pod can only be scheduled to zone2(zone3) to become 3/2/1(3/1/2) as ActualSkew(2-1) on zone2(zone3) satisfies MaxSkew(1). In other words, the cluster can still be imbalanced, but scheduler won't make it *more* imbalanced. It's a required field.
                       type: string
                   required:
                   - maxSkew
@@ -3291,12 +3230,9 @@ spec:
                     description: |-
                       Type is RollingUpdate or OnDelete.
 
-                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new
-                      settings when you delete their Pods.
+                      With RollingUpdate, the operator restarts one member at a time, the leader last. With OnDelete, members get new settings when you delete their Pods.
 
-                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an
-                      in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with
-                      etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
+                      Some changes need new members instead of a restart: another storage class, for example, or any such change of an in-memory cluster. With OnDelete, these wait until you annotate each EtcdMember with etcd-operator.cozystack.io/replace. Changes of TLS are always rolled out by the operator.
                     enum:
                     - RollingUpdate
                     - OnDelete
@@ -3306,10 +3242,7 @@ spec:
                 description: |-
                   Version is the version of etcd, for example 3.6.16. The tag of the image is "v" and this version.
 
-                  A running cluster can move up or down by one minor version at a time. If this operator does not support the minor
-                  version yet, the condition Stalled reports it, and the change is applied once a newer operator runs. Without a
-                  version, the operator picks the newest one that it supports when it creates the cluster, and keeps it: see
-                  status.wantedVersion.
+                  A running cluster can move up or down by one minor version at a time. If this operator does not support the minor version yet, the condition Stalled reports it, and the change is applied once a newer operator runs. Without a version, the operator picks the newest one that it supports when it creates the cluster, and keeps it: see status.wantedVersion.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -3319,9 +3252,9 @@ spec:
                   rule: (self.matches('^[0-9]+[.][0-9]+[.][0-9]+$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
               verticalAutoscaling:
-                description: |-
-                  VerticalAutoscaling gives members the CPU and memory that a VerticalPodAutoscaler with this EtcdCluster as its
-                  targetRef recommends. When you turn it off, members return to spec.resources.
+                description: VerticalAutoscaling gives members the CPU and memory
+                  that a VerticalPodAutoscaler with this EtcdCluster as its targetRef
+                  recommends. When you turn it off, members return to spec.resources.
                 type: boolean
             type: object
             x-kubernetes-validations:
@@ -3436,21 +3369,24 @@ spec:
                 description: Auth is what the operator has recorded about authentication.
                 properties:
                   adopted:
-                    description: |-
-                      Adopted matters for a cluster that was restored from a snapshot, whose data may already have users and roles of
-                      spec.auth. It is true once the operator has recorded those as its own. After that, it changes only recorded ones.
+                    description: Adopted matters for a cluster that was restored from
+                      a snapshot, whose data may already have users and roles of spec.auth.
+                      It is true once the operator has recorded those as its own.
+                      After that, it changes only recorded ones.
                     type: boolean
                   held:
                     additionalProperties:
                       type: string
-                    description: |-
-                      Held lists the users, roles and passwords for which a promoted standby keeps the primary's state although spec.auth differs.
-                      Each value identifies the entry's declaration at the promotion. The operator reconciles the entry once that declaration changes.
+                    description: Held lists the users, roles and passwords for which
+                      a promoted standby keeps the primary's state although spec.auth
+                      differs. Each value identifies the entry's declaration at the
+                      promotion. The operator reconciles the entry once that declaration
+                      changes.
                     type: object
                   keptOn:
-                    description: |-
-                      KeptOn is true if the operator has enabled authentication and keeps it on. It is false if authentication is off, or
-                      was enabled elsewhere.
+                    description: KeptOn is true if the operator has enabled authentication
+                      and keeps it on. It is false if authentication is off, or was
+                      enabled elsewhere.
                     type: boolean
                   roles:
                     description: Roles that the operator created. It never changes
@@ -3469,9 +3405,11 @@ spec:
                           description: Name of the user.
                           type: string
                         passwordDigest:
-                          description: |-
-                            PasswordDigest shows whether the password still matches the user's Secret. It is a keyed digest: without the Secret
-                            <cluster>-operator-root, it reveals nothing else. It is empty while the password is being set.
+                          description: 'PasswordDigest shows whether the password
+                            still matches the user''s Secret. It is a keyed digest:
+                            without the Secret <cluster>-operator-root, it reveals
+                            nothing else. It is empty while the password is being
+                            set.'
                           type: string
                       required:
                       - name
@@ -3589,20 +3527,20 @@ spec:
                   it.
                 type: string
               clusterToken:
-                description: |-
-                  ClusterToken is etcd's initial cluster token: <namespace>-<cluster>-<uid>, and after a recovery also a number. Only a
-                  recovery changes it.
+                description: 'ClusterToken is etcd''s initial cluster token: <namespace>-<cluster>-<uid>,
+                  and after a recovery also a number. Only a recovery changes it.'
                 type: string
               clusterVersion:
-                description: |-
-                  ClusterVersion is the minor version that the members have last agreed on, for example 3.6. It is recorded because an
-                  older etcd does not start on their data, which matters even when no member responds any more.
+                description: ClusterVersion is the minor version that the members
+                  have last agreed on, for example 3.6. It is recorded because an
+                  older etcd does not start on their data, which matters even when
+                  no member responds any more.
                 maxLength: 32
                 type: string
               compaction:
-                description: |-
-                  Compaction is the last compaction that the operator has planned or done to free space in the database. It is unset
-                  while the database is well below its quota.
+                description: Compaction is the last compaction that the operator has
+                  planned or done to free space in the database. It is unset while
+                  the database is well below its quota.
                 properties:
                   bytesInUse:
                     description: BytesInUse is how much of the database was in use
@@ -3613,8 +3551,8 @@ spec:
                     description: Done is true once the compaction is complete.
                     type: boolean
                   revision:
-                    description: |-
-                      Revision is the newest revision when the compaction was planned. The compaction removes keys that were deleted before
+                    description: Revision is the newest revision when the compaction
+                      was planned. The compaction removes keys that were deleted before
                       then from the database.
                     format: int64
                     type: integer
@@ -3627,39 +3565,41 @@ spec:
                 - time
                 type: object
               conditions:
-                description: |-
-                  Conditions describe the state of the cluster. Ready, Reconciling and Stalled follow kstatus. The others are
-                  Available, Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume, VolumeGrowthBlocked and AtRisk.
+                description: Conditions describe the state of the cluster. Ready,
+                  Reconciling and Stalled follow kstatus. The others are Available,
+                  Progressing, Degraded, EvenSize, QuotaNearVolumeSize, SmallVolume,
+                  VolumeGrowthBlocked and AtRisk.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -3728,9 +3668,9 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: |-
-                      SnapshotsReceived maps each voter's ID to the number of Raft snapshots that it has received since it started. An increase
-                      means that its data is a copy of the sender's.
+                    description: SnapshotsReceived maps each voter's ID to the number
+                      of Raft snapshots that it has received since it started. An
+                      increase means that its data is a copy of the sender's.
                     type: object
                   verdict:
                     description: Verdict is Agreed, Diverged or Unclear.
@@ -3769,14 +3709,14 @@ spec:
                   items:
                     type: string
                   type: array
-                description: |-
-                  CopiedFrom maps the ID of a member to the IDs of those whose database it may have copied. They count as one vote
-                  in comparisons, until a comparison ends with Agreed.
+                description: CopiedFrom maps the ID of a member to the IDs of those
+                  whose database it may have copied. They count as one vote in comparisons,
+                  until a comparison ends with Agreed.
                 type: object
               corruptSince:
-                description: |-
-                  CorruptSince is when the operator first saw etcd's alarm CORRUPT. It is unset while the alarm is not raised. Only a
-                  later comparison of the data clears the alarm.
+                description: CorruptSince is when the operator first saw etcd's alarm
+                  CORRUPT. It is unset while the alarm is not raised. Only a later
+                  comparison of the data clears the alarm.
                 format: date-time
                 type: string
               dbSize:
@@ -3788,9 +3728,8 @@ spec:
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               externalEndpoints:
-                description: |-
-                  ExternalEndpoints are the addresses and ports at which clients outside Kubernetes reach the cluster, as in
-                  spec.clientService.
+                description: ExternalEndpoints are the addresses and ports at which
+                  clients outside Kubernetes reach the cluster, as in spec.clientService.
                 items:
                   type: string
                 type: array
@@ -3804,18 +3743,17 @@ spec:
                       cluster starts empty.
                     properties:
                       orEmpty:
-                        description: |-
-                          OrEmpty starts the cluster empty if the object store confirms that the prefix is empty. The same manifest then works for the
-                          first deployment and for disaster recovery. It can be added to a running cluster.
+                        description: OrEmpty starts the cluster empty if the object
+                          store confirms that the prefix is empty. The same manifest
+                          then works for the first deployment and for disaster recovery.
+                          It can be added to a running cluster.
                         type: boolean
                       revisionBump:
                         default: 1000000000
                         description: |-
                           RevisionBump is added to the revision of the snapshot, and all earlier revisions are marked as compacted.
 
-                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0,
-                          revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum
-                          revision, so that two restores of one snapshot never share a revision.
+                          Clients that have watched the cluster since before the restore then get an error, and can list again. With 0, revisions are used twice, and such clients miss changes without noticing. The default also enforces a time-based minimum revision, so that two restores of one snapshot never share a revision.
                         format: int64
                         minimum: 0
                         type: integer
@@ -3825,19 +3763,17 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       source:
-                        description: |-
-                          Source is the exact location of a snapshot: key or pvc.subPath is required. A snapshot whose name ends in .zst
-                          is decompressed.
+                        description: 'Source is the exact location of a snapshot:
+                          key or pvc.subPath is required. A snapshot whose name ends
+                          in .zst is decompressed.'
                         properties:
                           azure:
                             description: Azure is a location in Azure Blob Storage.
@@ -3853,12 +3789,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -3900,18 +3835,18 @@ spec:
                             - endpoint
                             type: object
                           encryptionSecretRef:
-                            description: |-
-                              EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                              leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                            description: EncryptionSecretRef names a Secret with age
+                              private keys in keys.txt. New data is encrypted for
+                              the first key before it leaves the Pod, and all keys
+                              decrypt. Keep a copy outside Kubernetes.
                             properties:
                               name:
                                 default: ""
-                                description: |-
-                                  Name of the referent.
-                                  This field is effectively required, but due to backwards compatibility is
-                                  allowed to be empty. Instances of this type with an empty value here are
-                                  almost certainly wrong.
-                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                description: 'Name of the referent. This field is
+                                  effectively required, but due to backwards compatibility
+                                  is allowed to be empty. Instances of this type with
+                                  an empty value here are almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                 type: string
                             type: object
                             x-kubernetes-map-type: atomic
@@ -3928,12 +3863,11 @@ spec:
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -3983,9 +3917,10 @@ spec:
                             - claimName
                             type: object
                           requireEncryption:
-                            description: |-
-                              RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
-                              Without it, a restore reads them, and names them in an Event.
+                            description: RequireEncryption makes restores, standbys
+                              and verifications refuse snapshots and archived changes
+                              that are not encrypted. Without it, a restore reads
+                              them, and names them in an Event.
                             type: boolean
                           s3:
                             description: S3 is a location in an S3-compatible store.
@@ -4009,29 +3944,29 @@ spec:
                                     type: string
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
                               credentialsSecretRef:
-                                description: |-
-                                  CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                                  the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                                  serviceAccountName, or the identity of the node.
+                                description: 'CredentialsSecretRef names a Secret
+                                  with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+                                  and also AWS_SESSION_TOKEN if the credentials are
+                                  temporary. Unset means the identity that the cloud
+                                  gives to the Pod: the web identity of serviceAccountName,
+                                  or the identity of the node.'
                                 properties:
                                   name:
                                     default: ""
-                                    description: |-
-                                      Name of the referent.
-                                      This field is effectively required, but due to backwards compatibility is
-                                      allowed to be empty. Instances of this type with an empty value here are
-                                      almost certainly wrong.
-                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    description: 'Name of the referent. This field
+                                      is effectively required, but due to backwards
+                                      compatibility is allowed to be empty. Instances
+                                      of this type with an empty value here are almost
+                                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                                     type: string
                                 type: object
                                 x-kubernetes-map-type: atomic
@@ -4041,9 +3976,9 @@ spec:
                                 maxLength: 512
                                 type: string
                               forcePathStyle:
-                                description: |-
-                                  ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                                  Amazon's need it.
+                                description: ForcePathStyle puts the name of the bucket
+                                  into the path of the URL instead of the host name.
+                                  Most stores other than Amazon's need it.
                                 type: boolean
                               key:
                                 description: Key is a prefix for new snapshots, for
@@ -4058,9 +3993,10 @@ spec:
                                 pattern: ^[A-Za-z0-9._-]*$
                                 type: string
                               serviceAccountName:
-                                description: |-
-                                  ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                                  Default: the default ServiceAccount of the namespace.
+                                description: 'ServiceAccountName is the ServiceAccount
+                                  of the Pods that access the store. Only its identity
+                                  in the cloud is used. Default: the default ServiceAccount
+                                  of the namespace.'
                                 type: string
                             required:
                             - bucket
@@ -4083,16 +4019,17 @@ spec:
                             format: date-time
                             type: string
                           timeline:
-                            description: |-
-                              Timeline is the etcd cluster ID to restore from; each recovery or restore starts a new timeline. It is needed only if several timelines
-                              match. "kubectl etcd archive" lists them.
+                            description: Timeline is the etcd cluster ID to restore
+                              from; each recovery or restore starts a new timeline.
+                              It is needed only if several timelines match. "kubectl
+                              etcd archive" lists them.
                             maxLength: 16
                             type: string
                         type: object
                       upload:
-                        description: |-
-                          Upload is a snapshot on your own machine. The cluster waits until "kubectl etcd restore --from FILE --apply" sends it.
-                          That command also writes this field.
+                        description: Upload is a snapshot on your own machine. The
+                          cluster waits until "kubectl etcd restore --from FILE --apply"
+                          sends it. That command also writes this field.
                         properties:
                           checksum:
                             description: 'Checksum of the file: "sha256:" and the
@@ -4116,9 +4053,10 @@ spec:
                         - sizeBytes
                         type: object
                       volumes:
-                        description: |-
-                          Volumes are PVCs of members of a deleted cluster. The one with the newest data is copied. If orphaned members of a cluster with
-                          this name still run, and all their PVCs are listed, the operator stops them first.
+                        description: Volumes are PVCs of members of a deleted cluster.
+                          The one with the newest data is copied. If orphaned members
+                          of a cluster with this name still run, and all their PVCs
+                          are listed, the operator stops them first.
                         items:
                           maxLength: 253
                           minLength: 1
@@ -4157,15 +4095,15 @@ spec:
                   meanwhile.
                 type: boolean
               highestRevision:
-                description: |-
-                  HighestRevision is an upper bound of the cluster's revisions so far, in steps of a million. After a recovery, all
-                  revisions are above it, so that clients never mistake old data for new.
+                description: HighestRevision is an upper bound of the cluster's revisions
+                  so far, in steps of a million. After a recovery, all revisions are
+                  above it, so that clients never mistake old data for new.
                 format: int64
                 type: integer
               initialMembers:
-                description: |-
-                  InitialMembers are the names of the members that bootstrap the cluster. They are recorded before the first of them is
-                  created. Only a recovery changes them.
+                description: InitialMembers are the names of the members that bootstrap
+                  the cluster. They are recorded before the first of them is created.
+                  Only a recovery changes them.
                 items:
                   type: string
                 type: array
@@ -4263,15 +4201,14 @@ spec:
                 format: int64
                 type: integer
               lastProgressTime:
-                description: |-
-                  LastProgressTime is when the operator last took a step, or had nothing left to do. progressDeadlineSeconds counts
-                  from it.
+                description: LastProgressTime is when the operator last took a step,
+                  or had nothing left to do. progressDeadlineSeconds counts from it.
                 format: date-time
                 type: string
               lastReplicas:
-                description: |-
-                  LastReplicas is the last value of spec.replicas above 0. If a pause would lose data, the cluster keeps running at
-                  this size.
+                description: LastReplicas is the last value of spec.replicas above
+                  0. If a pause would lose data, the cluster keeps running at this
+                  size.
                 format: int32
                 type: integer
               lastSnapshot:
@@ -4440,19 +4377,19 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               observed:
-                description: |-
-                  Observed is a copy of the part of the spec that the operator is working towards, with defaults filled in. All members
-                  are ready when readyMembers equals observed.replicas.
+                description: Observed is a copy of the part of the spec that the operator
+                  is working towards, with defaults filled in. All members are ready
+                  when readyMembers equals observed.replicas.
                 x-kubernetes-preserve-unknown-fields: true
               observedGeneration:
-                description: |-
-                  ObservedGeneration is the generation of the spec that this status describes. -1 means that the operator has not seen
-                  the cluster yet.
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes. -1 means that the operator has not seen the
+                  cluster yet.
                 format: int64
                 type: integer
               oldestClusterVersion:
-                description: |-
-                  OldestClusterVersion is the lowest clusterVersion that the operator has seen. The members' WALs may still have entries
+                description: OldestClusterVersion is the lowest clusterVersion that
+                  the operator has seen. The members' WALs may still have entries
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
@@ -4593,9 +4530,9 @@ spec:
                     format: date-time
                     type: string
                   token:
-                    description: |-
-                      Token is the value for spec.recovery.token that permits a recovery from this quorum loss. It changes after use, and when a
-                      recovery would lose more data than before.
+                    description: Token is the value for spec.recovery.token that permits
+                      a recovery from this quorum loss. It changes after use, and
+                      when a recovery would lose more data than before.
                     type: string
                 required:
                 - since
@@ -4651,9 +4588,9 @@ spec:
                     format: date-time
                     type: string
                   followsSpec:
-                    description: |-
-                      FollowsSpec is true if removing spec.recovery cancels the request. It is false for requests by older versions of kubectl etcd,
-                      which remove the field while the recovery runs.
+                    description: FollowsSpec is true if removing spec.recovery cancels
+                      the request. It is false for requests by older versions of kubectl
+                      etcd, which remove the field while the recovery runs.
                     type: boolean
                   leaderVolume:
                     description: LeaderVolume is the PersistentVolumeClaim of the
@@ -5233,9 +5170,9 @@ spec:
                       description: Member is the name of the affected member, if any.
                       type: string
                     outcome:
-                      description: |-
-                        Outcome is Pending, Helped, NoEffect or OOMKilled. After NoEffect or OOMKilled, the step is not retried until limitsHash or
-                        bytesInUse changes.
+                      description: Outcome is Pending, Helped, NoEffect or OOMKilled.
+                        After NoEffect or OOMKilled, the step is not retried until
+                        limitsHash or bytesInUse changes.
                       type: string
                     step:
                       description: Step is MoveLeader, MoveClients, Defragment, Compact
@@ -5257,9 +5194,8 @@ spec:
                   type: object
                 type: array
               replacements:
-                description: |-
-                  Replacements are the replacements of members that began within the last hour. Each is recorded before its first
-                  step.
+                description: Replacements are the replacements of members that began
+                  within the last hour. Each is recorded before its first step.
                 items:
                   description: ReplacementRecord is the replacement of one member.
                   properties:
@@ -5377,9 +5313,9 @@ spec:
                         description: Reason is the kind of failure, in one word.
                         type: string
                       retryTime:
-                        description: |-
-                          RetryTime is when the template is retried. It is set if Kubernetes rejected the template, and no member was stopped
-                          for it.
+                        description: RetryTime is when the template is retried. It
+                          is set if Kubernetes rejected the template, and no member
+                          was stopped for it.
                         format: date-time
                         type: string
                       template:
@@ -5396,9 +5332,9 @@ spec:
                     - time
                     type: object
                   rehearsal:
-                    description: |-
-                      Rehearsal is the result of the last startup check: etcd is started once with the new settings, in a Pod of its own
-                      and without data, before any member is restarted.
+                    description: 'Rehearsal is the result of the last startup check:
+                      etcd is started once with the new settings, in a Pod of its
+                      own and without data, before any member is restarted.'
                     properties:
                       message:
                         description: Message describes why the check failed.
@@ -5407,9 +5343,9 @@ spec:
                         description: Result is Passed, Failed or Prevented.
                         type: string
                       template:
-                        description: |-
-                          Template is the hash of the settings that were checked: the version, the options, the limits, the source of the
-                          image, and the last requested restart.
+                        description: 'Template is the hash of the settings that were
+                          checked: the version, the options, the limits, the source
+                          of the image, and the last requested restart.'
                         type: string
                       time:
                         description: Time is when the check ended.
@@ -5563,9 +5499,10 @@ spec:
                 - name
                 type: object
               spreadWithNodeAffinity:
-                description: |-
-                  SpreadWithNodeAffinity is true if a node affinity alone does not disable the default spreading of members. It is set when the cluster
-                  is created. Clusters that older operator versions created do not have it.
+                description: SpreadWithNodeAffinity is true if a node affinity alone
+                  does not disable the default spreading of members. It is set when
+                  the cluster is created. Clusters that older operator versions created
+                  do not have it.
                 type: boolean
               standby:
                 description: Standby says how far a standby has followed its archive.
@@ -5686,41 +5623,44 @@ spec:
                     type: object
                 type: object
               takeOver:
-                description: |-
-                  TakeOver is the progress of adopting a cluster that version 0.5 of the operator created, and what its members ran
-                  with. It is unset for all other clusters.
+                description: TakeOver is the progress of adopting a cluster that version
+                  0.5 of the operator created, and what its members ran with. It is
+                  unset for all other clusters.
                 properties:
                   options:
-                    description: |-
-                      Options are settings that members ran with under version 0.5, but that spec.options does not set. Members keep them
-                      until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
+                    description: Options are settings that members ran with under
+                      version 0.5, but that spec.options does not set. Members keep
+                      them until spec.options sets other values. Otherwise the quota,
+                      for example, could drop below the size of the database.
                     properties:
                       authTokenTTLSeconds:
-                        description: |-
-                          AuthTokenTTLSeconds is how long an unused simple token stays valid. Default 300. It has no effect with
-                          auth.signedTokens.
+                        description: AuthTokenTTLSeconds is how long an unused simple
+                          token stays valid. Default 300. It has no effect with auth.signedTokens.
                         format: int32
                         minimum: 10
                         type: integer
                       autoCompactionMode:
-                        description: |-
-                          AutoCompactionMode defines whether etcd keeps its history by time (periodic, the default) or by number of revisions
-                          (revision).
+                        description: AutoCompactionMode defines whether etcd keeps
+                          its history by time (periodic, the default) or by number
+                          of revisions (revision).
                         enum:
                         - periodic
                         - revision
                         type: string
                       autoCompactionRetention:
-                        description: |-
-                          AutoCompactionRetention is how much history etcd keeps. With mode periodic, it is a duration such as 30m, or a
-                          number of hours; with mode revision, it is a number of revisions. Unset or "0" turns etcd's compaction off.
-                          If it is unset, the operator compacts when 70 % of the quota is in use.
+                        description: AutoCompactionRetention is how much history etcd
+                          keeps. With mode periodic, it is a duration such as 30m,
+                          or a number of hours; with mode revision, it is a number
+                          of revisions. Unset or "0" turns etcd's compaction off.
+                          If it is unset, the operator compacts when 70 % of the quota
+                          is in use.
                         maxLength: 64
                         type: string
                       backendBatchInterval:
-                        description: |-
-                          BackendBatchInterval is the longest time for which etcd collects writes before it commits them to the database
-                          together. They are in the WAL before that. Default 100ms.
+                        description: BackendBatchInterval is the longest time for
+                          which etcd collects writes before it commits them to the
+                          database together. They are in the WAL before that. Default
+                          100ms.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5760,9 +5700,9 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       compactHashCheckTime:
-                        description: |-
-                          CompactHashCheckTime is how often the leader compares hashes of the data that the members have compacted. Default
-                          1m.
+                        description: CompactHashCheckTime is how often the leader
+                          compares hashes of the data that the members have compacted.
+                          Default 1m.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5779,24 +5719,27 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       corruptCheckTime:
-                        description: |-
-                          CorruptCheckTime is how often the leader compares the complete data of all members. Each check reads the whole
-                          database. Default 0s (never): the operator compares the data by itself, and compactHashCheckTime costs less.
+                        description: 'CorruptCheckTime is how often the leader compares
+                          the complete data of all members. Each check reads the whole
+                          database. Default 0s (never): the operator compares the
+                          data by itself, and compactHashCheckTime costs less.'
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       electionTimeoutMilliseconds:
-                        description: |-
-                          ElectionTimeoutMilliseconds is how long a member waits for a heartbeat before it starts an election, in
-                          milliseconds. It must be at least 5 times the heartbeat interval; 10 times is better. Default 1000.
+                        description: ElectionTimeoutMilliseconds is how long a member
+                          waits for a heartbeat before it starts an election, in milliseconds.
+                          It must be at least 5 times the heartbeat interval; 10 times
+                          is better. Default 1000.
                         format: int32
                         maximum: 50000
                         minimum: 50
                         type: integer
                       grpcKeepAliveInterval:
-                        description: |-
-                          GRPCKeepAliveInterval is how often etcd pings an idle client to check the connection. Default 2h. If this or
-                          grpcKeepAliveTimeout is 0s, etcd uses the defaults of both.
+                        description: GRPCKeepAliveInterval is how often etcd pings
+                          an idle client to check the connection. Default 2h. If this
+                          or grpcKeepAliveTimeout is 0s, etcd uses the defaults of
+                          both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5807,16 +5750,18 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       grpcKeepAliveTimeout:
-                        description: |-
-                          GRPCKeepAliveTimeout is how long etcd waits for the response to such a ping before it closes the connection. Default
-                          20s. If this or grpcKeepAliveInterval is 0s, etcd uses the defaults of both.
+                        description: GRPCKeepAliveTimeout is how long etcd waits for
+                          the response to such a ping before it closes the connection.
+                          Default 20s. If this or grpcKeepAliveInterval is 0s, etcd
+                          uses the defaults of both.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       heartbeatIntervalMilliseconds:
-                        description: |-
-                          HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-                          to about the round-trip time between members. Default 100.
+                        description: HeartbeatIntervalMilliseconds is how often the
+                          leader sends heartbeats to the other members, in milliseconds.
+                          Set it to about the round-trip time between members. Default
+                          100.
                         format: int32
                         maximum: 10000
                         minimum: 10
@@ -5839,9 +5784,9 @@ spec:
                         minimum: 1
                         type: integer
                       maxRequestBytes:
-                        description: |-
-                          MaxRequestBytes is the size of the largest request that etcd accepts, in bytes. Default 1572864 (1.5 MiB). etcd
-                          advises against more than 10 MiB.
+                        description: MaxRequestBytes is the size of the largest request
+                          that etcd accepts, in bytes. Default 1572864 (1.5 MiB).
+                          etcd advises against more than 10 MiB.
                         format: int64
                         maximum: 104857600
                         minimum: 1024
@@ -5876,24 +5821,22 @@ spec:
                         description: |-
                           QuotaBackendBytes is the size of the database, in bytes, at which etcd stops accepting writes.
 
-                          Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the
-                          volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition
-                          QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises
-                          against more than 8 GiB.
+                          Unset means half of storage.size, and at most 2 GiB. 0 means 2 GiB, etcd's own default, whatever the size of the volume. Keep it below 80 % of the volume, because the WAL and snapshots need space too: above that, the condition QuotaNearVolumeSize is True. If the database has nearly reached a new quota, members keep their old one. etcd advises against more than 8 GiB.
                         format: int64
                         minimum: 0
                         type: integer
                       snapshotCatchUpEntries:
-                        description: |-
-                          SnapshotCatchUpEntries is how many Raft entries etcd keeps after a snapshot, so that slow followers can catch up from
-                          the Raft log. Default 5000.
+                        description: SnapshotCatchUpEntries is how many Raft entries
+                          etcd keeps after a snapshot, so that slow followers can
+                          catch up from the Raft log. Default 5000.
                         format: int64
                         minimum: 1
                         type: integer
                       snapshotCount:
-                        description: |-
-                          SnapshotCount is the number of committed transactions after which etcd writes a snapshot to disk, and truncates
-                          its Raft log. Unset means 100 to 10000, so that the WAL fits the volume even with the largest requests.
+                        description: SnapshotCount is the number of committed transactions
+                          after which etcd writes a snapshot to disk, and truncates
+                          its Raft log. Unset means 100 to 10000, so that the WAL
+                          fits the volume even with the largest requests.
                         format: int64
                         minimum: 1
                         type: integer
@@ -5911,16 +5854,17 @@ spec:
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       warningUnaryRequestDuration:
-                        description: |-
-                          WarningUnaryRequestDuration is how long serving a request may take before etcd logs a warning. Default 300ms. etcd 3.5
-                          does not support it.
+                        description: WarningUnaryRequestDuration is how long serving
+                          a request may take before etcd logs a warning. Default 300ms.
+                          etcd 3.5 does not support it.
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
                       watchProgressNotifyInterval:
-                        description: |-
-                          WatchProgressNotifyInterval is how often watchers that request progress notifications get the current revision while
-                          nothing changes. Default 5s, as Kubernetes sets it for its own etcd (etcd's own default is 10m).
+                        description: WatchProgressNotifyInterval is how often watchers
+                          that request progress notifications get the current revision
+                          while nothing changes. Default 5s, as Kubernetes sets it
+                          for its own etcd (etcd's own default is 10m).
                         maxLength: 32
                         pattern: ^([0-9]+([.][0-9]+)?(us|µs|ms|s|m|h))+$
                         type: string
@@ -5942,9 +5886,9 @@ spec:
                 - since
                 type: object
               template:
-                description: |-
-                  Template is the last known good configuration: all members were healthy with it. Members that are added or repaired use it
-                  while the spec cannot be applied.
+                description: 'Template is the last known good configuration: all members
+                  were healthy with it. Members that are added or repaired use it
+                  while the spec cannot be applied.'
                 properties:
                   affinity:
                     properties:
@@ -6721,14 +6665,14 @@ spec:
                     description: Client is the state of TLS between clients and members.
                     properties:
                       atOnce:
-                        description: |-
-                          AtOnce is true if the members have to be restarted although not all of them are healthy, because they do not accept
-                          each other's certificates any more.
+                        description: AtOnce is true if the members have to be restarted
+                          although not all of them are healthy, because they do not
+                          accept each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: |-
-                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
-                          with this hash.
+                        description: Bundle is the hash of the trusted CAs that members
+                          are started with. The name of the ConfigMap with these CAs
+                          ends with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -6746,9 +6690,10 @@ spec:
                                 digest of the CA's certificate.
                               type: string
                             since:
-                              description: |-
-                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
-                                of a new CA only after clients have had time to trust it.
+                              description: Since is the time since which the CA has
+                                been published to clients without interruption. Members
+                                use certificates of a new CA only after clients have
+                                had time to trust it.
                               format: date-time
                               type: string
                           required:
@@ -6773,8 +6718,7 @@ spec:
 
                             - Settled: no change.
                             - Renewing: certificates change, their CA does not.
-                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one,
-                              then stop trusting the old one.
+                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one, then stop trusting the old one.
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
@@ -6787,12 +6731,10 @@ spec:
                           Stage defines how members accept connections. While it changes, members are restarted one at a time.
 
                             - Plain: without TLS.
-                            - Prepared (between members only): members have certificates for each other, and still accept connections without
-                              TLS.
+                            - Prepared (between members only): members have certificates for each other, and still accept connections without TLS.
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
-                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
+                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6804,14 +6746,14 @@ spec:
                     description: Peer is the state of TLS between members.
                     properties:
                       atOnce:
-                        description: |-
-                          AtOnce is true if the members have to be restarted although not all of them are healthy, because they do not accept
-                          each other's certificates any more.
+                        description: AtOnce is true if the members have to be restarted
+                          although not all of them are healthy, because they do not
+                          accept each other's certificates any more.
                         type: boolean
                       bundle:
-                        description: |-
-                          Bundle is the hash of the trusted CAs that members are started with. The name of the ConfigMap with these CAs ends
-                          with this hash.
+                        description: Bundle is the hash of the trusted CAs that members
+                          are started with. The name of the ConfigMap with these CAs
+                          ends with this hash.
                         type: string
                       cas:
                         description: CAs are the trusted CAs in the bundle.
@@ -6829,9 +6771,10 @@ spec:
                                 digest of the CA's certificate.
                               type: string
                             since:
-                              description: |-
-                                Since is the time since which the CA has been published to clients without interruption. Members use certificates
-                                of a new CA only after clients have had time to trust it.
+                              description: Since is the time since which the CA has
+                                been published to clients without interruption. Members
+                                use certificates of a new CA only after clients have
+                                had time to trust it.
                               format: date-time
                               type: string
                           required:
@@ -6856,8 +6799,7 @@ spec:
 
                             - Settled: no change.
                             - Renewing: certificates change, their CA does not.
-                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one,
-                              then stop trusting the old one.
+                            - Bundle, Leaves, Dropping: the CA is replaced. Members first trust both CAs, then get certificates of the new one, then stop trusting the old one.
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
@@ -6870,12 +6812,10 @@ spec:
                           Stage defines how members accept connections. While it changes, members are restarted one at a time.
 
                             - Plain: without TLS.
-                            - Prepared (between members only): members have certificates for each other, and still accept connections without
-                              TLS.
+                            - Prepared (between members only): members have certificates for each other, and still accept connections without TLS.
                             - Secured: with TLS.
                             - Mutual (clients only): with TLS, and clients need certificates.
-                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt
-                              their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
+                            - SelfSigned (between members only): with TLS, and with certificates that etcd creates by itself. Members encrypt their connections, but do not verify each other. Members inherited from another operator do so until spec.tls.peer is set.
                             - LeavingSelfSigned (between members only): without TLS, while others may still have such certificates.
                         type: string
                       unfitForNewMembers:
@@ -6885,9 +6825,9 @@ spec:
                     type: object
                 type: object
               updatedMembers:
-                description: |-
-                  UpdatedMembers is the number of members that have the desired configuration. A member without a Pod, as in a paused
-                  cluster, counts if it will start with it.
+                description: UpdatedMembers is the number of members that have the
+                  desired configuration. A member without a Pod, as in a paused cluster,
+                  counts if it will start with it.
                 format: int32
                 type: integer
               version:
@@ -6904,9 +6844,9 @@ spec:
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               wantedVersion:
-                description: |-
-                  WantedVersion is spec.version. If the spec has no version, it is the last one that the spec had, or the one that the
-                  operator chose.
+                description: WantedVersion is spec.version. If the spec has no version,
+                  it is the last one that the spec had, or the one that the operator
+                  chose.
                 maxLength: 32
                 type: string
             type: object

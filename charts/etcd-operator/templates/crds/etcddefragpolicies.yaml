@@ -44,24 +44,18 @@ spec:
     name: v1alpha2
     schema:
       openAPIV3Schema:
-        description: |-
-          EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects members of a cluster: at any time, or only in
-          scheduled time windows.
+        description: 'EtcdDefragPolicy creates an EtcdDefrag whenever its rule selects
+          members of a cluster: at any time, or only in scheduled time windows.'
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -74,12 +68,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -90,9 +82,10 @@ spec:
                     && self == oldSelf.value()
               concurrencyPolicy:
                 default: Forbid
-                description: |-
-                  ConcurrencyPolicy defines what happens if an earlier EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
-                  Allow creates the next EtcdDefrag, which then waits for the earlier one.
+                description: 'ConcurrencyPolicy defines what happens if an earlier
+                  EtcdDefrag of the policy is unfinished: Forbid waits until it finishes,
+                  Allow creates the next EtcdDefrag, which then waits for the earlier
+                  one.'
                 enum:
                 - Allow
                 - Forbid
@@ -128,9 +121,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      MinReclaim is the free space that a database needs at least before freeShareAbove or quotaUsageAbove selects its
-                      member. Default: 32Mi.
+                    description: 'MinReclaim is the free space that a database needs
+                      at least before freeShareAbove or quotaUsageAbove selects its
+                      member. Default: 32Mi.'
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   quotaUsageAbove:
@@ -159,8 +152,7 @@ spec:
                     || oldSelf.hasValue() && self == oldSelf.value()
               schedule:
                 description: |-
-                  Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an
-                  EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
+                  Schedule is when members may be defragmented, for example "0 2 * * *". It has the same form as the schedule of an EtcdSnapshotSchedule. There is at most one EtcdDefrag for each scheduled time.
 
                   Unset means at any time, but at most once an hour, or once a day after a failure.
 
@@ -180,8 +172,8 @@ spec:
                 - cron
                 x-kubernetes-preserve-unknown-fields: true
               startingDeadlineSeconds:
-                description: |-
-                  StartingDeadlineSeconds is how long after a scheduled time the operator may begin to defragment a member. So it is the
+                description: StartingDeadlineSeconds is how long after a scheduled
+                  time the operator may begin to defragment a member. So it is the
                   length of the window. Unset or 0 means one hour.
                 format: int64
                 minimum: 0
@@ -195,9 +187,9 @@ spec:
                   Europe/Berlin. Default: UTC.'
                 type: string
               ttlSecondsAfterFinished:
-                description: |-
-                  TTLSecondsAfterFinished is how long each EtcdDefrag is kept after it has ended. A failed one is kept for at least a
-                  day. Unset means no limit.
+                description: TTLSecondsAfterFinished is how long each EtcdDefrag is
+                  kept after it has ended. A failed one is kept for at least a day.
+                  Unset means no limit.
                 format: int32
                 minimum: 0
                 type: integer
@@ -220,18 +212,15 @@ spec:
               active:
                 description: Active names the unfinished EtcdDefrags.
                 items:
-                  description: |-
-                    LocalObjectReference contains enough information to let you locate the
-                    referenced object inside the same namespace.
+                  description: LocalObjectReference contains enough information to
+                    let you locate the referenced object inside the same namespace.
                   properties:
                     name:
                       default: ""
-                      description: |-
-                        Name of the referent.
-                        This field is effectively required, but due to backwards compatibility is
-                        allowed to be empty. Instances of this type with an empty value here are
-                        almost certainly wrong.
-                        More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                      description: 'Name of the referent. This field is effectively
+                        required, but due to backwards compatibility is allowed to
+                        be empty. Instances of this type with an empty value here
+                        are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                       type: string
                   type: object
                   x-kubernetes-map-type: atomic
@@ -245,31 +234,32 @@ spec:
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1

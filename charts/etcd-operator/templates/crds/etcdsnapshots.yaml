@@ -58,19 +58,14 @@ spec:
           after the stored snapshot was read back with the right checksum.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -90,12 +85,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -113,17 +106,17 @@ spec:
                 type: string
               deletionPolicy:
                 default: Retain
-                description: |-
-                  DeletionPolicy defines whether the stored snapshot is deleted together with the EtcdSnapshot: Retain keeps it,
-                  Delete deletes it.
+                description: 'DeletionPolicy defines whether the stored snapshot is
+                  deleted together with the EtcdSnapshot: Retain keeps it, Delete
+                  deletes it.'
                 enum:
                 - Retain
                 - Delete
                 type: string
               destination:
-                description: |-
-                  Destination is where the snapshot is stored, as <prefix>/<name>.db; a compressed snapshot also ends in .zst. An
-                  existing object that does not belong to this EtcdSnapshot is never overwritten.
+                description: Destination is where the snapshot is stored, as <prefix>/<name>.db;
+                  a compressed snapshot also ends in .zst. An existing object that
+                  does not belong to this EtcdSnapshot is never overwritten.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -144,12 +137,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -209,18 +200,17 @@ spec:
                       rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
-                    description: |-
-                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    description: EncryptionSecretRef names a Secret with age private
+                      keys in keys.txt. New data is encrypted for the first key before
+                      it leaves the Pod, and all keys decrypt. Keep a copy outside
+                      Kubernetes.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -248,12 +238,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -328,8 +316,8 @@ spec:
                     - claimName
                     type: object
                   requireEncryption:
-                    description: |-
-                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                    description: RequireEncryption makes restores, standbys and verifications
+                      refuse snapshots and archived changes that are not encrypted.
                       Without it, a restore reads them, and names them in an Event.
                     type: boolean
                   s3:
@@ -360,29 +348,26 @@ spec:
                             type: string
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       credentialsSecretRef:
-                        description: |-
-                          CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                          the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                          serviceAccountName, or the identity of the node.
+                        description: 'CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID
+                          and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
+                          the credentials are temporary. Unset means the identity
+                          that the cloud gives to the Pod: the web identity of serviceAccountName,
+                          or the identity of the node.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -400,9 +385,9 @@ spec:
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       forcePathStyle:
-                        description: |-
-                          ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                          Amazon's need it.
+                        description: ForcePathStyle puts the name of the bucket into
+                          the path of the URL instead of the host name. Most stores
+                          other than Amazon's need it.
                         type: boolean
                       key:
                         description: Key is a prefix for new snapshots, for example
@@ -421,9 +406,10 @@ spec:
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
                       serviceAccountName:
-                        description: |-
-                          ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                          Default: the default ServiceAccount of the namespace.
+                        description: 'ServiceAccountName is the ServiceAccount of
+                          the Pods that access the store. Only its identity in the
+                          cloud is used. Default: the default ServiceAccount of the
+                          namespace.'
                         type: string
                     required:
                     - bucket
@@ -468,33 +454,29 @@ spec:
                     has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
                     oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the Pods that save, verify and delete the snapshot. Default: small requests,
-                  and limits that fit the work if the members of the cluster have limits.
+                description: 'Resources are the requests and limits of the Pods that
+                  save, verify and delete the snapshot. Default: small requests, and
+                  limits that fit the work if the members of the cluster have limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -510,9 +492,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -521,11 +502,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
             required:
@@ -542,9 +523,9 @@ spec:
             description: Status is the progress and the result of the snapshot.
             properties:
               acceptedAt:
-                description: |-
-                  AcceptedAt is when the operator first saw the EtcdSnapshot, by the operator's own clock. activeDeadlineSeconds
-                  counts from it. Time spent queued for a concurrency slot is added to it.
+                description: AcceptedAt is when the operator first saw the EtcdSnapshot,
+                  by the operator's own clock. activeDeadlineSeconds counts from it.
+                  Time spent queued for a concurrency slot is added to it.
                 format: date-time
                 type: string
               artifact:
@@ -597,8 +578,8 @@ spec:
                     format: int64
                     type: integer
                   totalKeys:
-                    description: |-
-                      TotalKeys is the number of keys at this revision, as counted by the member. It is unset if the member had already
+                    description: TotalKeys is the number of keys at this revision,
+                      as counted by the member. It is unset if the member had already
                       compacted the revision.
                     format: int64
                     type: integer
@@ -629,38 +610,38 @@ spec:
 
                     - Complete, Failed: the snapshot has ended.
                     - Drilling: a verification is running, or waits to begin.
-                    - Verified: the result of verifications. True if the restored data matched, False if it did not. A later
-                      verification that cannot be completed does not change it.
+                    - Verified: the result of verifications. True if the restored data matched, False if it did not. A later verification that cannot be completed does not change it.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -699,9 +680,8 @@ spec:
                 format: date-time
                 type: string
               lastProblem:
-                description: |-
-                  LastProblem is why a snapshot Job last waited or failed. It is unset while the first attempt works, and after a
-                  success.
+                description: LastProblem is why a snapshot Job last waited or failed.
+                  It is unset while the first attempt works, and after a success.
                 properties:
                   job:
                     description: Job is the name of the Job.
@@ -772,9 +752,9 @@ spec:
                     description: Message describes the result.
                     type: string
                   outcome:
-                    description: |-
-                      Outcome is Verified (the data matches), Failed (the data does not match) or Inconclusive (the verification could not be
-                      completed).
+                    description: Outcome is Verified (the data matches), Failed (the
+                      data does not match) or Inconclusive (the verification could
+                      not be completed).
                     enum:
                     - Verified
                     - Failed

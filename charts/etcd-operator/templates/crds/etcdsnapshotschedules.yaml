@@ -50,24 +50,18 @@ spec:
     name: v1alpha2
     schema:
       openAPIV3Schema:
-        description: |-
-          EtcdSnapshotSchedule takes snapshots of a cluster regularly. It can also delete old ones, and verify that new ones
-          can be restored.
+        description: EtcdSnapshotSchedule takes snapshots of a cluster regularly.
+          It can also delete old ones, and verify that new ones can be restored.
         properties:
           apiVersion:
-            description: |-
-              APIVersion defines the versioned schema of this representation of an object.
-              Servers should convert recognized schemas to the latest internal value, and
-              may reject unrecognized values.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            description: 'APIVersion defines the versioned schema of this representation
+              of an object. Servers should convert recognized schemas to the latest
+              internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources'
             type: string
           kind:
-            description: |-
-              Kind is a string value representing the REST resource this object represents.
-              Servers may infer this from the endpoint the client submits requests to.
-              Cannot be updated.
-              In CamelCase.
-              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            description: 'Kind is a string value representing the REST resource this
+              object represents. Servers may infer this from the endpoint the client
+              submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds'
             type: string
           metadata:
             type: object
@@ -88,12 +82,10 @@ spec:
                 properties:
                   name:
                     default: ""
-                    description: |-
-                      Name of the referent.
-                      This field is effectively required, but due to backwards compatibility is
-                      allowed to be empty. Instances of this type with an empty value here are
-                      almost certainly wrong.
-                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                    description: 'Name of the referent. This field is effectively
+                      required, but due to backwards compatibility is allowed to be
+                      empty. Instances of this type with an empty value here are almost
+                      certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
@@ -114,18 +106,17 @@ spec:
                 type: string
               concurrencyPolicy:
                 default: Forbid
-                description: |-
-                  ConcurrencyPolicy defines what happens if a snapshot is due while another one is unfinished: Forbid skips the new
-                  one, Allow starts it, Replace deletes the unfinished one.
+                description: 'ConcurrencyPolicy defines what happens if a snapshot
+                  is due while another one is unfinished: Forbid skips the new one,
+                  Allow starts it, Replace deletes the unfinished one.'
                 enum:
                 - Forbid
                 - Allow
                 - Replace
                 type: string
               continuous:
-                description: |-
-                  Continuous also archives every change under <prefix>/archive/, for point-in-time recovery.
-                  {} is enough.
+                description: Continuous also archives every change under <prefix>/archive/,
+                  for point-in-time recovery. {} is enough.
                 properties:
                   period:
                     description: 'Period is how long the archiver collects changes
@@ -139,9 +130,9 @@ spec:
                 type: object
               deletionPolicy:
                 default: Retain
-                description: |-
-                  DeletionPolicy defines whether the snapshots are deleted together with the schedule: Retain keeps them, Delete
-                  deletes them, including the stored data.
+                description: 'DeletionPolicy defines whether the snapshots are deleted
+                  together with the schedule: Retain keeps them, Delete deletes them,
+                  including the stored data.'
                 enum:
                 - Retain
                 - Delete
@@ -150,9 +141,7 @@ spec:
                 description: |-
                   Destination is where snapshots are stored, as <prefix>/<name>.db; compressed snapshots also end in .zst.
 
-                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots
-                  that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the
-                  schedule or the cluster is deleted.
+                  Unset means a PersistentVolumeClaim named <schedule>-snapshots. The operator creates it with capacity for the snapshots that retention keeps, and enlarges it if the database grows and the StorageClass allows that. It stays when the schedule or the cluster is deleted.
                 properties:
                   azure:
                     description: Azure is a location in Azure Blob Storage.
@@ -173,12 +162,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -238,18 +225,17 @@ spec:
                       rule: (has(self.credentialsSecretRef) != has(self.workloadIdentity))
                         || oldSelf.hasValue() && self == oldSelf.value()
                   encryptionSecretRef:
-                    description: |-
-                      EncryptionSecretRef names a Secret with age private keys in keys.txt. New data is encrypted for the first key before it
-                      leaves the Pod, and all keys decrypt. Keep a copy outside Kubernetes.
+                    description: EncryptionSecretRef names a Secret with age private
+                      keys in keys.txt. New data is encrypted for the first key before
+                      it leaves the Pod, and all keys decrypt. Keep a copy outside
+                      Kubernetes.
                     properties:
                       name:
                         default: ""
-                        description: |-
-                          Name of the referent.
-                          This field is effectively required, but due to backwards compatibility is
-                          allowed to be empty. Instances of this type with an empty value here are
-                          almost certainly wrong.
-                          More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                        description: 'Name of the referent. This field is effectively
+                          required, but due to backwards compatibility is allowed
+                          to be empty. Instances of this type with an empty value
+                          here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                         type: string
                     type: object
                     x-kubernetes-map-type: atomic
@@ -277,12 +263,10 @@ spec:
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -357,8 +341,8 @@ spec:
                     - claimName
                     type: object
                   requireEncryption:
-                    description: |-
-                      RequireEncryption makes restores, standbys and verifications refuse snapshots and archived changes that are not encrypted.
+                    description: RequireEncryption makes restores, standbys and verifications
+                      refuse snapshots and archived changes that are not encrypted.
                       Without it, a restore reads them, and names them in an Event.
                     type: boolean
                   s3:
@@ -389,29 +373,26 @@ spec:
                             type: string
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
                       credentialsSecretRef:
-                        description: |-
-                          CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
-                          the credentials are temporary. Unset means the identity that the cloud gives to the Pod: the web identity of
-                          serviceAccountName, or the identity of the node.
+                        description: 'CredentialsSecretRef names a Secret with AWS_ACCESS_KEY_ID
+                          and AWS_SECRET_ACCESS_KEY, and also AWS_SESSION_TOKEN if
+                          the credentials are temporary. Unset means the identity
+                          that the cloud gives to the Pod: the web identity of serviceAccountName,
+                          or the identity of the node.'
                         properties:
                           name:
                             default: ""
-                            description: |-
-                              Name of the referent.
-                              This field is effectively required, but due to backwards compatibility is
-                              allowed to be empty. Instances of this type with an empty value here are
-                              almost certainly wrong.
-                              More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                            description: 'Name of the referent. This field is effectively
+                              required, but due to backwards compatibility is allowed
+                              to be empty. Instances of this type with an empty value
+                              here are almost certainly wrong. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names'
                             type: string
                         type: object
                         x-kubernetes-map-type: atomic
@@ -429,9 +410,9 @@ spec:
                           rule: (self.matches('^https?://[^/?#@]+/?$')) || oldSelf.hasValue()
                             && self == oldSelf.value()
                       forcePathStyle:
-                        description: |-
-                          ForcePathStyle puts the name of the bucket into the path of the URL instead of the host name. Most stores other than
-                          Amazon's need it.
+                        description: ForcePathStyle puts the name of the bucket into
+                          the path of the URL instead of the host name. Most stores
+                          other than Amazon's need it.
                         type: boolean
                       key:
                         description: Key is a prefix for new snapshots, for example
@@ -450,9 +431,10 @@ spec:
                         pattern: ^[A-Za-z0-9._-]*$
                         type: string
                       serviceAccountName:
-                        description: |-
-                          ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-                          Default: the default ServiceAccount of the namespace.
+                        description: 'ServiceAccountName is the ServiceAccount of
+                          the Pods that access the store. Only its identity in the
+                          cloud is used. Default: the default ServiceAccount of the
+                          namespace.'
                         type: string
                     required:
                     - bucket
@@ -470,33 +452,30 @@ spec:
                     has(self.encryptionSecretRef)) || oldSelf.hasValue() && self ==
                     oldSelf.value()
               resources:
-                description: |-
-                  Resources are the requests and limits of the Pods that save, verify and delete new snapshots. Default: small
-                  requests, and limits that fit the work if the members of the cluster have limits.
+                description: 'Resources are the requests and limits of the Pods that
+                  save, verify and delete new snapshots. Default: small requests,
+                  and limits that fit the work if the members of the cluster have
+                  limits.'
                 properties:
                   claims:
                     description: |-
-                      Claims lists the names of resources, defined in spec.resourceClaims,
-                      that are used by this container.
+                      Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container.
 
-                      This field depends on the
-                      DynamicResourceAllocation feature gate.
+                      This field depends on the DynamicResourceAllocation feature gate.
 
                       This field is immutable. It can only be set for containers.
                     items:
                       description: ResourceClaim references one entry in PodSpec.ResourceClaims.
                       properties:
                         name:
-                          description: |-
-                            Name must match the name of one entry in pod.spec.resourceClaims of
-                            the Pod where this field is used. It makes that resource available
-                            inside a container.
+                          description: Name must match the name of one entry in pod.spec.resourceClaims
+                            of the Pod where this field is used. It makes that resource
+                            available inside a container.
                           type: string
                         request:
-                          description: |-
-                            Request is the name chosen for a request in the referenced claim.
-                            If empty, everything from the claim is made available, otherwise
-                            only the result of this request.
+                          description: Request is the name chosen for a request in
+                            the referenced claim. If empty, everything from the claim
+                            is made available, otherwise only the result of this request.
                           type: string
                       required:
                       - name
@@ -512,9 +491,8 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Limits describes the maximum amount of compute resources allowed.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Limits describes the maximum amount of compute resources
+                      allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                   requests:
                     additionalProperties:
@@ -523,11 +501,11 @@ spec:
                       - type: string
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
-                    description: |-
-                      Requests describes the minimum amount of compute resources required.
-                      If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
-                      otherwise to an implementation-defined value. Requests cannot exceed Limits.
-                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                    description: 'Requests describes the minimum amount of compute
+                      resources required. If Requests is omitted for a container,
+                      it defaults to Limits if that is explicitly specified, otherwise
+                      to an implementation-defined value. Requests cannot exceed Limits.
+                      More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/'
                     type: object
                 type: object
               retention:
@@ -558,8 +536,7 @@ spec:
                 description: |-
                   Schedule is when to take snapshots, for example "30 2 * * *".
 
-                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at
-                  least 10s, such as "@every 6h", counted from the creation of the schedule.
+                  It has the five fields of cron, or is @hourly, @daily, @weekly, @monthly, @yearly, or @every with a duration of at least 10s, such as "@every 6h", counted from the creation of the schedule.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -568,29 +545,27 @@ spec:
                   optionalOldSelf: true
                   rule: (!self.contains('TZ=')) || oldSelf.hasValue() && self == oldSelf.value()
               startingDeadlineSeconds:
-                description: |-
-                  StartingDeadlineSeconds is how late a snapshot may start. A snapshot that is later than this is skipped. Unset means
-                  no limit. If several snapshots were missed, only the last one is taken.
+                description: StartingDeadlineSeconds is how late a snapshot may start.
+                  A snapshot that is later than this is skipped. Unset means no limit.
+                  If several snapshots were missed, only the last one is taken.
                 format: int64
                 minimum: 1
                 type: integer
               suspend:
-                description: |-
-                  Suspend stops new snapshots and archiving. Old ones are still deleted and verified. After the suspension, the last missed snapshot
-                  is taken.
+                description: Suspend stops new snapshots and archiving. Old ones are
+                  still deleted and verified. After the suspension, the last missed
+                  snapshot is taken.
                 type: boolean
               timeZone:
                 description: |-
                   TimeZone is a name of the IANA database, for example Europe/Berlin. Default: UTC.
 
-                  When clocks change, a schedule with fixed hours still runs once for each time: a skipped time runs directly after
-                  the change, and a repeated time runs only the first time. A schedule with * or a step in the hour field follows the
-                  changed clock.
+                  When clocks change, a schedule with fixed hours still runs once for each time: a skipped time runs directly after the change, and a repeated time runs only the first time. A schedule with * or a step in the hour field follows the changed clock.
                 type: string
               verify:
-                description: |-
-                  Verify regularly restores the newest snapshot into a temporary member, to verify it. With continuous, it also verifies the
-                  archive, and the default period is 24h.
+                description: Verify regularly restores the newest snapshot into a
+                  temporary member, to verify it. With continuous, it also verifies
+                  the archive, and the default period is 24h.
                 properties:
                   period:
                     description: Period is the time from one verification to the next,
@@ -627,40 +602,42 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               conditions:
-                description: |-
-                  Conditions are Ready, Reconciling and Stalled, which follow kstatus. Ready is True if the last snapshot succeeded,
-                  or none has ended yet, and if nothing prevents the next snapshot, verification or deletion. With spec.continuous, Archiving is
-                  True while the newest changes can be restored.
+                description: Conditions are Ready, Reconciling and Stalled, which
+                  follow kstatus. Ready is True if the last snapshot succeeded, or
+                  none has ended yet, and if nothing prevents the next snapshot, verification
+                  or deletion. With spec.continuous, Archiving is True while the newest
+                  changes can be restored.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
                     lastTransitionTime:
-                      description: |-
-                        lastTransitionTime is the last time the condition transitioned from one status to another.
-                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      description: lastTransitionTime is the last time the condition
+                        transitioned from one status to another. This should be when
+                        the underlying condition changed.  If that is not known, then
+                        using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: |-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
+                      description: message is a human readable message indicating
+                        details about the transition. This may be an empty string.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: |-
-                        observedGeneration represents the .metadata.generation that the condition was set based upon.
-                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
-                        with respect to the current state of the instance.
+                      description: observedGeneration represents the .metadata.generation
+                        that the condition was set based upon. For instance, if .metadata.generation
+                        is currently 12, but the .status.conditions[x].observedGeneration
+                        is 9, the condition is out of date with respect to the current
+                        state of the instance.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: |-
-                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
-                        Producers of specific condition types may define expected values and meanings for this field,
-                        and whether the values are considered a guaranteed API.
-                        The value should be a CamelCase string.
+                      description: reason contains a programmatic identifier indicating
+                        the reason for the condition's last transition. Producers
+                        of specific condition types may define expected values and
+                        meanings for this field, and whether the values are considered
+                        a guaranteed API. The value should be a CamelCase string.
                         This field may not be empty.
                       maxLength: 1024
                       minLength: 1
@@ -698,8 +675,8 @@ spec:
                 description: Continuous describes the archive.
                 properties:
                   end:
-                    description: |-
-                      End is the newest point that is known to be restorable. It is set only while archiving is interrupted, for example after
+                    description: End is the newest point that is known to be restorable.
+                      It is set only while archiving is interrupted, for example after
                       quorum loss or during a pause.
                     properties:
                       revision:
@@ -828,9 +805,9 @@ spec:
                     type: string
                 type: object
               expectedSince:
-                description: |-
-                  ExpectedSince is the time since which snapshots have been expected without interruption. It is unset while the
-                  schedule is suspended or the cluster is paused.
+                description: ExpectedSince is the time since which snapshots have
+                  been expected without interruption. It is unset while the schedule
+                  is suspended or the cluster is paused.
                 format: date-time
                 type: string
               lastFailure:
@@ -875,9 +852,9 @@ spec:
                 format: date-time
                 type: string
               observedGeneration:
-                description: |-
-                  ObservedGeneration is the generation of the spec that this status describes. -1 means that the operator has not seen
-                  the schedule yet.
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes. -1 means that the operator has not seen the
+                  schedule yet.
                 format: int64
                 type: integer
             type: object

@@ -4,9 +4,7 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -38,6 +36,7 @@ func rewrite(file string) error {
 	for _, version := range at(crd, "spec")["versions"].([]any) {
 		fields := at(version, "schema", "openAPIV3Schema", "properties")
 		addSecretKeys(at(version, "schema", "openAPIV3Schema"))
+		unwrapDescriptions(at(version, "schema", "openAPIV3Schema"))
 		dropRules(at(fields, "status"))
 		switch at(crd, "spec", "names")["kind"] {
 		case "EtcdCluster":
@@ -124,15 +123,5 @@ func addSecretKeys(schema node) {
 	}
 	if items := at(schema, "items"); items != nil {
 		addSecretKeys(items)
-	}
-}
-
-// dropDescriptions removes the descriptions inside a copy of a type. "kubectl apply" accepts no definition of more than 256 KiB.
-func dropDescriptions(schema node) {
-	for _, inner := range append(slices.Collect(maps.Values(at(schema, "properties"))), schema["items"]) {
-		if field := at(inner); field != nil {
-			delete(field, "description")
-			dropDescriptions(field)
-		}
 	}
 }
