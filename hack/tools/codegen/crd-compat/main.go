@@ -1,5 +1,5 @@
 // Command crd-compat rewrites the CustomResourceDefinitions of controller-gen, so that objects of earlier releases keep working.
-// Markers cannot express these changes, or would have to repeat them for each rule.
+// Markers cannot express these changes, or would have to repeat them for each rule. It also tidies the descriptions.
 package main
 
 import (
@@ -89,11 +89,8 @@ func acceptUnchanged(schema node) {
 // dropRules is for the places to which the operator copies parts of a spec. There, an old value would count as a new one.
 func dropRules(schema node) {
 	delete(schema, rulesKey)
-	for _, field := range at(schema, "properties") {
-		dropRules(at(field))
-	}
-	if items := at(schema, "items"); items != nil {
-		dropRules(items)
+	for _, field := range children(schema) {
+		dropRules(field)
 	}
 }
 
