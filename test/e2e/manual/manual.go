@@ -1,4 +1,4 @@
-// Package manual reads commands and manifests from the pages in docs/operations, so that tests run what users read.
+// Package manual reads commands and manifests from the manual, so that tests run what users read.
 package manual
 
 import (
@@ -20,6 +20,7 @@ type Section struct {
 	Steps     []Command // from code blocks and numbered steps
 	Mentions  []Command // from other sentences and tables
 	Manifests []string
+	Scripts   []Script // the code blocks for a shell, unchanged
 }
 
 // Command is a line for a shell.
@@ -38,7 +39,7 @@ var (
 	continuation = regexp.MustCompile(`(?:\\|(&&|\|))(?: +# .*)?\n\s*`)
 )
 
-// Read returns the sections of a page.
+// Read returns the sections of a page. Its path is relative to docs/operations.
 func Read(page string) ([]*Section, error) {
 	text, err := os.ReadFile(filepath.Join(folder, page))
 	if err != nil {
@@ -85,6 +86,15 @@ func (s *Section) addBlock(block string) {
 		return
 	}
 	isScript := slices.Contains([]string{"sh", "bash", "shell"}, language)
+	if isScript {
+		s.Scripts = append(s.Scripts, Script{Text: body})
+	} else if language == "text" && len(s.Scripts) > 0 {
+		s.Scripts[len(s.Scripts)-1].Output += body
+	}
+	s.addSteps(body, isScript)
+}
+
+func (s *Section) addSteps(body string, isScript bool) {
 	variables := "" // each command gets a shell of its own
 	for rest := continuation.ReplaceAllString(body, "$1"); rest != ""; {
 		var line string
