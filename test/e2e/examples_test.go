@@ -21,12 +21,14 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/test/e2e/bed"
+	"github.com/cozystack/etcd-operator/test/e2e/manual"
 	"github.com/cozystack/etcd-operator/test/e2e/traffic"
 )
 
@@ -51,11 +53,26 @@ func (c *cluster) readExample(file string, edits ...string) []byte {
 
 func (c *cluster) applyExample(name string, edits ...string) {
 	c.t.Helper()
+	c.applyExampleText(c.readExample(name+"/etcd.yaml", edits...))
+}
+
+func (c *cluster) applyExampleText(manifest []byte) {
+	c.t.Helper()
 	dir := c.t.TempDir()
-	c.Expect(writeFiles(dir, map[string][]byte{"etcd.yaml": c.readExample(name+"/etcd.yaml", edits...)})).To(gomega.Succeed())
+	c.Expect(writeFiles(dir, map[string][]byte{"etcd.yaml": manifest})).To(gomega.Succeed())
 	c.Expect(testbed.Kubectl(c.t, "apply", "--namespace="+c.namespace, "-f", dir)).NotTo(gomega.ContainSubstring("Warning"))
 	c.watchInvariants()
 	c.awaitReady(3)
+}
+
+// ownPriorityClass returns edits for the production example, whose PriorityClass is cluster-scoped. They give the test a class of its
+// own, which preempts no Pods of other tests, and is deleted with the test.
+func (c *cluster) ownPriorityClass() []string {
+	name := c.namespace
+	c.t.Cleanup(func() {
+		c.Expect(testbed.Kubectl(c.t, "delete", "priorityclass", name, "--ignore-not-found")).Error().NotTo(gomega.HaveOccurred())
+	})
+	return []string{"etcd-production", name, "value: 1000000", "value: 0"}
 }
 
 // writeFiles writes files that all users can read.
@@ -165,6 +182,20 @@ func TestMinimalExampleServes(t *testing.T) {
 	c.expectOnlyTrusted()
 }
 
+func TestManifestOfTheReadmeGetsNoWarning(t *testing.T) {
+	parallel(t, 3)
+	c := newExample(t)
+	section, err := manual.Find("../../README.md#create-a-cluster")
+	c.Expect(err).NotTo(gomega.HaveOccurred())
+	c.Expect(section.Manifests).NotTo(gomega.BeEmpty())
+	c.applyExampleText([]byte(section.Manifests[0]))
+	c.await("neither the operator nor doctor warns", func() {
+		c.Expect(meta.FindStatusCondition(c.get().Status.Conditions, v1alpha2.ConditionAtRisk)).To(gomega.BeNil())
+		c.runPlugin("doctor", c.name) // fails on a warning or a problem
+	})
+	c.runPlugin("snapshot", "create", c.name, "--wait")
+}
+
 func TestDoctorFindsNothingInTheProductionExample(t *testing.T) {
 	parallel(t, 3)
 	c := newExample(t)
@@ -176,8 +207,14 @@ func TestDoctorFindsNothingInTheProductionExample(t *testing.T) {
 		c.Expect(err).NotTo(gomega.HaveOccurred())
 	})
 	s3 := bucket.Location("", false).S3
-	c.applyExample("production", "https://s3.example.com", s3.Endpoint, "us-east-1", s3.Region, "etcd-snapshots", s3.Bucket,
-		"@every 1h", "@every 1m")
+	c.applyExample("production", append(c.ownPriorityClass(),
+		"https://s3.example.com", s3.Endpoint, "us-east-1", s3.Region, "etcd-snapshots", s3.Bucket, "@every 1h", "@every 1m")...)
+	c.Expect(c.pods()).To(gomega.HaveEach(gomega.HaveField("Spec.PriorityClassName", c.namespace)))
+	c.await("the defragmentation policy is ready", func() {
+		var policy v1alpha2.EtcdDefragPolicy
+		c.Expect(testbed.Get(c.ctx, client.ObjectKey{Namespace: c.namespace, Name: c.name}, &policy)).To(gomega.Succeed())
+		c.Expect(meta.IsStatusConditionTrue(policy.Status.Conditions, v1alpha2.ConditionReady)).To(gomega.BeTrue(), "%+v", policy.Status)
+	})
 	app := c.issuedSecret("demo-client-app")
 	c.Expect(c.doWithFiles(app, putKey("/app/a"))).To(gomega.Succeed())
 	c.Expect(c.doWithFiles(app, putKey("/other"))).To(gomega.MatchError(rpctypes.ErrPermissionDenied))

@@ -53,7 +53,7 @@ func (c *cluster) readerOf(bucket *bed.Bucket, keys string, size int32) *reader 
 	r := &reader{cluster: c, size: size, dir: c.t.TempDir(), bucket: bucket, keys: keys, words: map[string]string{
 		"https://s3.example.com": endpoint, "https://s3.example.com:9000": endpoint,
 		"etcd-snapshots": bucket.Name, "s3://etcd/": "s3://" + bucket.Name + "/", "bucket: etcd,": "bucket: " + bucket.Name + ",",
-		"cpu: 500m": "cpu: 100m", "replicas: 3": fmt.Sprint("replicas: ", size), // the nodes have room for few such clusters
+		"cpu: 500m": "cpu: 100m", "memory: 3Gi": "memory: 1Gi", "replicas: 3": fmt.Sprint("replicas: ", size), // the nodes are small
 		"delete crd": "delete --dry-run=server crd", // a broken policy must not end all other tests
 	}}
 	access, err := bucket.Secret(c.namespace)
@@ -62,7 +62,7 @@ func (c *cluster) readerOf(bucket *bed.Bucket, keys string, size int32) *reader 
 		r.words[name+"=..."] = name + "=" + string(access.Data[name])
 	}
 	r.writeFile("keys.txt", keys)
-	r.writeFile("etcd.yaml", r.fillIn(string(c.readExample("production/etcd.yaml"))))
+	r.writeFile("etcd.yaml", r.fillIn(string(c.readExample("production/etcd.yaml", c.ownPriorityClass()...))))
 	r.useContexts(nil)
 	c.watchInvariants()
 	return r
