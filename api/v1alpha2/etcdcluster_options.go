@@ -80,8 +80,8 @@ type EtcdOptions struct {
 	// +optional
 	SnapshotCount *int64 `json:"snapshotCount,omitempty"`
 
-	// HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. Set it
-	// to about the round-trip time between members. Default 100.
+	// HeartbeatIntervalMilliseconds is how often the leader sends heartbeats to the other members, in milliseconds. etcd
+	// advises about one round trip between members; three avoid the warning SlowNetwork. Default 100.
 	//
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=10000

@@ -40,7 +40,7 @@ var Checks = []Check{
 	{"SharedNode", Warning, "Add nodes, or correct `affinity` and `topologySpreadConstraints`. The operator then moves members.", sharedNode},
 	{"SharedZone", Warning, "Add nodes in other zones. The operator then moves members.", sharedZone},
 	{"InMemory", Warning, "Use volumes, unless you can afford to lose the data. It is gone when a majority restarts together.", inMemory},
-	{"NoBackup", Warning, "Take snapshots regularly: `kubectl etcd schedule set CLUSTER --every 30m --keep 3`", noBackup},
+	{"NoBackup", Warning, "Take snapshots regularly: `kubectl etcd schedule set CLUSTER --every 6h --keep-for 72h`", noBackup},
 	{"NoEtcdutl", Warning, "Use an image with `/usr/local/bin/etcdutl`. Without it, every restore and recovery fails.", noEtcdutl},
 	{"BackupOld", Warning, "Check the schedule, if there is one. Take a snapshot: `kubectl etcd snapshot create CLUSTER`", backupOld},
 	{"SourceNotArchived", Warning, "Set `spec.bootstrap.restore.source` to the destination of a continuous schedule.", sourceNotArchived},
@@ -65,8 +65,8 @@ var Checks = []Check{
 	{"Overloaded", Warning, "Raise `resources.requests.cpu`, or find the busy client: `kubectl etcd top CLUSTER --clients`", overloaded},
 	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
 	{"SlowDatabase", Warning, "Use faster storage, or write less at a time.", slowDatabase},
-	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.heartbeatIntervalMilliseconds` to three round trips, " +
-		"and `options.electionTimeoutMilliseconds` with it.", slowNetwork},
+	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.heartbeatIntervalMilliseconds`, " +
+		"and `options.electionTimeoutMilliseconds` with it. etcd advises about one round trip; three avoid this warning.", slowNetwork},
 	{"LeaderChanges", Warning, "Check for slow disks, a slow network, or too little CPU. Writes stall during each election.", leaderChanges},
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
 	{"RemedyFailed", Warning, "The operator tries again after a change of limits, quota, members or data.", remedyFailed},

@@ -331,7 +331,7 @@ func TestShortLivedCertificatesAreReportedOnlyIfTheirRenewalIsLate(t *testing.T)
 
 func TestCommandsInRemediesWorkWhenPasted(t *testing.T) {
 	for check, want := range map[string]string{
-		"NoBackup": "schedule set demo --every 30m --keep 3`", "BackupNotVerified": "snapshot verify nightly`",
+		"NoBackup": "schedule set demo --every 6h --keep-for 72h`", "BackupNotVerified": "snapshot verify nightly`",
 		"FaultyVersion": "upgrade demo --to 3.5.", "Unavailable": "explain demo`",
 	} {
 		s := healthy()

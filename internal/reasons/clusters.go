@@ -166,7 +166,7 @@ var clusters = []Reason{
 		"Correct `shard.selector` in their charts, or the labels of the cluster."},
 	{ReplacementBudgetSpent, "The operator has replaced `spec.memberReplacement.maxPerHour` members within the last hour, and waits.",
 		"Find out why members fail. To replace one anyway, annotate its EtcdMember with `etcd-operator.cozystack.io/replace=true`."},
-	{MovingMember, "A new member on another node replaces a healthy one: see [draining nodes](../operations/healing.md#drain-a-node).", ""},
+	{MovingMember, "A new member on another node replaces a healthy one: see [draining nodes](../operations/nodes.md#drain-a-node).", ""},
 	{
 		MoveGivenUp, "The operator gave up moving a member to another node. The member stays, and its intended replacement is removed.",
 		"See the message for why the replacement could not take over.",

@@ -31,7 +31,7 @@ var snapshots = []Reason{
 	{StoreUnreachable, "The object store is unreachable.", "Check the endpoint, `caSecretRef` and network policies."},
 	{
 		StoreAccessDenied, "The store rejects the credentials, or they lack a permission.",
-		"Correct the credentials or their policy: see [backup](../operations/backup.md).",
+		"Correct the credentials or their policy: see [object stores](../operations/stores.md).",
 	},
 	{StoreMissing, "The bucket does not exist.",
 		"Create it, or correct the schedule. An EtcdSnapshot keeps its bucket: set its `deletionPolicy` to `Retain`, and delete it."},

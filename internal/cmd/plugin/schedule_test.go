@@ -38,7 +38,7 @@ func TestScheduleIsCreatedOrChanged(t *testing.T) {
 				return s.Schedule == "@daily" && s.TimeZone == "Europe/Berlin" && s.Retention.KeepLast == nil &&
 					s.Retention.KeepFor.Duration == 48*time.Hour && s.Verify.Period.Duration == 24*time.Hour
 			}},
-		"--keep 3":                    {nil, "needs an interval or a cron expression: add --every 30m", nil},
+		"--keep 3":                    {nil, "needs an interval or a cron expression: add --every 6h", nil},
 		"--every 1h --cron @daily":    {nil, "use either --every or --cron", nil},
 		"--every 1h":                  {[]client.Object{existing("a"), existing("b")}, "has several schedules: add --name a or --name b", nil},
 		"--every 1h --to s3://b/k":    {nil, "add --endpoint https://..., or --region for Amazon S3", nil},
@@ -84,7 +84,7 @@ func TestStatusNamesTheCommandIfThereIsNoBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, out, "Backup     none; take snapshots with: kubectl etcd -n default schedule set demo --every 30m --keep 3")
+	contains(t, out, "Backup     none; take snapshots with: kubectl etcd -n default schedule set demo --every 6h --keep-for 72h")
 }
 
 // The status of the cluster still has the risk NoBackup when a schedule has just been created.

@@ -11,10 +11,10 @@ import (
 // --namespace=default.
 func TestSuggestedCommandsWorkWhenPasted(t *testing.T) {
 	for args, want := range map[string]string{
-		"doctor demo":                      "kubectl etcd -n default schedule set demo --every 30m --keep 3\n",
-		"doctor -A":                        "kubectl etcd -n default schedule set demo --every 30m --keep 3\n",
-		"snapshot list demo":               "kubectl etcd -n default schedule set demo --every 30m --keep 3\n",
-		"snapshot create demo":             "kubectl etcd -n default schedule set demo --every 30m --keep 3",
+		"doctor demo":                      "kubectl etcd -n default schedule set demo --every 6h --keep-for 72h\n",
+		"doctor -A":                        "kubectl etcd -n default schedule set demo --every 6h --keep-for 72h\n",
+		"snapshot list demo":               "kubectl etcd -n default schedule set demo --every 6h --keep-for 72h\n",
+		"snapshot create demo":             "kubectl etcd -n default schedule set demo --every 6h --keep-for 72h",
 		"schedule set demo --every 30m":    "kubectl etcd -n default snapshot create demo --like demo\n",
 		"snapshot describe nope":           "kubectl etcd -n default snapshot list",
 		"restart demo --yes --context dev": "kubectl etcd --context dev -n default status demo -w\n",

@@ -35,7 +35,8 @@ func scheduleCommand(s *cli.Session) *cobra.Command {
 }
 
 // ScheduleHint is the command that the plugin suggests for a cluster without snapshots. %[1]s is the name of the cluster.
-const ScheduleHint = "kubectl etcd schedule set %[1]s --every 30m --keep 3"
+// Three days leave time to notice a mistake. A shorter interval would need a larger PVC.
+const ScheduleHint = "kubectl etcd schedule set %[1]s --every 6h --keep-for 72h"
 
 // scheduleOptions holds the flags of "schedule set".
 type scheduleOptions struct {
@@ -59,7 +60,7 @@ func setScheduleCommand(s *cli.Session) *cobra.Command {
 Without --to, a new schedule stores its snapshots on a PVC that the operator creates, sized for the retained snapshots.
 The PVC is retained when the etcd cluster is deleted. To survive the loss of the whole Kubernetes cluster, store the
 snapshots in a bucket.`,
-		Example: `  kubectl etcd schedule set demo --every 30m --keep 3
+		Example: `  kubectl etcd schedule set demo --every 6h --keep-for 72h
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
   kubectl etcd schedule set demo --every 1h --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3`,
@@ -241,7 +242,7 @@ func (r *scheduleOptions) find(ctx context.Context, kube client.Client) (*v1alph
 		return nil, fmt.Errorf("%s has several schedules: add --name %s", r.cluster.Name, namesOf(existing, " or --name "))
 	}
 	if r.every == 0 && r.cron == "" {
-		return nil, errors.New("a new schedule needs an interval or a cron expression: add --every 30m, or --cron \"0 2 * * *\"")
+		return nil, errors.New("a new schedule needs an interval or a cron expression: add --every 6h, or --cron \"0 2 * * *\"")
 	}
 	created := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: r.cluster.Namespace, Name: r.name}}
 	if created.Name == "" {

@@ -22,7 +22,7 @@ func Commands(s *cli.Session) []*cobra.Command {
 func restoreCommand(s *cli.Session) *cobra.Command {
 	r := &restoreOptions{Session: s}
 	cmd := &cobra.Command{
-		Use:   "restore NEW --from SNAPSHOT",
+		Use:   "restore (NEW | CLUSTER --in-place) [--from SNAPSHOT] [--until TIME]",
 		Short: "Restore a snapshot or a point in time into a new cluster, or with --in-place into an existing one",
 		Long: `Restore a snapshot into a new cluster. The command prints the manifest of the new cluster; with --apply, it creates the
 cluster instead.
