@@ -35,12 +35,19 @@ done
 # The chart uses these rules for the ClusterRole, and for the Roles if the operator watches only some namespaces.
 sed -n '/^rules:$/,$p' "$scratch/rbac/role.yaml" >"$chart/generated/manager-rules.yaml"
 
-# All subcharts of a parent chart share one set of template names, so the copy of the alerts for etcd-cluster needs its own name.
-sed 's/"etcd-operator\.alerts"/"etcd-cluster.alerts"/' "$chart/templates/_alerts.tpl" >charts/etcd-cluster/templates/_alerts.tpl
+# All subcharts of a parent chart share one set of template names, so the copy of the alerts for etcd-cluster needs its own names.
+sed 's/"etcd-operator\.alerts/"etcd-cluster.alerts/' "$chart/templates/_alerts.tpl" >charts/etcd-cluster/templates/_alerts.tpl
 "$tools/chart-docs" "$chart" charts/etcd-cluster
 
 mkdir -p dist docs/reference
 hack/render-chart.sh --set createNamespace=true "$chart" >dist/install.yaml
+
+# Helm renders only YAML, so the page of runbooks is one indented string in a copy of the chart.
+cp -r "$chart" "$scratch/chart"
+cp hack/runbooks.tpl "$scratch/chart/templates/runbooks.yaml"
+hack/render-chart.sh --set podMonitor.members=true --show-only templates/runbooks.yaml "$scratch/chart" >"$scratch/runbooks.yaml"
+sed -e '1,/^page: |$/d' -e 's/^  //' "$scratch/runbooks.yaml" >docs/reference/alerts.md
+
 "$tools/crd-ref-docs" --source-path=api --config=hack/api-reference.yaml --renderer=markdown \
 	--output-path=docs/reference/api.md --log-level=ERROR
 # crd-ref-docs prints some markers as Go structs, and leaves placeholders such as <cluster> to be taken for HTML tags.

@@ -36,16 +36,8 @@ func (r *nameRecorder) MustRegister(all ...prometheus.Collector) {
 
 const alertsFile = "../../charts/etcd-operator/templates/_alerts.tpl"
 
-func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
-	var manual []byte
-	for _, path := range []string{"../../docs/reference/metrics.md", "../../docs/reference/alerts.md"} {
-		page, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		manual = append(manual, page...)
-	}
-	alerts, err := os.ReadFile(alertsFile)
+func TestManualDescribesAllMetrics(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,16 +45,12 @@ func TestManualDescribesAllMetricsAndAlerts(t *testing.T) {
 	metrics.New(r)
 	metrics.AddBuildInfo(r, version.Build{})
 	metrics.AddShards(r, nil)
-	names := r.names
-	for _, match := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(string(alerts), -1) {
-		names = append(names, match[1])
+	if len(r.names) < 20 {
+		t.Errorf("found only %v", r.names)
 	}
-	if len(names) < 35 {
-		t.Errorf("found only %v", names)
-	}
-	for _, name := range names {
+	for _, name := range r.names {
 		if !strings.Contains(string(manual), "| `"+name+"` |") {
-			t.Errorf("neither metrics.md nor alerts.md describes %s", name)
+			t.Errorf("metrics.md does not describe %s", name)
 		}
 	}
 }

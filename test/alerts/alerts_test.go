@@ -77,6 +77,7 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 		{"a member is slow", `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x60`, "EtcdMemberSlow"},
 		{"a member was slow", `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x30`, ""},
 		{"a member is cut off", `etcd_operator_member_not_serving{$cluster, member="demo-x", cause="NoLeader"} 1x60`, "EtcdMemberNotServing"},
+		{"there is no backup", `etcd_operator_cluster_risk{$cluster, check="NoBackup"} 1x60`, "EtcdClusterAtRisk"},
 		{"the spare finds no node", `etcd_operator_cluster_spare_ready{$cluster} 0x60`, "EtcdSpareNotReady"},
 		{"a standby follows", `etcd_operator_standby_lag_seconds{$cluster} 5x60`, ""},
 		{"a standby cannot follow", `etcd_operator_standby_lag_seconds{$cluster} 0+60x60`, "EtcdStandbyBehind"},
@@ -162,6 +163,44 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 	}
 }
 
+func TestEachRiskFiresOnce(t *testing.T) {
+	const (
+		running   = `etcd_operator_cluster_members{$cluster, state="wanted"} 3x60`
+		slowDisk  = `etcd_operator_member_slow{$cluster, member="demo-x", cause="SlowDisk"} 1x60`
+		scheduled = `etcd_operator_snapshot_schedule_success_due_timestamp_seconds{$cluster, schedule="monthly"} 9999x60`
+	)
+	risk := func(check string) string {
+		return `etcd_operator_cluster_risk{$cluster, check="` + check + `"} 1x60` + "\n"
+	}
+	plain := renderAlerts(t, "etcd-operator")["EtcdClusterAtRisk"]
+	withMembers := renderAlerts(t, "etcd-operator", "--set", "podMonitor.members=true")["EtcdClusterAtRisk"]
+	for _, tc := range []struct{ claim, expr, metrics, want string }{
+		{"there are two risks", plain, risk("NoBackup") + risk("OneMember"), "NoBackup OneMember"},
+		{"two operator Pods report a risk", plain,
+			risk("NoBackup") + `etcd_operator_cluster_risk{$cluster, check="NoBackup", pod="former"} 1x58`, "NoBackup"},
+		{"a pause has removed the series", plain, `etcd_operator_cluster_risk{$cluster, check="NoBackup"} 1x30`, ""},
+		{"a standby wants no members", plain,
+			risk("SourceNotArchived") + `etcd_operator_cluster_members{$cluster, state="wanted"} 0x60`, "SourceNotArchived"},
+		{"a joining cluster does not serve yet", plain, risk("JoinOpen") + `etcd_operator_cluster_members{$cluster, state="wanted"} _x60`, ""},
+		{"a disk is a little slow", plain, risk("SlowDisk"), "SlowDisk"},
+		{"EtcdMemberSlow covers only its cause", plain, risk("SlowDisk") + risk("SlowNetwork") + slowDisk, "SlowNetwork"},
+		{"an old backup has no schedule", plain, risk("BackupOld"), "BackupOld"},
+		{"EtcdSnapshotOverdue covers a schedule", plain, risk("BackupOld") + risk("OneMember") + scheduled, "OneMember"},
+		{"only a CA needs an earlier warning", plain, risk("CertificateEnds") + risk("CAEnds"), "CAEnds"},
+		{"no other alert counts elections", plain, risk("LeaderChanges"), "LeaderChanges"},
+		{"EtcdLeaderChangesOften counts elections", withMembers, risk("LeaderChanges"), ""},
+	} {
+		var checks []string
+		for _, alert := range query(t, tc.expr, replace(parseSeries(t, running), parseSeries(t, tc.metrics))) {
+			checks = append(checks, alert.Metric.Get("check"))
+		}
+		slices.Sort(checks)
+		if got := strings.Join(checks, " "); got != tc.want {
+			t.Errorf("%s: want alerts for %q, got %q", tc.claim, tc.want, got)
+		}
+	}
+}
+
 // replace returns the added series, and every old series whose labels differ from all of them.
 func replace(old, added series) series {
 	for _, s := range old {
@@ -175,24 +214,30 @@ func replace(old, added series) series {
 // evaluate returns the names of the alerts that fire after an hour. It ignores the "for" durations of the rules.
 func evaluate(t *testing.T, alerts map[string]string, metrics series) (firing []string) {
 	t.Helper()
-	engine := promql.NewEngine(promql.EngineOpts{
-		MaxSamples: 1e6, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: parser.NewParser(parser.Options{}),
-	})
 	for name, expr := range alerts {
-		query, err := engine.NewInstantQuery(t.Context(), metrics, nil, expr, time.Unix(3600, 0))
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		found, err := query.Exec(t.Context()).Vector()
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		if len(found) > 0 {
+		if len(query(t, expr, metrics)) > 0 {
 			firing = append(firing, name)
 		}
 	}
 	slices.Sort(firing)
 	return firing
+}
+
+// query returns the result of an expression after an hour.
+func query(t *testing.T, expr string, metrics series) promql.Vector {
+	t.Helper()
+	engine := promql.NewEngine(promql.EngineOpts{
+		MaxSamples: 1e6, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: parser.NewParser(parser.Options{}),
+	})
+	instant, err := engine.NewInstantQuery(t.Context(), metrics, nil, expr, time.Unix(3600, 0))
+	if err != nil {
+		t.Fatalf("%s: %v", expr, err)
+	}
+	found, err := instant.Exec(t.Context()).Vector()
+	if err != nil {
+		t.Fatalf("%s: %v", expr, err)
+	}
+	return found
 }
 
 // renderAlerts returns the expressions of a chart's alerts by their names. It also checks the runbook link of each alert.

@@ -3,35 +3,50 @@ package alerts_test
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-var notInAnchors = regexp.MustCompile(`[^a-z0-9 -]`)
-
-// checkLink requires that an alert leads to an existing section of the manual.
+// checkLink requires that an alert links to its own runbook.
 func checkLink(t *testing.T, alert, link string) {
 	t.Helper()
-	_, place, _ := strings.Cut(link, "/docs/operations/")
-	page, section, _ := strings.Cut(place, "#")
-	text, err := os.ReadFile(filepath.Join("../../docs/operations", page))
-	if err != nil || page == "" {
-		t.Errorf("%s has the link %q: %v", alert, link, err)
-		return
+	const page = "/docs/reference/alerts.md"
+	if !strings.HasSuffix(link, page+"#"+strings.ToLower(alert)) {
+		t.Errorf("%s has the link %q", alert, link)
 	}
-	for line := range strings.Lines(strings.ToLower(string(text))) {
-		if title, is := strings.CutPrefix(line, "#"); is {
-			title = notInAnchors.ReplaceAllString(strings.TrimSpace(strings.TrimLeft(title, "#")), "")
-			if section == "" || strings.ReplaceAll(title, " ", "-") == section {
-				return
+	text, err := os.ReadFile("../.." + page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(text), "\n### "+alert+"\n") {
+		t.Errorf("%s has no section %s", page, alert)
+	}
+}
+
+func TestRulesOnlyLinkToRunbooksInTheConfiguredManual(t *testing.T) {
+	for _, chart := range []string{"etcd-operator", "etcd-cluster"} {
+		for manual, want := range map[string]string{
+			"https://git.example/docs/operations":  "https://git.example/docs/reference/alerts.md#etcdclusteratrisk",
+			"https://git.example/docs/operations/": "https://git.example/docs/reference/alerts.md#etcdclusteratrisk",
+			"https://git.example/operations/etcd":  "https://git.example/operations/etcd/../reference/alerts.md#etcdclusteratrisk",
+		} {
+			out, err := exec.Command("../../hack/render-chart.sh", "--set", "alerts.enabled=true,alerts.manual="+manual,
+				"--show-only", "templates/alerts.yaml", "../../charts/"+chart).Output()
+			if err != nil {
+				t.Fatalf("render %s: %v", chart, err)
+			}
+			if !strings.Contains(string(out), want) {
+				t.Errorf("%s with the manual %s has no link %s", chart, manual, want)
+			}
+			if strings.Contains(string(out), "runbook:") {
+				t.Errorf("the rules of %s contain runbooks, which Prometheus rejects", chart)
 			}
 		}
 	}
-	t.Errorf("%s: %s has no section %q", alert, page, section)
 }
 
 // TestDashboardsHaveValidQueries replaces the variables of Grafana, and parses each query.

@@ -10,18 +10,18 @@ import (
 
 func TestAlertsAndTroubleshootingLeadToTheRemedy(t *testing.T) {
 	const (
-		alerts = "charts/etcd-operator/templates/_alerts.tpl"
+		alerts = "docs/reference/alerts.md"
 		outage = "recovery.md#when-the-cluster-does-not-serve"
 	)
 	link := regexp.MustCompile(`[a-z-]+\.md[#a-z0-9-]*`)
 	for _, c := range []struct{ file, after, want string }{
-		{alerts, "alert: EtcdClusterUnavailable", outage},
-		{alerts, "alert: EtcdNoLeader", outage},
-		{alerts, "alert: EtcdDataDiverged", "consistency.md"},
-		{alerts, "alert: EtcdRolloutStuck", "troubleshooting.md#2-see-what-the-operator-waits-for"},
-		{alerts, "alert: EtcdSnapshotNotVerified", "backup.md#verification"},
-		{alerts, "alert: EtcdLeaderChangesOften", "performance.md#if-etcd-is-slow"},
-		{alerts, "alert: EtcdProposalsFailing", "healing.md#slow-and-half-dead-members"},
+		{alerts, "### EtcdClusterUnavailable", outage},
+		{alerts, "### EtcdNoLeader", outage},
+		{alerts, "### EtcdDataDiverged", "consistency.md#if-no-majority-decides"},
+		{alerts, "### EtcdRolloutStuck", "troubleshooting.md#2-see-what-the-operator-waits-for"},
+		{alerts, "### EtcdSnapshotNotVerified", "backup.md#verification"},
+		{alerts, "### EtcdLeaderChangesOften", "performance.md#if-etcd-is-slow"},
+		{alerts, "### EtcdProposalsFailing", "healing.md#slow-and-half-dead-members"},
 		{"docs/operations/troubleshooting.md", "# Troubleshooting", outage},
 		{"docs/operations/troubleshooting.md", "`QuorumLost`", outage},
 	} {
@@ -32,6 +32,20 @@ func TestAlertsAndTroubleshootingLeadToTheRemedy(t *testing.T) {
 		_, rest, _ := strings.Cut(string(text), c.after)
 		if got := link.FindString(rest); got != c.want {
 			t.Errorf("%s: the first link after %q is %q, want %q", c.file, c.after, got, c.want)
+		}
+	}
+}
+
+// Installed charts of earlier releases link to the guides of the main branch.
+func TestLinksOfReleasedAlertsResolve(t *testing.T) {
+	for _, target := range []string{
+		"backup.md#when-a-snapshot-fails", "continuous-backup.md#when-archiving-fails", "defragmentation.md",
+		"healing.md#slow-and-half-dead-members", "monitoring.md#alerts", "performance.md", "spare.md#when-the-spare-is-not-ready",
+		"standby.md#keep-it-like-the-primary", "standby.md#two-primaries", "standby.md#watch-it", "stores.md#rotate-the-key", "tls.md",
+		"tuning.md#large-values", "tuning.md#quota-and-volume", "tuning.md#timers", "upgrading.md#when-a-rollout-fails",
+	} {
+		if !resolves(t, root+"/docs/operations/monitoring.md", target) {
+			t.Errorf("docs/operations/%s does not exist", target)
 		}
 	}
 }
