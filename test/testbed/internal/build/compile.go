@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/cozystack/etcd-operator/test/testbed/internal/process"
 )
 
 // counter counts packages and modules in the go command's stderr.
@@ -83,7 +85,7 @@ func (b Builder) compile(ctx context.Context, t Target, out string) error {
 	}
 	step.Done(err)
 	if err != nil {
-		return fmt.Errorf("build %s: %w\n%s\n(the whole log is in %s)", t.Name, err, tail(logFile, 30), logFile)
+		return fmt.Errorf("build %s: %w\n%s", t.Name, err, process.EndOfLog(logFile, 30))
 	}
 	return nil
 }
@@ -162,14 +164,4 @@ func (b Builder) runGo(ctx context.Context, t Target, c *counter, stdout io.Writ
 		return fmt.Errorf("run go %s: %w", args[0], err)
 	}
 	return nil
-}
-
-// tail returns the last lines of a file.
-func tail(file string, n int) string {
-	raw, err := os.ReadFile(file)
-	if err != nil {
-		return ""
-	}
-	lines := strings.Split(strings.TrimRight(string(raw), "\n"), "\n")
-	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }

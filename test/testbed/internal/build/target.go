@@ -10,6 +10,9 @@ import (
 // KubeVersion is the Kubernetes version of modules/kube.
 const KubeVersion = "1.37.2"
 
+// KubePrograms are the programs of Kubernetes that the testbed runs.
+var KubePrograms = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"}
+
 // CertManagerVersion is the version in modules/certmanager, and S3Version that of the S3 server in modules/s3.
 const (
 	CertManagerVersion = "1.21.2"
@@ -24,6 +27,9 @@ const VPACRDFolder = "vpa-crds"
 
 // DefaultEtcd is the version of etcd, etcdctl and etcdutl in the bin folder.
 const DefaultEtcd = "3.6.16"
+
+// NewestEtcd is the version of the control plane's etcd. The examples use it too, so a first run compiles only one etcd.
+const NewestEtcd = "3.7.4"
 
 // olderEtcd is not the latest patch version of its minor version. Few tests need it.
 const olderEtcd = "3.6.14"
@@ -80,7 +86,7 @@ func EtcdVersions() []string {
 
 // Basic returns the names of the targets that most tests need: the cluster, and the latest patch of each minor version of etcd.
 func Basic() []string {
-	names := []string{"kube", "pause"}
+	names := []string{"kube", "services", "pause"}
 	for _, v := range EtcdVersions() {
 		if v != olderEtcd {
 			names = append(names, "etcd-"+v)
@@ -99,6 +105,8 @@ func Lookup(name string) (Target, error) {
 	switch {
 	case name == "kube":
 		return kubeTarget(), nil
+	case name == "services":
+		return servicesTarget(), nil
 	case name == "pause":
 		return pauseTarget(), nil
 	case name == "cert-manager":
@@ -119,17 +127,16 @@ func Lookup(name string) (Target, error) {
 	return Target{}, fmt.Errorf("unknown target %q: use one of %s, or all", name, strings.Join(Names(), ", "))
 }
 
-// kubeTarget builds all Kubernetes components as one program, kube, with a link under the name of each component. It also builds CoreDNS
-// and the volume provisioner.
+// kubeTarget builds all Kubernetes components as one program, kube, with a link under the name of each component.
 func kubeTarget() Target {
 	t := Target{
 		Name: "kube", Module: "modules/kube",
-		Packages: []string{"./cmd/kube", "./cmd/coredns", "./cmd/provisioner"},
-		Programs: map[string]string{"kube": "kube", "coredns": "coredns", "provisioner": "provisioner"},
+		Packages: []string{"./cmd/kube"},
+		Programs: map[string]string{"kube": "kube"},
 		Links:    map[string]string{},
 		LDFlags:  "-s -w" + kubeVersionFlags(),
 	}
-	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"} {
+	for _, c := range KubePrograms {
 		t.Links[c] = "kube"
 	}
 	return t
@@ -150,6 +157,14 @@ func kubeVersionFlags() string {
 		}
 	}
 	return b.String()
+}
+
+// servicesTarget is CoreDNS and the volume provisioner, which a ready-made Kubernetes needs too.
+func servicesTarget() Target {
+	return Target{
+		Name: "services", Module: "modules/kube", Packages: []string{"./cmd/coredns", "./cmd/provisioner"},
+		Programs: map[string]string{"coredns": "coredns", "provisioner": "provisioner"}, LDFlags: "-s -w",
+	}
 }
 
 func pauseTarget() Target {

@@ -16,14 +16,23 @@ import (
 	"github.com/cozystack/etcd-operator/test/testbed/internal/node"
 )
 
-// buildNeeded builds the control plane with its etcd, and the requested etcd images and add-ons.
-func (c *Cluster) buildNeeded(ctx context.Context, o UpOptions) error {
-	wanted := []string{"kube", "pause", "etcd-" + build.DefaultEtcd}
-	for _, v := range o.Etcd {
-		if v = strings.TrimPrefix(v, "v"); v != build.DefaultEtcd {
+// Required returns the targets of a cluster without add-ons, whose nodes have images of these etcd versions.
+func (c *Cluster) Required(etcd ...string) []string {
+	wanted := []string{"services", "pause", "etcd-" + build.NewestEtcd}
+	if c.Layout.Kubernetes() == c.Layout.Bin() {
+		wanted = append(wanted, "kube")
+	}
+	for _, v := range etcd {
+		if v = strings.TrimPrefix(v, "v"); v != build.NewestEtcd {
 			wanted = append(wanted, "etcd-"+v)
 		}
 	}
+	return wanted
+}
+
+// buildNeeded builds the control plane with its etcd, and the requested etcd images and add-ons.
+func (c *Cluster) buildNeeded(ctx context.Context, o UpOptions) error {
+	wanted := c.Required(o.Etcd...)
 	for _, name := range c.addOns(o.With...) {
 		if _, err := controlplane.FindAddOn(c.Layout, name); err != nil {
 			return err

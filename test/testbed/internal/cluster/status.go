@@ -8,7 +8,6 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/cozystack/etcd-operator/test/testbed/internal/build"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/controlplane"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/node"
@@ -48,10 +47,7 @@ type NodeStatus struct {
 
 // Status checks every part of the testbed.
 func (c *Cluster) Status(ctx context.Context) (Status, error) {
-	s := Status{
-		Dir: c.Layout.Root, Owner: c.State.Owner(), Kubeconfig: c.Layout.Kubeconfig(),
-		Kubernetes: "v" + build.KubeVersion,
-	}
+	s := Status{Dir: c.Layout.Root, Owner: c.State.Owner(), Kubeconfig: c.Layout.Kubeconfig()}
 	c.listBuilt(&s)
 	owned := c.isOwner()
 	s.Up = owned && c.nodes() > 0
@@ -63,7 +59,8 @@ func (c *Cluster) Status(ctx context.Context) (Status, error) {
 		s.Up = s.Up && p.Running
 		s.Components = append(s.Components, p)
 	}
-	states := c.nodeStates(ctx, owned)
+	version, states := c.askAPIServer(ctx, owned)
+	s.Kubernetes = version
 	for n := 1; n <= c.nodes(); n++ {
 		p := c.nodeStatus(ctx, n, owned, states)
 		s.Up = s.Up && p.Running && p.Ready && !p.Partitioned
@@ -84,21 +81,19 @@ func (c *Cluster) listBuilt(s *Status) {
 	}
 }
 
-// nodeStates returns what the API server knows about the nodes. It is empty if the API server does not answer, and then no node
-// counts as ready.
-func (c *Cluster) nodeStates(ctx context.Context, owned bool) map[string]controlplane.NodeState {
+// askAPIServer returns its version, and what it knows about the nodes. Both are empty if it does not answer, and then no node counts as
+// ready.
+func (c *Cluster) askAPIServer(ctx context.Context, owned bool) (version string, states map[string]controlplane.NodeState) {
 	if !owned || !c.table().Running("kube-apiserver") {
-		return nil
+		return "", nil
 	}
 	client, err := controlplane.NewClient(c.Layout)
 	if err != nil {
-		return nil
+		return "", nil
 	}
-	states, err := client.Nodes(ctx)
-	if err != nil {
-		return nil
-	}
-	return states
+	version, _ = client.Version(ctx)
+	states, _ = client.Nodes(ctx)
+	return version, states
 }
 
 func (c *Cluster) nodeStatus(ctx context.Context, n int, owned bool, states map[string]controlplane.NodeState) NodeStatus {
@@ -107,7 +102,8 @@ func (c *Cluster) nodeStatus(ctx context.Context, n int, owned bool, states map[
 		p.Running, p.PID = true, id.PID
 		p.Partitioned = network.Partitioned(ctx, id.PID)
 	}
-	p.Ready, p.Version = states[p.Name].Ready, states[p.Name].Version
+	p.Ready = states[p.Name].Ready && c.node(n).CrashLoop() == nil
+	p.Version = states[p.Name].Version
 	return p
 }
 

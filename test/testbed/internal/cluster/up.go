@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cozystack/etcd-operator/test/testbed/internal/controlplane"
@@ -28,11 +27,16 @@ type UpOptions struct {
 	With []string
 	// Profile is empty for the same profile as at the last start.
 	Profile profile.Profile
+	// Kubernetes is a folder with ready-made programs, or empty for the same Kubernetes as at the last start.
+	Kubernetes string
 }
 
 // Up builds missing programs and starts everything that is not running.
 func (c *Cluster) Up(ctx context.Context, o UpOptions) error {
 	o.Nodes, o.Profile = cmp.Or(o.Nodes, c.nodes(), DefaultNodes), cmp.Or(o.Profile, c.profile())
+	if err := c.useKubernetes(ctx, o.Kubernetes); err != nil {
+		return err
+	}
 	if err := c.buildNeeded(ctx, o); err != nil {
 		return err
 	}
@@ -239,80 +243,4 @@ func (c *Cluster) startNode(ctx context.Context, number int) error {
 	}
 	id, _ := c.table().Get(node.Name(number))
 	return network.Heal(ctx, id.PID)
-}
-
-// awaitNodes waits until all nodes are ready, and imports missing images into them.
-func (c *Cluster) awaitNodes(ctx context.Context, nodes int, ready *readyCount) error {
-	client, err := controlplane.NewClient(c.Layout)
-	if err != nil {
-		return err
-	}
-	err = c.await(ctx, 3*time.Minute, programNames(nodes), func() error {
-		states, err := client.Nodes(ctx)
-		if err != nil {
-			return err
-		}
-		var waiting []string
-		for n := 1; n <= nodes; n++ {
-			// After a restart, the API server may still report an old Ready condition. Only heartbeats after the start of the node count.
-			s := states[node.Name(n)]
-			if !s.Ready || s.Heartbeat.Before(c.table().StartedAt(node.Name(n))) {
-				waiting = append(waiting, node.Name(n))
-			}
-		}
-		ready.set(nodes - len(waiting))
-		if len(waiting) > 0 {
-			return fmt.Errorf("not ready: %v", waiting)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("wait for the nodes: %w", err)
-	}
-	files, err := filepath.Glob(c.Layout.Images("*.tar"))
-	if err != nil {
-		return fmt.Errorf("list images: %w", err)
-	}
-	return c.distribute(ctx, files)
-}
-
-// await repeats a check until it succeeds. It fails at once if one of the programs has ended.
-func (c *Cluster) await(ctx context.Context, limit time.Duration, programs []string, check func() error) error {
-	for end := time.Now().Add(limit); ; {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		for _, p := range programs {
-			if !c.table().Running(p) {
-				return fmt.Errorf("the program %s has ended; its log is %s", p, c.Layout.Logs(p+".log"))
-			}
-		}
-		if time.Now().After(end) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}
-
-// readyCount counts the nodes that are ready, for the progress output.
-type readyCount struct {
-	mu          sync.Mutex
-	done, total int
-}
-
-func (c *readyCount) set(done int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.done = done
-}
-
-func (c *readyCount) String() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return fmt.Sprintf("%d of %d ready", c.done, c.total)
 }

@@ -41,14 +41,18 @@ func newUp(o *options) *cobra.Command {
 			if err := c.Up(cmd.Context(), want); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), upMessage,
-				c.Out.Elapsed().Seconds(), build.KubeVersion, c.Layout.Kubeconfig(), c.Layout.Bin())
+			s, err := c.Status(cmd.Context())
+			if err == nil {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), upMessage, c.Out.Elapsed().Seconds(), s.Kubernetes, s.Kubeconfig, c.Layout.Bin())
+			}
 			return err
 		},
 	}
 	cmd.Flags().IntVar(&want.Nodes, "nodes", 0, fmt.Sprintf("number of nodes (default: the same as last time, or %d)", cluster.DefaultNodes))
 	cmd.Flags().Var(&want.Profile, "profile",
 		"fast, or production for Kubernetes' default timers and slow volumes (default: the same as last time, or fast)")
+	cmd.Flags().StringVar(&want.Kubernetes, "kubernetes", "",
+		"folder with ready-made programs of Kubernetes (default: the same as last time, or compile "+build.KubeVersion+")")
 	cmd.Flags().StringSliceVar(&want.Etcd, "etcd", []string{build.DefaultEtcd},
 		"etcd versions for which nodes get images, named localhost/etcd:vVERSION; supported: "+strings.Join(build.EtcdVersions(), ", "))
 	cmd.Flags().StringSliceVar(&want.With, "with", nil,
@@ -123,7 +127,7 @@ func newBuild(o *options) *cobra.Command {
 				return err
 			}
 			if len(names) == 0 {
-				names = []string{"kube", "pause", "etcd-" + build.DefaultEtcd}
+				names = c.Required(build.DefaultEtcd)
 			}
 			if i := slices.Index(names, "all"); i >= 0 {
 				names = slices.Replace(names, i, i+1, build.Basic()...)

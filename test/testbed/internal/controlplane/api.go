@@ -81,6 +81,19 @@ func (c *Client) Ready(ctx context.Context) error {
 	return err
 }
 
+// Version returns the version of the API server.
+func (c *Client) Version(ctx context.Context) (string, error) {
+	raw, err := c.request(ctx, http.MethodGet, "/version")
+	if err != nil {
+		return "", err
+	}
+	var info struct{ GitVersion string }
+	if err := json.Unmarshal(raw, &info); err != nil {
+		return "", fmt.Errorf("decode version: %w", err)
+	}
+	return info.GitVersion, nil
+}
+
 // Exists reports whether there is an object at a path.
 func (c *Client) Exists(ctx context.Context, path string) bool {
 	_, err := c.request(ctx, http.MethodGet, path)

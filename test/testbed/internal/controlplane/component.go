@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 
+	"github.com/cozystack/etcd-operator/test/testbed/internal/build"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/layout"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/process"
@@ -36,7 +37,12 @@ func Program(l layout.Layout, name string, speed profile.Profile) (process.Progr
 	p := process.Program{Name: name, Path: l.Bin(name), Args: args(l), Log: l.Logs(name + ".log"), Owner: l.Root}
 	var err error
 	switch name {
+	case "etcd":
+		p.Path = l.Bin("etcd-v"+build.NewestEtcd, name)
+	case "kube-apiserver", "kube-scheduler":
+		p.Path = l.Kubernetes(name)
 	case "kube-controller-manager":
+		p.Path = l.Kubernetes(name)
 		if speed != profile.Production {
 			p.Args = append(p.Args, "--node-monitor-period=1s", "--node-monitor-grace-period=8s", "--kube-api-qps=100", "--kube-api-burst=200")
 		}

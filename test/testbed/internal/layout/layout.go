@@ -88,6 +88,17 @@ func findSource(dir string) string {
 // Bin returns the folder of the built programs, or a path in it.
 func (l Layout) Bin(name ...string) string { return l.in("bin", name) }
 
+// ReadyMade returns the path of the link to the folder of a ready-made Kubernetes. Without that link, the cluster runs the compiled one.
+func (l Layout) ReadyMade() string { return l.Run("kubernetes") }
+
+// Kubernetes returns the folder of the Kubernetes that the cluster runs, or a path in it.
+func (l Layout) Kubernetes(name ...string) string {
+	if folder, err := os.Readlink(l.ReadyMade()); err == nil {
+		return filepath.Join(folder, filepath.Join(name...))
+	}
+	return l.Bin(name...)
+}
+
 // Images returns the folder of the image archives, or a path in it.
 func (l Layout) Images(name ...string) string { return l.in("images", name) }
 

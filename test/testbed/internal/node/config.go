@@ -20,7 +20,7 @@ func (n Node) configs() map[string]string {
 	values := map[string]any{
 		"HostIP": network.HostIP, "Domain": network.ClusterDomain, "PodNet": network.PodNet,
 		"NodePodNet": network.NodePodNet(n.Number), "CgroupRoot": cgroup.Path(n.Name()),
-		"PKI": n.Layout.PKI(), "Name": n.Name(), "Runc": n.Tools.Runc, "CNI": n.Tools.CNI,
+		"PKI": n.Layout.PKI(), "Name": n.Name(), "Runc": n.Tools.Runc, "CNI": n.Tools.CNI, "Minor": n.Minor,
 		"Registry": network.RegistryAddress, "Registries": n.Dir("registries"), "Tuned": n.Profile != profile.Production,
 	}
 	files := map[string]string{

@@ -24,6 +24,9 @@ func (n Node) Start(ctx context.Context, table process.Table) (started bool, err
 	if table.Running(n.Name()) {
 		return false, nil
 	}
+	if n.Minor, err = MinorOf(ctx, n.Layout.Kubernetes("kubelet")); err != nil {
+		return false, err
+	}
 	if err := n.Prepare(); err != nil {
 		return false, err
 	}
@@ -44,6 +47,18 @@ func (n Node) Start(ctx context.Context, table process.Table) (started bool, err
 		return true, err
 	}
 	return true, nil
+}
+
+// MinorOf returns the minor version of a kubelet, such as 37.
+func MinorOf(ctx context.Context, kubelet string) (minor int, err error) {
+	out, err := exec.CommandContext(ctx, kubelet, "--version").Output()
+	if err != nil {
+		return 0, fmt.Errorf("get the kubelet's version: %w", err)
+	}
+	if _, err := fmt.Sscanf(string(out), "Kubernetes v1.%d", &minor); err != nil {
+		return 0, fmt.Errorf("parse the kubelet's version %q: %w", out, err)
+	}
+	return minor, nil
 }
 
 // searchPath returns the PATH of the node. In the production profile, a slow mount comes before the programs of the machine.

@@ -75,7 +75,7 @@ func (n Node) setUpMounts() error {
 
 // boot starts containerd and imports the images. When the API server is reachable, it starts the kubelet and kube-proxy.
 func (n Node) boot(s *supervisor) error {
-	go s.keepRunning(n.log("containerd"), n.Tools.Containerd, "--config", n.Dir("containerd.toml"))
+	go n.keepRunning(s, "containerd", n.Tools.Containerd, "--config", n.Dir("containerd.toml"))
 	if err := await("unix", containerdSocket, time.Minute); err != nil {
 		return err
 	}
@@ -87,9 +87,9 @@ func (n Node) boot(s *supervisor) error {
 		return err
 	}
 	pki := n.Layout.PKI
-	go s.keepRunning(n.log("kube-proxy"), n.Layout.Bin("kube-proxy"),
+	go n.keepRunning(s, "kube-proxy", n.Layout.Kubernetes("kube-proxy"),
 		"--config="+n.Dir("kube-proxy.yaml"), "--hostname-override="+n.Name())
-	s.keepRunning(n.log("kubelet"), n.Layout.Bin("kubelet"),
+	n.keepRunning(s, "kubelet", n.Layout.Kubernetes("kubelet"),
 		"--config="+n.Dir("kubelet.yaml"), "--kubeconfig="+pki(n.Name()+".conf"),
 		"--hostname-override="+n.Name(), "--node-ip="+n.IP(),
 		fmt.Sprintf("--node-labels=topology.kubernetes.io/zone=zone%d", n.Number), "--v=2")

@@ -22,6 +22,8 @@ type Node struct {
 	Layout  layout.Layout
 	Tools   machine.Tools
 	Profile profile.Profile
+	// Minor is the minor version of the kubelet. Start sets it.
+	Minor int
 }
 
 var namePattern = regexp.MustCompile(`^node([1-9])$`)
@@ -66,7 +68,10 @@ func (n Node) bindMounts() map[string]string {
 
 // Prepare creates the node's folders, configuration and cgroups.
 func (n Node) Prepare() error {
-	dirs := []string{n.Dir("imported")}
+	if err := os.RemoveAll(n.Dir(crashLoops)); err != nil {
+		return fmt.Errorf("forget the crashes of %s: %w", n.Name(), err)
+	}
+	dirs := []string{n.Dir("imported"), n.Dir(crashLoops)}
 	for from, to := range n.bindMounts() {
 		dirs = append(dirs, from, to)
 	}

@@ -84,21 +84,7 @@ func (s *supervisor) run(logFile string, argv ...string) error {
 		return err
 	}
 	if status := <-end; status.ExitStatus() != 0 {
-		return fmt.Errorf("run %s: exit code %d, see %s", argv[0], status.ExitStatus(), logFile)
+		return fmt.Errorf("run %s: exit code %d, signal %d, see %s", argv[0], status.ExitStatus(), status.Signal(), logFile)
 	}
 	return nil
-}
-
-// keepRunning starts a program and restarts it whenever it ends.
-func (s *supervisor) keepRunning(logFile string, argv ...string) {
-	for {
-		end, err := s.start(logFile, argv...)
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-		} else {
-			status := <-end
-			fmt.Fprintf(os.Stderr, "%s ended (exit code %d, signal %d): restarting it\n", argv[0], status.ExitStatus(), status.Signal())
-		}
-		time.Sleep(time.Second)
-	}
 }

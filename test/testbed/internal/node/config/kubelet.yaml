@@ -17,8 +17,12 @@ rotateCertificates: false
 # Never remove images, because they cannot be pulled again.
 imageGCHighThresholdPercent: 100
 imageGCLowThresholdPercent: 99
+{{- if ge .Minor 35}}
 # By default, a kubelet that has pulled an image uses it only under that name, and tries to pull the same image under its loaded name.
 imagePullCredentialsVerificationPolicy: NeverVerify
+{{- else if ge .Minor 32}}
+featureGates: {KubeletCrashLoopBackOffMax: true}
+{{- end}}
 evictionHard: {memory.available: 50Mi, nodefs.available: 1%, imagefs.available: 1%}
 maxPods: 60
 {{- if .Tuned}}
