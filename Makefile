@@ -28,6 +28,8 @@ ROBUSTNESS = $(TEST) -tags=$(TAGS),robustness -count=1 -timeout 6h ./test/robust
 IMG ?= localhost/etcd-operator:dev
 # The source tree that the image is built from.
 TREE ?= .
+# The programs in cmd/ that "make build" builds.
+COMMANDS ?= ...
 # More arguments for the chart, for example CHART_ARGS="--set replicas=1".
 CHART_ARGS ?=
 # More arguments for go test in e2e and bench.
@@ -46,8 +48,8 @@ help: ## List the targets
 		/^[a-zA-Z0-9_-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: quickstart
-quickstart: ## Demonstrate the operator in the cluster of KUBECONFIG or, without that, in a local testbed
-	hack/quickstart.sh
+quickstart: ## Demonstrate the operator in the cluster of KUBECONFIG, else in kind, else in a local testbed
+	@hack/quickstart.sh
 
 .PHONY: install
 install: ## Install or upgrade the operator in the cluster of kubectl's context: REGISTRY=registry.example/team, or KIND=name
@@ -85,7 +87,7 @@ generate: $(TOOLS)/controller-gen $(TOOLS)/helm $(TOOLS)/chart-docs $(TOOLS)/crd
 
 .PHONY: build
 build: ## Build the programs: bin/etcd-operator, etcd-launcher, kubectl-etcd and etcd-migrate
-	$(BUILD) -o bin/ ./cmd/...
+	$(BUILD) -o bin/ $(addprefix ./cmd/,$(COMMANDS))
 
 .PHONY: plugin
 plugin: ## Build only bin/kubectl-etcd, which does not need Linux
@@ -102,7 +104,7 @@ status-picture: plugin ## Draw the README's picture from the cluster demo in kub
 	hack/status-picture.sh
 
 .PHONY: push
-push: $(TOOLS)/release $(TOOLS)/crane ## Build the operator image, push it to REGISTRY, and print its name
+push: $(TOOLS)/release $(if $(KIND),,$(TOOLS)/crane) ## Build the operator image, push it to REGISTRY, and print its name
 	hack/push.sh
 
 .PHONY: image
@@ -266,9 +268,18 @@ testbed-build: $(TESTBED) ## Build everything that the testbed and most tests ne
 testbed-addons: $(TESTBED) ## Build the testbed's add-ons, which only some end-to-end tests need
 	$(TESTBED) build cert-manager vpa
 
+# TESTBED_KUBERNETES is conda-forge, or a folder with ready-made programs. By default, the testbed compiles Kubernetes.
+CONDA_KUBERNETES := $(if $(filter conda-forge,$(TESTBED_KUBERNETES)),bin/kubernetes/bin/kubelet)
+
+bin/kubernetes/bin/kubelet:
+	@type -P micromamba >/dev/null || { echo 'install micromamba, or set TESTBED_KUBERNETES to a folder' >&2; exit 1; }
+	micromamba create --quiet --yes --prefix "$(CURDIR)/bin/kubernetes" --override-channels --channel conda-forge \
+		kubernetes-{server,node,client}=1.34
+
 .PHONY: testbed-up
-testbed-up: $(TESTBED) ## Start a three-node Kubernetes on this machine (kubeconfig in .testbed/kubeconfig); TESTBED_PROFILE=production or fast
-	$(TESTBED) up $(addprefix --profile=,$(TESTBED_PROFILE))
+testbed-up: $(TESTBED) $(CONDA_KUBERNETES) ## Start a three-node Kubernetes on this machine (kubeconfig in .testbed/kubeconfig); TESTBED_PROFILE=production or fast
+	$(TESTBED) up $(addprefix --profile=,$(TESTBED_PROFILE)) $(addprefix --etcd=,$(TESTBED_ETCD)) \
+		--kubernetes="$(or $(dir $(CONDA_KUBERNETES)),$(TESTBED_KUBERNETES))"
 
 .PHONY: testbed-down
 testbed-down: $(TESTBED) ## Stop the testbed and clean up after it
@@ -279,7 +290,7 @@ testbed-empty: $(TESTBED) ## Stop the testbed and delete all data of its Kuberne
 	$(TESTBED) down --wipe
 
 .PHONY: deploy
-deploy: $(TOOLS)/helm ## Install the operator from this tree into the testbed, or the image IMG into the cluster of KUBECONFIG
+deploy: ## Install the operator from this tree into the testbed, or the image IMG into the cluster of KUBECONFIG
 	IMG='$(if $(filter-out file,$(origin IMG)),$(IMG))' CHART_ARGS='$(CHART_ARGS)' hack/deploy.sh
 
 # The quick suite needs fewer versions of etcd than the others.
@@ -343,7 +354,7 @@ $(TOOLS)/actionlint: $(RELEASE_MODULE)
 # Helm 4 takes minutes to compile, so it comes from conda-forge where possible.
 $(TOOLS)/helm4/bin/helm:
 	if type -P micromamba >/dev/null; then \
-		micromamba create --yes --prefix $(CURDIR)/$(TOOLS)/helm4 --override-channels --channel conda-forge kubernetes-helm=4.2; \
+		micromamba create --quiet --yes --prefix $(CURDIR)/$(TOOLS)/helm4 --override-channels --channel conda-forge kubernetes-helm=4.2; \
 	else GOBIN=$(CURDIR)/$(@D) go install helm.sh/helm/v4/cmd/helm@v4.2.4; fi
 
 $(TOOLS)/mkdocs/bin/mkdocs:

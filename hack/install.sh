@@ -23,11 +23,11 @@ if [ -z "${ARCHITECTURES:-}" ]; then
 fi
 
 echo "==> Building the tools for an installation into context $context"
-make --no-print-directory --silent bin/tools/release bin/tools/crane bin/tools/helm
-image=$(ARCHITECTURES=$ARCHITECTURES hack/push.sh)
+helm=$(hack/find-helm.sh)
+image=$(ARCHITECTURES=$ARCHITECTURES make --no-print-directory --silent push)
 
 echo "==> Installing the operator, and waiting until it runs"
 # shellcheck disable=SC2086 # CHART_ARGS is a list of arguments
-bin/tools/helm upgrade etcd-operator charts/etcd-operator --install --kube-context "$context" \
+"$helm" upgrade etcd-operator charts/etcd-operator --install --kube-context "$context" \
 	--namespace etcd-operator-system --create-namespace --reset-then-reuse-values --wait \
 	--set-string "image.repository=${image%:*},image.tag=${image##*:},image.digest=" ${CHART_ARGS:-}

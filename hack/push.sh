@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the operator's image from this tree, puts it where nodes find it, and prints its name. Run by "make push" and hack/install.sh.
+# Builds the operator's image from this tree, puts it where nodes find it, and prints its name. Run by "make push".
 #
 #   REGISTRY=registry.example/team   pushes it there; log in first, or set PLAIN_HTTP=1 for a registry without TLS
 #   KIND=kind                        loads it into the kind cluster of that name instead

@@ -1,122 +1,151 @@
 #!/usr/bin/env bash
-# Demonstrates the operator in the cluster of KUBECONFIG or, without that, in the testbed: a local Kubernetes that this script starts. The
-# etcd cluster keeps running at the end.
+# Finds or starts a Kubernetes, installs the operator, and runs hack/tour.sh. Run by "make quickstart". It works with the bash 3.2 of macOS.
 #
-# The cluster of KUBECONFIG needs the operator ("make install"). With IMG, this script installs that image.
+# If the cluster of KUBECONFIG has no operator, REGISTRY installs it as "make install" does. IMG installs that image in any case.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 namespace=${QUICKSTART_NAMESPACE:-quickstart}
-started=$(date +%s)
-bold=""; dim=""; plain=""
-if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then bold=$'\e[1m'; dim=$'\e[2m'; plain=$'\e[0m'; fi
+kind_cluster=etcd-quickstart
+programs=$PWD/bin
+teardown="kubectl delete namespace $namespace"
 
-step=0
-say() {
-	step=$((step + 1))
-	printf '\n%s[%d/8] %s%s %s(%d s)%s\n' "$bold" "$step" "$1" "$plain" "$dim" "$(($(date +%s) - started))" "$plain"
-}
-run() { printf '%s$ %s%s\n' "$dim" "$*" "$plain"; "$@"; }
-die() { printf '%s\n' "$*" >&2; exit 1; }
+die() { printf 'quickstart: %s\n' "$*" >&2; exit 1; }
+installed() { type -P "$1" >/dev/null; }
+announce() { printf 'Way:    %s\nNeeds:  %s\nTakes:  about %s on two cores the first time, mostly to compile\n\n' "$@"; }
 
-kubectl() { "$kubectl" "$@"; }
-
-# etcdctl runs in the Pod of a voter, and connects to the client Service.
-etcdctl() {
-	local pod
-	pod=$(kubectl -n $namespace get pods -l etcd-operator.cozystack.io/cluster=demo,etcd-operator.cozystack.io/role=voter \
-		-o jsonpath='{.items[0].metadata.name}')
-	kubectl -n $namespace exec "$pod" -c etcd -- etcdctl --endpoints=demo-client.$namespace.svc:2379 "$@"
-}
-
-ready() { run kubectl -n $namespace wait --for=condition=Ready etcdcluster/demo --timeout=180s; }
-
-# scale also waits until the operator has seen the change. Before that, Ready is still True for the old size.
-scale() {
-	run kubectl -n $namespace scale etcdcluster/demo --replicas="$1"
-	local generation
-	generation=$(kubectl -n $namespace get etcdcluster/demo -o jsonpath='{.metadata.generation}')
-	kubectl -n $namespace wait --for=jsonpath='{.status.observedGeneration}'="$generation" etcdcluster/demo --timeout=30s >/dev/null
-	ready
+# target runs make, and shows a sign of life while Go compiles in silence.
+target() {
+	make --no-print-directory --silent "$@" 2>&1 | {
+		local line asked
+		while asked=$SECONDS; do
+			if IFS= read -r -t 30 line; then
+				[[ $line == "go: downloading "* ]] || printf '%s\n' "$line"
+			elif ((SECONDS - asked >= 30)); then # in bash 3.2, only the time tells a timeout from the end of the input
+				echo "    still working, $SECONDS s since the start"
+			else
+				printf %s "$line"
+				break
+			fi
+		done
+	}
 }
 
-identities() {
-	kubectl -n $namespace get etcdcluster/demo -o jsonpath='cluster ID {.status.clusterID}{"\n"}'
-	kubectl -n $namespace get etcdmembers --sort-by=.metadata.name -o jsonpath='{range .items[*]}{.metadata.name} {.status.memberID}{"\n"}{end}'
+build_plugin() {
+	echo "==> Compiling the kubectl plugin"
+	target plugin
 }
 
-say "A Kubernetes cluster"
-if [ -n "${KUBECONFIG:-}" ]; then
-	kubectl=$(type -P kubectl) || die "kubectl is not on your PATH"
-	echo "using the cluster of KUBECONFIG"
-else
-	make --no-print-directory testbed-up
+use_own_cluster() {
+	installed kubectl || die "install kubectl to use the cluster of KUBECONFIG"
+	local context crd
+	context=$(kubectl config current-context) || die "KUBECONFIG=$KUBECONFIG has no current context: choose one, or unset KUBECONFIG"
+	announce "your cluster: context $context, namespace $namespace" \
+		"Kubernetes 1.30 or later, a default StorageClass, and the operator or REGISTRY to install it" "10 minutes"
+
+	# The context is pinned, because the user may choose another one while Go compiles.
+	pin=$(mktemp)
+	trap 'rm -f "$pin"' EXIT
+	kubectl --kubeconfig "$pin" config set current-context "$context" >/dev/null
+	export KUBECONFIG=$pin:$KUBECONFIG
+
+	crd=$(kubectl get crd etcdclusters.etcd-operator.cozystack.io --ignore-not-found -o name --request-timeout=10s) ||
+		die "cannot use context $context: check your access, or unset KUBECONFIG for a local Kubernetes"
+	if [ -n "${IMG:-}" ]; then
+		target deploy
+	elif [ -z "$crd" ]; then
+		[ -n "${REGISTRY:-}" ] || die "context $context has no operator. Do one of these:
+  make quickstart REGISTRY=registry.example/team     with a registry that you can push to, and your nodes can pull from
+  make install quickstart KIND=NAME                  if it is a kind cluster
+  unset KUBECONFIG                                   for a local Kubernetes"
+		target install KIND=
+	fi
+	build_plugin
+}
+
+use_kind() {
+	announce "kind: cluster $kind_cluster, with a kubeconfig of its own" \
+		"your container engine, and internet access for the images of Kubernetes and etcd" "12 minutes"
+	mkdir -p bin
+	export KUBECONFIG=$PWD/bin/kind.kubeconfig
+	if kind get clusters 2>/dev/null | grep -x $kind_cluster >/dev/null; then
+		kind export kubeconfig --name $kind_cluster
+	else
+		kind create cluster --name $kind_cluster
+	fi
+	target install KIND=$kind_cluster
+	build_plugin
+	teardown="kind delete cluster --name $kind_cluster; unset KUBECONFIG"
+}
+
+use_testbed() {
+	local kubernetes=${TESTBED_KUBERNETES:-} source="compiled from source (micromamba would save that)" minutes=25
+	if [ -z "$kubernetes" ] && [ -e .testbed/run/cluster.json ]; then
+		source="as at its last start" minutes=11
+	elif [ -n "$kubernetes" ] || installed micromamba; then
+		kubernetes=${kubernetes:-conda-forge}
+		source="from $kubernetes" minutes=11
+	fi
+	announce "the testbed: three nodes on this machine, with Kubernetes $source" \
+		"root and 2 GB of memory; installs containerd, runc, CNI plugins, nftables and strace with apt-get" "$minutes minutes"
+
+	if [ "$kubernetes" = conda-forge ] && ! target bin/kubernetes/bin/kubelet; then
+		echo "==> conda-forge has failed, so Kubernetes is compiled: about 25 minutes in all"
+		kubernetes=
+	fi
+	echo "==> Starting the testbed"
+	target testbed-up TESTBED_KUBERNETES="$kubernetes" TESTBED_ETCD="${ETCD_VERSION:-3.7.4}"
 	export KUBECONFIG=$PWD/.testbed/kubeconfig
-	kubectl=$PWD/.testbed/bin/kubectl
-	own=1
+	target deploy COMMANDS="etcd-operator etcd-launcher kubectl-etcd"
+	programs=$programs:$PWD/.testbed/bin
+	teardown="make testbed-empty; unset KUBECONFIG"
+}
+
+# Each of these prints what this machine lacks for a way, or nothing.
+kind_lacks() {
+	if ! installed kind || ! installed kubectl; then
+		echo "install kind, kubectl, and Docker or Podman"
+	elif ! read -r -t 5 _ < <(exec 2>/dev/null; kind get clusters >/dev/null && echo); then
+		echo "start Docker or Podman, so that \"kind get clusters\" works"
+	fi
+}
+
+testbed_lacks() {
+	if [ "$(uname -s)" != Linux ] || ! { installed apt-get || installed containerd; }; then
+		echo "use Debian 12, or another Linux with the programs in test/testbed/README.md"
+	elif [ "$(id -u)" != 0 ]; then
+		echo "run this as root"
+	fi
+}
+
+installed go && installed git || die "install Go 1.26 and git"
+[[ $namespace =~ ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$ ]] || die "QUICKSTART_NAMESPACE=$namespace is not a valid name of a namespace"
+
+# After an earlier run, KUBECONFIG may name the testbed or the kind cluster.
+if [ "${KUBECONFIG:-}" -ef .testbed/kubeconfig ] || [ "${KUBECONFIG:-}" = "$PWD/.testbed/kubeconfig" ]; then
+	use_testbed
+elif [ -n "${KUBECONFIG:-}" ] && [ "$KUBECONFIG" != "$PWD/bin/kind.kubeconfig" ]; then
+	use_own_cluster
+elif for_kind=$(kind_lacks) && [ -z "$for_kind" ]; then
+	use_kind
+elif for_testbed=$(testbed_lacks) && [ -z "$for_testbed" ]; then
+	use_testbed
+else
+	die "this machine has no way to a Kubernetes yet. Choose one:
+  your cluster   set KUBECONFIG, for example to ~/.kube/config
+  kind           $for_kind
+  the testbed    $for_testbed"
 fi
-kubectl get nodes
-version=3.6.17
-[ ! "$KUBECONFIG" -ef .testbed/kubeconfig ] || version=3.6.16 # the testbed has only the images that it builds
 
-say "The operator and its kubectl plugin"
-if [ -n "${IMG:-}" ] || [ "$KUBECONFIG" -ef .testbed/kubeconfig ]; then
-	make --no-print-directory deploy
-elif [ -z "$(kubectl get crd etcdclusters.etcd-operator.cozystack.io --ignore-not-found -o name)" ]; then
-	die "this cluster has no operator: run \"make install\" first, or unset KUBECONFIG to use a local testbed"
-fi
-make --no-print-directory plugin
-
-say "An etcd cluster of three members"
-kubectl create namespace $namespace --dry-run=client -o yaml | kubectl apply -f - >/dev/null
-kubectl -n $namespace apply -f - <<-YAML
-	apiVersion: etcd-operator.cozystack.io/v1alpha2
-	kind: EtcdCluster
-	metadata:
-	  name: demo
-	spec:
-	  replicas: 3
-	  version: ${ETCD_VERSION:-$version}
-	  storage:
-	    size: 256Mi
-YAML
-scale 3
-run kubectl -n $namespace get etcdclusters,etcdmembers
-
-say "Write and read"
-run etcdctl put greeting "hello from $(date -u +%H:%M:%S)"
-run etcdctl get greeting
-
-say "Scale from three members to five, and back to three"
-scale 5
-run bin/kubectl-etcd -n $namespace status demo
-scale 3
-
-say "Pause: all members stop, their volumes and identities stay"
-before=$(identities)
-value=$(etcdctl get greeting --print-value-only)
-scale 0
-run kubectl -n $namespace get etcdclusters,pods
-
-say "Resume: the same cluster, the same members, the same data"
-scale 3
-[ "$(identities)" = "$before" ] || die "the cluster resumed with other identities: $(identities)"
-[ "$(etcdctl get greeting --print-value-only)" = "$value" ] || die "the cluster resumed without its data"
-printf '%s\n' "$before" "greeting is still: $value"
-
-say "The cluster in the kubectl plugin"
-run bin/kubectl-etcd -n $namespace status demo
-run bin/kubectl-etcd -n $namespace explain demo
+PATH=$programs:$PATH hack/tour.sh "$namespace"
 
 cat <<-TEXT
 
-	${bold}Done in $(($(date +%s) - started)) s. The cluster keeps running.${plain}
+	Done in $SECONDS s. The cluster keeps running.
 
-	Try more:
-	  export KUBECONFIG=$KUBECONFIG PATH=\$PWD/bin:${own:+\$PWD/.testbed/bin:}\$PATH
-	  kubectl -n $namespace delete pod -l etcd-operator.cozystack.io/cluster=demo --wait=false   # the operator recreates them
-	  kubectl etcd -n $namespace status demo --watch
+	Use it, and go on with docs/tutorial.md:
+	  export KUBECONFIG=$(printf %q "${KUBECONFIG#"${pin:-}:"}") PATH=$(printf %q "$programs"):"\$PATH"
+	  kubectl etcd -n $namespace status demo
 	Remove it:
-	  kubectl delete namespace $namespace${own:+
-	  make testbed-down}
+	  $teardown
 TEXT

@@ -4,4 +4,5 @@
 #   hack/render-chart.sh [--name-template NAME] [FLAGS OF HELM] CHART
 #
 # Templates can query a cluster only with --dry-run=server.
-exec "$(dirname "$0")/../bin/tools/helm" template --name-template etcd-operator --namespace etcd-operator-system --kube-version 1.30.0 "$@"
+helm=$("$(dirname "$0")/find-helm.sh") || exit
+exec "$helm" template --name-template etcd-operator --namespace etcd-operator-system --kube-version 1.30.0 "$@"
