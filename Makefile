@@ -324,37 +324,37 @@ bench-fleet: $(TESTBED) ## Measure the operator with many simulated clusters; CL
 
 LINT_MODULE := hack/tools/lint/go.mod hack/tools/lint/go.sum
 $(TOOLS)/golangci-lint: $(LINT_MODULE)
-	go -C hack/tools/lint build -o $(CURDIR)/$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+	go -C hack/tools/lint build -o "$(CURDIR)/$@" github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 $(GOTESTSUM): $(LINT_MODULE)
-	go -C hack/tools/lint build -o $(CURDIR)/$@ gotest.tools/gotestsum
+	go -C hack/tools/lint build -o "$(CURDIR)/$@" gotest.tools/gotestsum
 
 $(TOOLS)/govulncheck: hack/tools/vuln/go.mod hack/tools/vuln/go.sum
-	go -C hack/tools/vuln build -o $(CURDIR)/$@ golang.org/x/vuln/cmd/govulncheck
+	go -C hack/tools/vuln build -o "$(CURDIR)/$@" golang.org/x/vuln/cmd/govulncheck
 
 CODEGEN_MODULE := hack/tools/codegen/go.mod hack/tools/codegen/go.sum
 $(TOOLS)/controller-gen: $(CODEGEN_MODULE)
-	go -C hack/tools/codegen build -o $(CURDIR)/$@ sigs.k8s.io/controller-tools/cmd/controller-gen
+	go -C hack/tools/codegen build -o "$(CURDIR)/$@" sigs.k8s.io/controller-tools/cmd/controller-gen
 $(TOOLS)/crd-ref-docs: $(CODEGEN_MODULE)
-	go -C hack/tools/codegen build -o $(CURDIR)/$@ github.com/elastic/crd-ref-docs
+	go -C hack/tools/codegen build -o "$(CURDIR)/$@" github.com/elastic/crd-ref-docs
 $(TOOLS)/chart-docs: $(CODEGEN_MODULE) $(wildcard hack/tools/codegen/chart-docs/*.go)
-	go -C hack/tools/codegen build -o $(CURDIR)/$@ ./chart-docs
+	go -C hack/tools/codegen build -o "$(CURDIR)/$@" ./chart-docs
 
 RELEASE_MODULE := hack/tools/release/go.mod hack/tools/release/go.sum
 $(TOOLS)/release: $(RELEASE_MODULE) $(wildcard hack/tools/release/*.go)
-	go -C hack/tools/release build -o $(CURDIR)/$@ .
+	go -C hack/tools/release build -o "$(CURDIR)/$@" .
 $(TOOLS)/crane: $(RELEASE_MODULE)
-	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/google/go-containerregistry/cmd/crane
+	go -C hack/tools/release build -o "$(CURDIR)/$@" github.com/google/go-containerregistry/cmd/crane
 $(TOOLS)/helm: $(RELEASE_MODULE)
-	go -C hack/tools/release build -o $(CURDIR)/$@ helm.sh/helm/v3/cmd/helm
+	go -C hack/tools/release build -o "$(CURDIR)/$@" helm.sh/helm/v3/cmd/helm
 $(TOOLS)/kubeconform: $(RELEASE_MODULE)
-	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/yannh/kubeconform/cmd/kubeconform
+	go -C hack/tools/release build -o "$(CURDIR)/$@" github.com/yannh/kubeconform/cmd/kubeconform
 $(TOOLS)/actionlint: $(RELEASE_MODULE)
-	go -C hack/tools/release build -o $(CURDIR)/$@ github.com/rhysd/actionlint/cmd/actionlint
+	go -C hack/tools/release build -o "$(CURDIR)/$@" github.com/rhysd/actionlint/cmd/actionlint
 
 # Helm 4 takes minutes to compile, so it comes from conda-forge where possible.
 $(TOOLS)/helm4/bin/helm:
 	if type -P micromamba >/dev/null; then \
-		micromamba create --quiet --yes --prefix $(CURDIR)/$(TOOLS)/helm4 --override-channels --channel conda-forge kubernetes-helm=4.2; \
+		micromamba create --quiet --yes --prefix "$(CURDIR)/$(TOOLS)/helm4" --override-channels --channel conda-forge kubernetes-helm=4.2; \
 	else GOBIN=$(CURDIR)/$(@D) go install helm.sh/helm/v4/cmd/helm@v4.2.4; fi
 
 $(TOOLS)/mkdocs/bin/mkdocs:
@@ -367,4 +367,4 @@ tools: $(TOOLS)/golangci-lint $(GOTESTSUM) $(TOOLS)/controller-gen $(TOOLS)/helm
 # The testbed program is phony, so go build always runs: Go's cache knows best whether anything has changed.
 .PHONY: $(TESTBED)
 $(TESTBED):
-	go -C test/testbed build -o $(CURDIR)/$@ .
+	go -C test/testbed build -o "$(CURDIR)/$@" .

@@ -81,10 +81,10 @@ use_kind() {
 use_testbed() {
 	local kubernetes=${TESTBED_KUBERNETES:-} source="compiled from source (micromamba would save that)" minutes=25
 	if [ -z "$kubernetes" ] && [ -e .testbed/run/cluster.json ]; then
-		source="as at its last start" minutes=11
+		source="as at its last start" minutes=8
 	elif [ -n "$kubernetes" ] || installed micromamba; then
 		kubernetes=${kubernetes:-conda-forge}
-		source="from $kubernetes" minutes=11
+		source="from $kubernetes" minutes=8
 	fi
 	announce "the testbed: three nodes on this machine, with Kubernetes $source" \
 		"root and 2 GB of memory; installs containerd, runc, CNI plugins, nftables and strace with apt-get" "$minutes minutes"

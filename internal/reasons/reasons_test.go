@@ -17,7 +17,8 @@ func TestThePageIsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("<!-- Generated from internal/reasons: go test ./internal/reasons -rewrite -->\n\n# Reasons\n\n" +
 		"The reasons in conditions and Events, what they mean, and what to do. " +
-		"Without an entry in the last column the operator continues by itself.\n")
+		"Without an entry in the last column the operator continues by itself. " +
+		"The reasons of the condition `AtRisk` are [the checks of `doctor`](checks.md).\n")
 	for _, topic := range Topics {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Reason | Meaning | What to do |\n|---|---|---|\n", topic.Title, topic.About)
 		for _, r := range topic.Reasons {

@@ -116,6 +116,7 @@ var suites = map[string][]string{
 		"TestRecipeSwitchesToAStandbyAndBack",
 		"TestRecipeTriesARecoveryOnACopy",
 		"TestRecipesOfProtectionKeepTheData",
+		"TestTutorialWorksAsPrinted",
 	},
 	"disaster": {"TestApplicationIsServedAgainFromNothing"},
 	"standby": {
@@ -259,9 +260,11 @@ var suites = map[string][]string{
 	},
 	"applications": {
 		"TestApplicationInAnotherNamespaceFollowsANewCA",
+		"TestClientsOfTheManualOutlastARenewalAndARestart",
 		"TestControlPlaneGoesThroughARestoreAndALostQuorum",
 		"TestDoctorFindsNothingInTheProductionExample",
 		"TestHTTPCallsOfAPISIXWorkWithItsExample",
+		"TestManifestOfTheReadmeGetsNoWarning",
 		"TestMinimalExampleServes",
 		"TestPatroniKeepsItsPrimary",
 		"TestQuickstartPassesBesideAnotherKindNamedEtcd",

@@ -76,7 +76,9 @@ make --no-print-directory testbed-empty
 rm -rf "$work"
 mkdir -p "$work"
 testbed up --with registry --etcd 3.6.16
-crane push .testbed/images/etcd_v3.6.16.tar $address/coreos/etcd:v3.6.16 >/dev/null
+for version in v3.6.16 v3.7.4; do
+	crane push .testbed/images/etcd_$version.tar $address/coreos/etcd:$version >/dev/null
+done
 
 section "Two releases: of this commit, and of ${PREVIOUS:=HEAD~1}"
 release 0.9.0 "$PREVIOUS"
@@ -139,7 +141,7 @@ readme sh >"$work/readme/commands.sh"
 (cd "$work/readme" && bash -e commands.sh) | grep -x world || fail "the commands of the README do not work"
 kubectl wait --for=jsonpath='{.status.readyMembers}'=5 etcdcluster/demo --timeout=5m
 PATH=$repository/gobin:$PATH kubectl etcd members demo
-kubectl delete etcdcluster/demo
+kubectl delete -f "$work/readme/demo.yaml"
 kubectl wait --for=delete pods --all --timeout=2m
 
 section "Uninstall: clusters go on"

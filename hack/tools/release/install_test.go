@@ -17,17 +17,26 @@ func newInstallRepository(t *testing.T) repository {
 			*nodeInfo*) printf 'arm64\narm64\n' ;;
 			*"-f -") cat >/dev/null ;;
 			"get crd"*) echo "$DEFINITION" ;;
+			*'!quickstart'*) echo "$FOREIGN" ;;
 			esac`,
+		"path/kind":       fake + `[ "$1" != get ] || { echo "$CLUSTERS"; $ENGINE; }`,
+		"path/micromamba": fake + "$CONDA",
+		"path/helm":       fake + "echo $INSTALLED",
+		"path/uname":      fake + "echo ${SYSTEM:-Linux}",
+		"path/id":         fake + "echo ${USER_ID:-0}",
+
+		".testbed/bin/testbed": fake + "touch .testbed/kubeconfig bin/etcd-operator.tar",
 	}
 	for _, name := range []string{
-		"path/kind", "path/tar", "bin/kubectl-etcd", "bin/tools/release", "bin/tools/crane", "bin/tools/helm",
+		"path/apt-get", "path/tar", "bin/kubectl-etcd", "bin/tools/release", "bin/tools/crane", "bin/tools/helm",
 	} {
 		files[name] = fake
 	}
 	for _, source := range []string{"release/go.mod", "release/go.sum"} {
 		files["hack/tools/"+source] = ""
 	}
-	return newRepository(t, files, "../Makefile", "install.sh", "push.sh", "deploy.sh", "render-chart.sh", "quickstart.sh")
+	return newRepository(t, files, "../Makefile",
+		"install.sh", "push.sh", "deploy.sh", "render-chart.sh", "find-helm.sh", "quickstart.sh", "tour.sh")
 }
 
 // tryMake runs make without the variables of this process. It returns the output, followed by the calls of the fakes.
