@@ -1843,8 +1843,9 @@ spec:
                         duration('1s')) || oldSelf.hasValue() && self == oldSelf.value()
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
-                      sends heartbeats to the other members, in milliseconds. Set
-                      it to about the round-trip time between members. Default 100.
+                      sends heartbeats to the other members, in milliseconds. etcd
+                      advises about one round trip between members; three avoid the
+                      warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
@@ -5760,8 +5761,8 @@ spec:
                       heartbeatIntervalMilliseconds:
                         description: HeartbeatIntervalMilliseconds is how often the
                           leader sends heartbeats to the other members, in milliseconds.
-                          Set it to about the round-trip time between members. Default
-                          100.
+                          etcd advises about one round trip between members; three
+                          avoid the warning SlowNetwork. Default 100.
                         format: int32
                         maximum: 10000
                         minimum: 10

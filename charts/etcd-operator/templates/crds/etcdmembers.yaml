@@ -1457,8 +1457,9 @@ spec:
                     type: string
                   heartbeatIntervalMilliseconds:
                     description: HeartbeatIntervalMilliseconds is how often the leader
-                      sends heartbeats to the other members, in milliseconds. Set
-                      it to about the round-trip time between members. Default 100.
+                      sends heartbeats to the other members, in milliseconds. etcd
+                      advises about one round trip between members; three avoid the
+                      warning SlowNetwork. Default 100.
                     format: int32
                     maximum: 10000
                     minimum: 10
