@@ -52,8 +52,9 @@ esac
 echo "==> Installing the operator into namespace $namespace"
 manifest=$(mktemp)
 trap 'rm -f "$manifest"' EXIT
+# Without --take-ownership, Helm 4 refuses to render objects that an earlier run has applied.
 # shellcheck disable=SC2086 # CHART_ARGS is a list of arguments
-KUBECONFIG=$config hack/render-chart.sh --dry-run=server --namespace "$namespace" "${settings[@]}" ${CHART_ARGS:-} \
+KUBECONFIG=$config hack/render-chart.sh --dry-run=server --take-ownership --namespace "$namespace" "${settings[@]}" ${CHART_ARGS:-} \
 	"$tree/charts/etcd-operator" >"$manifest"
 KUBECONFIG=$config "$kubectl" apply --server-side --force-conflicts --field-manager=etcd-operator-deploy -f "$manifest" >/dev/null
 KUBECONFIG=$config "$kubectl" --namespace "$namespace" rollout status deployment/etcd-operator --timeout=3m

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 pinned=bin/tools/helm
 conda=bin/tools/helm4/bin/helm
-recent='^v(3\.(1[4-9]|[2-9][0-9])|[4-9])' # --reset-then-reuse-values came with 3.14
+recent='^v(3\.(1[7-9]|[2-9][0-9])|[4-9])' # --take-ownership came with 3.17
 
 if [ -x $pinned ]; then
 	echo "$PWD/$pinned"
@@ -14,7 +14,7 @@ elif [[ $(helm version --short 2>/dev/null) =~ $recent ]]; then
 elif type -P micromamba >/dev/null && make --silent $conda >&2; then
 	echo "$PWD/$conda"
 else
-	echo "==> Compiling Helm, because none from 3.14 on is installed" >&2
+	echo "==> Compiling Helm, because none from 3.17 on is installed" >&2
 	make --silent $pinned >&2
 	echo "$PWD/$pinned"
 fi

@@ -53,9 +53,9 @@ func TestHelmIsCompiledOnlyAsTheLastResort(t *testing.T) {
 	r := newInstallRepository(t)
 	r.run("rm", "bin/tools/helm")
 	for variables, want := range map[string]string{
-		"INSTALLED=v3.14.0":      "/path/helm\n",
+		"INSTALLED=v3.17.0":      "/path/helm\n",
 		"INSTALLED=v4.0.1":       "/path/helm\n",
-		"INSTALLED=v3.13.3":      "/helm4/bin/helm\n",
+		"INSTALLED=v3.16.4":      "/helm4/bin/helm\n",
 		"INSTALLED= CONDA=false": "/tools/helm\n",
 	} {
 		if out := r.run("sh", "-c", `env -i PATH="$PWD/path:$PATH" `+variables+" hack/find-helm.sh"); !strings.HasSuffix(out, want) {
