@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
 # Finds or starts a Kubernetes, installs the operator, and runs hack/tour.sh. Run by "make quickstart". It works with the bash 3.2 of macOS.
 #
-# If the cluster of KUBECONFIG has no operator, REGISTRY installs it as "make install" does. IMG installs that image in any case.
+# If the cluster of KUBECONFIG has no operator, REGISTRY installs it as "make install" does. IMG installs that image as "make deploy" does.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 namespace=${QUICKSTART_NAMESPACE:-quickstart}
 kind_cluster=etcd-quickstart
 programs=$PWD/bin
-teardown="kubectl delete namespace $namespace"
 
 die() { printf 'quickstart: %s\n' "$*" >&2; exit 1; }
 installed() { type -P "$1" >/dev/null; }
@@ -16,7 +15,8 @@ announce() { printf 'Way:    %s\nNeeds:  %s\nTakes:  about %s on two cores the f
 
 # target runs make, and shows a sign of life while Go compiles in silence.
 target() {
-	make --no-print-directory --silent "$@" 2>&1 | {
+	# A KUBECONFIG on the command line of the outer make would override the exported one.
+	make --no-print-directory --silent KUBECONFIG="${KUBECONFIG:-}" "$@" 2>&1 | {
 		local line asked
 		while asked=$SECONDS; do
 			if IFS= read -r -t 30 line; then
@@ -38,7 +38,7 @@ build_plugin() {
 
 use_own_cluster() {
 	installed kubectl || die "install kubectl to use the cluster of KUBECONFIG"
-	local context crd
+	local context crd schedules release
 	context=$(kubectl config current-context) || die "KUBECONFIG=$KUBECONFIG has no current context: choose one, or unset KUBECONFIG"
 	announce "your cluster: context $context, namespace $namespace" \
 		"Kubernetes 1.30 or later, a default StorageClass, and the operator or REGISTRY to install it" "10 minutes"
@@ -51,7 +51,13 @@ use_own_cluster() {
 
 	crd=$(kubectl get crd etcdclusters.etcd-operator.cozystack.io --ignore-not-found -o name --request-timeout=10s) ||
 		die "cannot use context $context: check your access, or unset KUBECONFIG for a local Kubernetes"
+	schedules=$(kubectl get crd etcdsnapshotschedules.etcd-operator.cozystack.io --ignore-not-found -o name)
+	[ -z "$crd" ] || [ -n "$schedules" ] ||
+		die "context $context has version 0.5 of the operator: upgrade it as in docs/operations/install.md, or unset KUBECONFIG"
 	if [ -n "${IMG:-}" ]; then
+		release=$(kubectl get crd etcdclusters.etcd-operator.cozystack.io --ignore-not-found \
+			-o jsonpath='{.metadata.annotations.meta\.helm\.sh/release-name}')
+		[ -z "$release" ] || die "IMG would overwrite the settings of the Helm release $release: unset IMG to use its operator"
 		target deploy
 	elif [ -z "$crd" ]; then
 		[ -n "${REGISTRY:-}" ] || die "context $context has no operator. Do one of these:
@@ -61,6 +67,13 @@ use_own_cluster() {
 		target install KIND=
 	fi
 	build_plugin
+
+	teardown="kubectl --context $(printf %q "$context")"
+	if kubectl get namespace "$namespace" >/dev/null 2>&1; then # it may hold other things
+		teardown+=" -n $namespace delete etcdsnapshotschedule/demo etcdcluster/demo"$'\n'"The namespace and the snapshots stay."
+	else
+		teardown+=" delete namespace $namespace"
+	fi
 }
 
 use_kind() {
@@ -82,6 +95,8 @@ use_testbed() {
 	local kubernetes=${TESTBED_KUBERNETES:-} source="compiled from source (micromamba would save that)" minutes=25
 	if [ -z "$kubernetes" ] && [ -e .testbed/run/cluster.json ]; then
 		source="as at its last start" minutes=8
+		# If bin has been deleted since, this fetches Kubernetes again.
+		[ "$(readlink .testbed/run/kubernetes)" != "$PWD/bin/kubernetes/bin" ] || kubernetes=conda-forge
 	elif [ -n "$kubernetes" ] || installed micromamba; then
 		kubernetes=${kubernetes:-conda-forge}
 		source="from $kubernetes" minutes=8

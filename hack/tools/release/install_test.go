@@ -16,6 +16,8 @@ func newInstallRepository(t *testing.T) repository {
 			*current-context) echo mine ;;
 			*nodeInfo*) printf 'arm64\narm64\n' ;;
 			*"-f -") cat >/dev/null ;;
+			"get crd etcdsnapshotschedules"*) echo "${SCHEDULES-$DEFINITION}" ;;
+			"get crd"*release-name*) echo "$OWNER" ;;
 			"get crd"*) echo "$DEFINITION" ;;
 			*'!quickstart'*) echo "$FOREIGN" ;;
 			esac`,

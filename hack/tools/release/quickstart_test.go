@@ -42,6 +42,8 @@ func TestQuickstartSaysWhyItCannotRun(t *testing.T) {
 		"KUBECONFIG= ENGINE=false USER_ID=1000":  "run this as root",
 		"QUICKSTART_NAMESPACE=--all":             "not a valid name",
 		"DEFINITION=installed FOREIGN=demo":      "would pause your cluster",
+		"DEFINITION=installed SCHEDULES=":        "has version 0.5",
+		"DEFINITION=installed OWNER=a IMG=b":     "Helm release a",
 	} {
 		if out, err := newInstallRepository(t).tryMake("quickstart " + args); err == nil || !strings.Contains(out, want) {
 			t.Errorf("%s: got %v and %q, want a failure with %q", args, err, out, want)
@@ -61,5 +63,34 @@ func TestHelmIsCompiledOnlyAsTheLastResort(t *testing.T) {
 		if out := r.run("sh", "-c", `env -i PATH="$PWD/path:$PATH" `+variables+" hack/find-helm.sh"); !strings.HasSuffix(out, want) {
 			t.Errorf("%s: got %q, want %q", variables, out, want)
 		}
+	}
+}
+
+// Make passes the variables of its command line on to each make below it, where they override the environment.
+func TestQuickstartInstallsWithItsOwnKubeconfig(t *testing.T) {
+	for args, want := range map[string]string{
+		"KUBECONFIG=":                       "/bin/kind.kubeconfig for Helm",
+		"KUBECONFIG=a:b REGISTRY=r.example": ":a:b for Helm", // after the file that pins the context
+	} {
+		r := newInstallRepository(t)
+		r.run("sh", "-c", `echo 'echo "$KUBECONFIG for Helm"' >>bin/tools/helm`)
+		if out, err := r.tryMake("quickstart " + args); err != nil || !strings.Contains(out, want) {
+			t.Errorf("%s: want %q: %v: %s", args, want, err, out)
+		}
+	}
+}
+
+func TestQuickstartAdvisesToRemoveOnlyWhatItCreated(t *testing.T) {
+	out, err := newInstallRepository(t).tryMake("quickstart DEFINITION=installed QUICKSTART_NAMESPACE=shop")
+	if err != nil || strings.Contains(out, "delete namespace") || !strings.Contains(out, "kubectl --context mine -n shop delete") {
+		t.Errorf("want advice that names the context, and keeps the namespace: %v: %s", err, out)
+	}
+}
+
+func TestQuickstartFetchesADeletedKubernetesAgain(t *testing.T) {
+	r := newInstallRepository(t)
+	r.run("sh", "-c", `mkdir .testbed/run && touch .testbed/run/cluster.json && ln -s "$PWD/bin/kubernetes/bin" .testbed/run/kubernetes`)
+	if out, err := r.tryMake("quickstart KUBECONFIG= ENGINE=false"); err != nil || !strings.Contains(out, "micromamba create") {
+		t.Errorf("%v: %s", err, out)
 	}
 }

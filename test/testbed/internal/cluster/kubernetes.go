@@ -19,7 +19,7 @@ const oldestMinor = 30
 // useKubernetes makes the cluster run the ready-made programs in a folder, until it is wiped. Without a folder, it keeps what it has.
 func (c *Cluster) useKubernetes(ctx context.Context, folder string) error {
 	if folder == "" {
-		return nil
+		return c.checkLastKubernetes(ctx)
 	}
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -41,6 +41,18 @@ func (c *Cluster) useKubernetes(ctx context.Context, folder string) error {
 	// People and scripts find kubectl in bin. The servers there stay the compiled ones, for the integration tests.
 	if _, err := os.Stat(c.Layout.Bin("kube")); err != nil {
 		return relink(c.Layout.Kubernetes("kubectl"), c.Layout.Bin("kubectl"))
+	}
+	return nil
+}
+
+// checkLastKubernetes fails if the ready-made programs of the last start are gone.
+func (c *Cluster) checkLastKubernetes(ctx context.Context) error {
+	folder := c.Layout.Kubernetes()
+	if folder == c.Layout.Bin() {
+		return nil
+	}
+	if err := checkKubernetes(ctx, folder); err != nil {
+		return fmt.Errorf("use the Kubernetes in %s: %w: put it back, or delete the testbed's data with `testbed down --wipe`", folder, err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,5 +54,15 @@ func TestAnUnusableKubernetesIsRefused(t *testing.T) {
 		if err := c.useKubernetes(t.Context(), folder); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestADeletedKubernetesIsExplained(t *testing.T) {
+	c, folder := stopped(t), fakeKubernetes(t, "v1.34.3")
+	if err := errors.Join(c.useKubernetes(t.Context(), folder), os.RemoveAll(folder)); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.useKubernetes(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "down --wipe") {
+		t.Errorf("got %v, want advice", err)
 	}
 }

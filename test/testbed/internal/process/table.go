@@ -52,7 +52,7 @@ func (t Table) Start(p Program) (started bool, err error) {
 	go func() { _ = cmd.Wait() }()
 	id, err := Identify(cmd.Process.Pid)
 	if err != nil {
-		return false, fmt.Errorf("start %s: it ended at once, see %s: %w", p.Name, p.Log, err)
+		return false, fmt.Errorf("start %s: it ended at once: %w\n%s", p.Name, err, EndOfLog(p.Log, 5))
 	}
 	if err := t.write(p.Name, id); err != nil {
 		_ = id.Signal(syscall.SIGKILL)
