@@ -82,7 +82,8 @@ use_kind() {
 	mkdir -p bin
 	export KUBECONFIG=$PWD/bin/kind.kubeconfig
 	if kind get clusters 2>/dev/null | grep -x $kind_cluster >/dev/null; then
-		kind export kubeconfig --name $kind_cluster
+		kind export kubeconfig --name $kind_cluster ||
+			die "start the container $kind_cluster-control-plane, or run: kind delete cluster --name $kind_cluster"
 	else
 		kind create cluster --name $kind_cluster
 	fi
