@@ -41,7 +41,7 @@ use_own_cluster() {
 	local context crd schedules release
 	context=$(kubectl config current-context) || die "KUBECONFIG=$KUBECONFIG has no current context: choose one, or unset KUBECONFIG"
 	announce "your cluster: context $context, namespace $namespace" \
-		"Kubernetes 1.30 or later, a default StorageClass, and the operator or REGISTRY to install it" "10 minutes"
+		"Kubernetes 1.30 or later, a default StorageClass, and the operator or REGISTRY to install it" "7 minutes"
 
 	# The context is pinned, because the user may choose another one while Go compiles.
 	pin=$(mktemp)
@@ -78,7 +78,7 @@ use_own_cluster() {
 
 use_kind() {
 	announce "kind: cluster $kind_cluster, with a kubeconfig of its own" \
-		"your container engine, and internet access for the images of Kubernetes and etcd" "12 minutes"
+		"your container engine, and internet access for the images of Kubernetes and etcd" "10 minutes"
 	mkdir -p bin
 	export KUBECONFIG=$PWD/bin/kind.kubeconfig
 	if kind get clusters 2>/dev/null | grep -x $kind_cluster >/dev/null; then
@@ -93,7 +93,7 @@ use_kind() {
 }
 
 use_testbed() {
-	local kubernetes=${TESTBED_KUBERNETES:-} source="compiled from source (micromamba would save that)" minutes=25
+	local kubernetes=${TESTBED_KUBERNETES:-} source="compiled from source (micromamba would save that)" minutes=16
 	if [ -z "$kubernetes" ] && [ -e .testbed/run/cluster.json ]; then
 		source="as at its last start" minutes=8
 		# If bin has been deleted since, this fetches Kubernetes again.
@@ -106,7 +106,7 @@ use_testbed() {
 		"root and 2 GB of memory; installs containerd, runc, CNI plugins, nftables and strace with apt-get" "$minutes minutes"
 
 	if [ "$kubernetes" = conda-forge ] && ! target bin/kubernetes/bin/kubelet; then
-		echo "==> conda-forge has failed, so Kubernetes is compiled: about 25 minutes in all"
+		echo "==> conda-forge has failed, so Kubernetes is compiled: about 16 minutes in all"
 		kubernetes=
 	fi
 	echo "==> Starting the testbed"
