@@ -44,6 +44,9 @@ func TestRecipePromotesAStandbyInADrillAndAfterALoss(t *testing.T) {
 	parallel(t, 3)
 	a, b := newSites(t)
 	b.runRecipe("standby.md#create-a-standby", "")
+	b.await("the archive has the new user: only the CA differs", func() {
+		b.Expect(b.get().Status.Standby).To(gomega.HaveField("Comparison.Differences", gomega.ConsistOf(gomega.ContainSubstring("the CA"))))
+	})
 	b.runRecipe("standby.md#a-drill", "restore|patch|wait|promote")
 	b.copyNamed("drill").expectData("first")
 	b.runRecipe("standby.md#a-drill", "kubectl delete")
