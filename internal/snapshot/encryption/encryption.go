@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // Suffix ends the name of an encrypted object.
@@ -39,13 +39,9 @@ type PublicKey string
 
 // ParseKeys reads the output of age-keygen, or several such outputs in a row. It also accepts them as editors on Windows save them.
 func ParseKeys(file []byte) (Keys, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), file)
-	if err != nil {
-		return Keys{}, fmt.Errorf("%w: %w", ErrBadKey, err)
-	}
 	var keys Keys
-	for i, line := range strings.Split(string(text), "\n") {
-		line = strings.Trim(line, " \t\r\ufeff")
+	for i, line := range strings.Split(string(textfile.Decode(file)), "\n") {
+		line = strings.Trim(line, " \t\ufeff")
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}

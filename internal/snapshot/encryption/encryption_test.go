@@ -15,8 +15,9 @@ func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
 	older, _ := age.GenerateHybridIdentity()
 	file := "# created: today\n" + key.String() + "\n\n" + older.String() + "\n"
 	windows := strings.ReplaceAll(file, "\n", " \r\n")
+	oldMac := strings.ReplaceAll(file, "\n", "\r")
 	powerShell, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(windows)
-	for i, text := range []string{file, key.String(), windows, "\ufeff" + file + "\ufeff" + file, powerShell} {
+	for i, text := range []string{file, key.String(), windows, "\ufeff" + file + "\ufeff" + file, powerShell, oldMac} {
 		if keys, err := encryption.ParseKeys([]byte(text)); err != nil || string(keys.Current()) != key.Recipient().String() {
 			t.Errorf("file %d: got the key %q, %v", i, keys.Current(), err)
 		}

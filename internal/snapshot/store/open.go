@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // objectStore is a bucket of any cloud. All names are whole keys.
@@ -56,12 +57,12 @@ func OpenFolder(at v1alpha2.SnapshotLocation, access Access) (Folder, error) {
 	return folder{bucket, task.KeyOf(at)}, nil
 }
 
-// value returns a value of the credentials without the line break that Secrets often have at its end.
+// value returns a value of the credentials in UTF-8, without the line break that Secrets often have at its end.
 func (a Access) value(key string) string {
 	if a.Secret == nil {
 		return ""
 	}
-	return strings.Trim(a.Secret(key), " \t\r\n\ufeff")
+	return strings.Trim(textfile.Value(a.Secret(key)), " \t\n\ufeff")
 }
 
 // folder implements Folder.

@@ -97,8 +97,13 @@ func NeedsOf(at v1alpha2.SnapshotLocation) (needs []Need) {
 	return needs
 }
 
-// MissingKey returns the key that is missing in the data of the Secret, or "".
+// MissingKey returns the key that is missing in the data of the Secret, or "". The result is for messages.
 func (n Need) MissingKey(data map[string][]byte) string {
+	for _, key := range []string{S3AccessKey, S3SecretKey, S3SessionToken} { // Pods get these as variables, which cannot hold NUL bytes
+		if slices.Contains(n.AnyOf, S3SecretKey) && slices.Contains(data[key], 0) {
+			return key + " in UTF-8 (it has NUL bytes, as in UTF-16)"
+		}
+	}
 	if slices.ContainsFunc(n.AnyOf, func(key string) bool { return len(bytes.TrimSpace(data[key])) > 0 }) {
 		return ""
 	}
