@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -142,6 +143,7 @@ func Next(a State) Decision {
 					"waiting for all members to serve clients over TLS: no password is sent in plain text")
 			}
 			d.Rule = r.name
+			d.Message = cmp.Or(a.certificateMessage(d.Step), d.Message)
 			return d
 		}
 	}

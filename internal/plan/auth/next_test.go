@@ -114,6 +114,11 @@ func TestNextAuth(t *testing.T) {
 			"KeepingUsers", "the password of user u changes"},
 		{"a password is set after its change is recorded", func(a *State) { a.Want.Users, a.Record.Users["u"] = userU("B", "r"), "" },
 			SetPassword{"u", "B"}, progress.Progressing, "KeepingUsers", "setting the password of user u"},
+		{"no password is mentioned for a user with a certificate", func(a *State) {
+			a.Want.Users[0].ByCertificate, a.Record.Users["u"] = true, ""
+		}, SetPassword{"u", "A"}, progress.Progressing, "KeepingUsers", "setting up user u for authentication with a certificate"},
+		{"no password is mentioned for a root with a certificate", func(a *State) { a.Want.Root, a.Want.RootByCertificate = "B", true },
+			RecordNext{"B"}, progress.Progressing, "ChangingRootPassword", "user root will authenticate with a certificate"},
 		{"users and roles of others stay unchanged", func(a *State) {
 			a.Record.Roles = nil
 			delete(a.Record.Users, "u")
