@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // JoinObserver observes the members of the external etcd cluster that the operator's members join.
@@ -169,7 +170,8 @@ func (jo *JoinObserver) problemAt(c *endpointProbe) plan.Condition {
 	case c.access() == plan.AuthRejected && jo.loginError != nil:
 		return rejected(jo.loginError.Error())
 	case c.access() == plan.AuthRejected:
-		return rejected("it rejects the operator: name a Secret with root's current password in spec.auth.rootCredentialsSecretRef")
+		return rejected("it rejects the operator: name a Secret with root's current password in spec.auth.rootCredentialsSecretRef" +
+			textfile.Hint("the rejected password", cmp.Or(jo.passwords...)))
 	case handshakeError.MatchString(c.Err.Error()):
 		return rejected(handshakeError.FindString(c.Err.Error()) + ": give spec.tls.client the CA of the external members")
 	}

@@ -102,6 +102,16 @@ func TestCredentialsSecretSelectsTheEtcdUser(t *testing.T) {
 	}
 }
 
+func TestRejectedCredentialsSecretHasItsInvisibleCharactersNamed(t *testing.T) {
+	s, _, objects := securedState(t, false)
+	objects = append(objects, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "jane"}, Data: map[string][]byte{
+		"username": []byte("jane\n"), "password": []byte("\ufeffswordfish"),
+	}})
+	st := testEnv{state: s, objects: objects, dialer: loginDialer{stateDialer{State: s}, "swordfish"}}
+	contains(t, st.transcript(t, "members demo --credentials-secret jane"),
+		"the username ends with a line break", "the password begins with a byte order mark")
+}
+
 // dialed is a dialer that passes each target to the function, and returns a member that does not answer.
 type dialed func(etcd.Target)
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // userDialer authenticates to members as the user in --credentials-secret, instead of with the operator's credentials.
@@ -49,7 +50,7 @@ func declaredUser(auth *v1alpha2.AuthSpec, secret, username string) (name, key s
 	if auth == nil {
 		return username, ""
 	}
-	matchesUsername := func(user string) bool { return username == "" || username == user }
+	matchesUsername := func(user string) bool { return username == "" || username == user || textfile.Value(username) == user }
 	for _, user := range auth.Users {
 		if user.PasswordSecretRef.Name == secret && matchesUsername(user.Name) {
 			return user.Name, user.PasswordKey
@@ -71,10 +72,12 @@ func (obs *Observer) memberDialer(ctx context.Context, c *v1alpha2.EtcdCluster) 
 }
 
 // checkUser returns an error if etcd rejects the user in --credentials-secret. The cluster would seem to be down otherwise.
-func (obs *Observer) checkUser(o *Observation) error {
+func checkUser(dialer etcd.Dialer, o *Observation) error {
+	user, isNamed := dialer.(userDialer)
 	for _, m := range o.State.Members {
-		if obs.Credentials != "" && m.Probe.AccessDenied() && !m.Probe.IsLoginUnanswered() {
-			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w", m.Probe.Err)
+		if isNamed && m.Probe.AccessDenied() && !m.Probe.IsLoginUnanswered() {
+			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w%s%s", m.Probe.Err,
+				textfile.Hint("the username", user.name), textfile.Hint("the password", user.password.Reveal()))
 		}
 	}
 	return nil

@@ -15,7 +15,7 @@ func TestCredentialsComeFromTheKeyThatTheSpecNames(t *testing.T) {
 	auth := &v1alpha2.AuthSpec{RootCredentialsSecretRef: &ref, RootPasswordKey: "r", Users: []v1alpha2.AuthUser{
 		{Name: "app", PasswordSecretRef: ref, PasswordKey: "a"},
 	}}
-	for username, want := range map[string]string{"": "app/a", "root": "root/r", "jane": "jane/"} {
+	for username, want := range map[string]string{"": "app/a", "root": "root/r", "jane": "jane/", "\ufeffapp\r\n": "app/a"} {
 		if name, key := declaredUser(auth, "all", username); name+"/"+key != want {
 			t.Errorf("username %q: got %s/%s, want %s", username, name, key, want)
 		}
@@ -23,11 +23,9 @@ func TestCredentialsComeFromTheKeyThatTheSpecNames(t *testing.T) {
 }
 
 func TestAUserIsNotRejectedForLackOfAQuorum(t *testing.T) {
-	obs := &Observer{}
-	obs.Credentials = "jane"
 	for answer, rejected := range map[error]bool{etcd.ErrAuthFailed: true, etcd.ErrLoginUnanswered: false} {
 		s := &observe.State{Members: []*observe.Member{{Probe: observe.ProbeResult{Err: answer}}}}
-		if err := obs.checkUser(&Observation{State: s}); (err != nil) != rejected {
+		if err := checkUser(userDialer{name: "jane"}, &Observation{State: s}); (err != nil) != rejected {
 			t.Errorf("%v: got %v", answer, err)
 		}
 	}

@@ -76,7 +76,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	assumeStillStuck(observed.Members)
 	observed.NoSlot = queuedSlots(c)
 	o.State = state
-	if err := obs.checkUser(o); err != nil {
+	if err := checkUser(dialer, o); err != nil {
 		return nil, err
 	}
 	o.Cluster = state.Cluster

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/doctor"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
@@ -93,13 +94,41 @@ func TestPasswordsFollowTheirSecrets(t *testing.T) {
 	w.mustHaveAccess()
 }
 
-// TestPasswordWithALineBreakIsReported uses a password that ends with a line break, as "echo password | base64" produces.
-func TestPasswordWithALineBreakIsReported(t *testing.T) {
+// "echo password | base64" adds a line break, and editors on Windows add a byte order mark.
+func TestInvisibleCharactersStayInAPasswordAndAreReportedUntilRemoved(t *testing.T) {
 	w := settledWorld(t)
-	w.putSecret("app", "apps-second\n")
+	doctorReports := func() bool {
+		findings := doctor.Examine(&doctor.Subject{Cluster: w.cluster()})
+		return slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Check == "InvisibleInPassword" })
+	}
+	for password, want := range map[string]string{
+		"second\n": "ends with a line break", "second\r": "ends with a line break", "\ufeffsecond": "begins with a byte order mark",
+	} {
+		w.putSecret("app", password)
+		w.settle()
+		w.expectReady(v1alpha2.ReasonAsDesired, "the password in Secret app "+want)
+		w.expectLogin("app", password, nil)
+		if !doctorReports() {
+			t.Errorf("doctor does not report %q", password)
+		}
+	}
+	w.putSecret("app", "second")
 	w.settle()
-	w.expectReady(v1alpha2.ReasonAsDesired, "the password in Secret app ends with a line break")
-	w.expectLogin("app", "apps-second\n", nil)
+	w.expectLogin("app", "second", nil)
+	if doctorReports() {
+		t.Error("the finding stays after its advice was followed")
+	}
+}
+
+func TestLineBreakIsNamedIfItMakesASecretUnusable(t *testing.T) {
+	w := settledWorld(t)
+	w.putSecret("app", strings.Repeat("x", etcd.MaxPasswordLength)+"\n")
+	root, err := w.readSecret(t.Context(), demo.Namespace, "root")
+	kubetest.Must(t, err)
+	root.Data["username"] = []byte("root\n")
+	kubetest.Must(t, w.store.Update(t.Context(), root))
+	w.settle()
+	w.expectReady(v1alpha2.ReasonCredentialsMissing, "username; that value ends with a line break", "Secret app ends with a line break")
 }
 
 // TestNoFailedWriteLocksOutTheOperator enables authentication, changes root's password, and disables it again. It repeats that twice for

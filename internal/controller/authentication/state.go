@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan/auth"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // authState is everything that is known about the authentication of a cluster in one reconcile.
@@ -141,12 +141,11 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	case len(secret.Data[key]) == 0:
 		problem = "has no value for the key " + key + ": add it, or set key in the reference to the Secret"
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:
-		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey
+		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey +
+			textfile.Hint("that value", string(secret.Data[corev1.BasicAuthUsernameKey]))
 	default:
 		password := etcd.NewSecret(string(secret.Data[key]))
-		if strings.HasSuffix(password.Reveal(), "\n") {
-			s.remarks = append(s.remarks, fmt.Sprintf("the password in Secret %s ends with a line break, which clients have to send too", name))
-		}
+		s.remarkOnPassword(name, key, password)
 		if err := etcd.CheckPassword(password); err == nil {
 			return s.passwords.Add(s.root.Digest, password), nil
 		}
@@ -154,6 +153,18 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	}
 	s.problems = append(s.problems, fmt.Sprintf("Secret %s (%s) %s", name, purpose, problem))
 	return "", nil
+}
+
+// remarkOnPassword notes a line break or a byte order mark. It stays part of the password, because clients that read the Secret send it.
+func (s *authState) remarkOnPassword(secret, key string, password etcd.Secret) {
+	found := textfile.Invisible(password.Reveal())
+	if found == "" {
+		return
+	}
+	if key != corev1.BasicAuthPasswordKey {
+		secret += " (key " + key + ")"
+	}
+	s.remarks = append(s.remarks, "the password in Secret "+secret+" "+found+observe.PasswordRemarkSuffix)
 }
 
 func planRole(declared *v1alpha2.AuthRole) auth.Role {

@@ -2,6 +2,7 @@ package authentication
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 // the spec to the message of the decision.
 func (r *Reconciler) finishReconcile(ctx context.Context, s *authState, d auth.Decision, acted bool) (time.Duration, error) {
 	if d.Reason == v1alpha2.ReasonCredentialsMissing || d.Reason == v1alpha2.ReasonAuthRequired || d.Reason == v1alpha2.ReasonRootRefused {
-		d.Message = strings.Join(append([]string{d.Message}, s.problems...), "; ")
+		d.Message = strings.Join(slices.Concat([]string{d.Message}, s.problems, s.remarks), "; ")
 	}
 	if s.auth.Want.Enabled && s.observedEtcd() && !s.auth.Observed.Enabled && !acted {
 		d.Message = "authentication is off, so every client that can connect has full access: " + d.Message
