@@ -112,8 +112,10 @@ func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 		if target.TLS == nil && resource.IsSecure(endpoint) {
 			target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		}
-		if f.status, err = f.probe(ctx, target); err == nil {
-			f.source = target
+		source := target
+		source.Password = f.api.choosePassword(ctx, target)
+		if f.status, err = f.probe(ctx, source); err == nil {
+			f.source = source
 			break
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", endpoint, err))

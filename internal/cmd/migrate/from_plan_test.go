@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,31 @@ func TestManifestMayHaveSecretsAsEditorsSaveThem(t *testing.T) {
 	expectText(t, out, "New Secrets: mine.", "the quota shrinks from 2048 MiB to 1536 MiB")
 }
 
+func TestManifestMayBeInUTF16WithAnyLineEnds(t *testing.T) {
+	const manifest = "kind: Secret\rmetadata: {name: mine}\r---\rkind: EtcdCluster\r\nspec: {storage: {size: 3Gi}}\n"
+	utf16 := "\xff\xfe" + strings.Join(strings.Split(manifest, ""), "\x00") + "\x00"
+	out, err := planCopy(t, func(s *scene) { s.flags.manifest = s.writeFile(utf16) })
+	kubetest.Must(t, err)
+	expectText(t, out, "to 1536 MiB")
+}
+
+func TestEtcdDecidesWhichPartOfAFileIsThePassword(t *testing.T) {
+	for _, c := range []struct{ file, password string }{
+		{"p \n", "p "}, {"p\n", "p\n"}, {"\ufeffp\r\n", "p"}, {"\ufeffp\r\n", "\ufeffp"}, {"\xff\xfep\x00\r\x00\n\x00", "p"},
+	} {
+		login := func(s *scene) {
+			s.password = c.password
+			s.flags.access = etcdAccess{user: "root", passwordFile: s.writeFile(c.file)}
+		}
+		if _, err := planCopy(t, login); err != nil {
+			t.Errorf("from with %q: %v", c, err)
+		}
+		if err := newJoinWorld(t, login).run("plan"); err != nil {
+			t.Errorf("join with %q: %v", c, err)
+		}
+	}
+}
+
 func TestCopyThatCannotEndIsRefused(t *testing.T) {
 	root := func(name string) func(*scene) {
 		return withSpec("{auth: {enabled: true, rootCredentialsSecretRef: {name: " + name + "}}}")
@@ -55,6 +81,7 @@ func TestCopyThatCannotEndIsRefused(t *testing.T) {
 		`one of ["etcd-root-password"]`: root("etcd"),
 		"needs Secret missing":          root("missing"),
 		"root's current password":       func(s *scene) { s.addSecret("a", map[string][]byte{"password": []byte("b")}); root("a")(s) },
+		"ends with a line break":        func(s *scene) { s.addSecret("a", map[string][]byte{"password": []byte("b\n")}); root("a")(s) },
 		"does not fit the quota":        withSpec("{storage: {size: 1Gi}}"),
 		"cannot read the data":          withSpec("{version: 3.5.35}"),
 		`unknown field "replica"`:       withSpec("{replica: 3}"),

@@ -3,6 +3,7 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -21,6 +22,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // oldEtcd is what the command has found out about the etcd to join.
@@ -142,12 +144,18 @@ func (j *joiner) findPassword(ctx context.Context) (string, error) {
 // probeMembers reads the member list, and the status of every member.
 func (j *joiner) probeMembers(ctx context.Context) error {
 	old := &j.old
+	if j.access.passwordFile != "" {
+		old.target.Password = j.api.choosePassword(ctx, old.target)
+	}
 	err := j.api.call(ctx, old.target, func(ctx context.Context, member etcd.Client) (err error) {
 		if old.authentication, err = checkAccess(ctx, member); err == nil {
 			old.list, err = member.Members(ctx)
 		}
 		return err
 	})
+	if errors.Is(err, etcd.ErrAuthFailed) {
+		err = fmt.Errorf("%w%s", err, textfile.Hint("the password", old.target.Password.Reveal()))
+	}
 	if err != nil {
 		return fmt.Errorf("query %s: %w", old.target.Endpoint, explainFailure(err))
 	}

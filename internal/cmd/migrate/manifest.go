@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // document is one object of a manifest.
@@ -24,7 +25,7 @@ type document struct {
 
 // splitDocuments returns the objects in a YAML text. It leaves out documents that have only comments.
 func splitDocuments(text []byte) (all []document, err error) {
-	stream := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff")))))
+	stream := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(textfile.Decode(text))))
 	for {
 		one, err := stream.Read()
 		if errors.Is(err, io.EOF) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 // rootSecret returns the name of the Secret with the password of root.
@@ -116,7 +117,7 @@ func (m *migration) rootPassword(ctx context.Context) (etcd.Secret, error) {
 	}
 	password := etcd.NewSecret(string(secret.Data[corev1.BasicAuthPasswordKey]))
 	if err := etcd.CheckPassword(password); err != nil { // etcd would refuse it only after root was deleted
-		return etcd.Secret{}, fmt.Errorf("password in Secret %s: %w", key.Name, err)
+		return etcd.Secret{}, fmt.Errorf("password in Secret %s: %w%s", key.Name, err, textfile.Hint("it", password.Reveal()))
 	}
 	return password, nil
 }
@@ -141,7 +142,7 @@ func (api apiClient) findRootSecret(ctx context.Context, s *Source) error {
 			s.namespace(), printable.ShellWord(s.rootSecret())))
 	case len(secret.Data[corev1.BasicAuthPasswordKey]) == 0 || string(secret.Data[corev1.BasicAuthUsernameKey]) != etcd.Root:
 		s.conflicts = append(s.conflicts, fmt.Sprintf("Secret %s needs the username root and a password: correct its keys username and "+
-			"password", s.rootSecret()))
+			"password%s", s.rootSecret(), textfile.Hint("the username", string(secret.Data[corev1.BasicAuthUsernameKey]))))
 	}
 	return nil
 }
