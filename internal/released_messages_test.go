@@ -17,6 +17,7 @@ func TestMessagesThatReleasesParseStay(t *testing.T) {
 		{"plan", `--overwrite root$`, "promote, for an obstacle that this flag removes"},
 		{"plan", `^; the restart of $`, "the EtcdDefrag controller"},
 		{"observe", `^does not answer$`, "status, for an unreachable member"},
+		{"observe", `^, which clients have to send too$`, "doctor and exec, for a password with a line break"},
 		{"plan/trust", `the existing members work with this certificate, but new members may not`, "the cluster controller"},
 		{"launcher", `^the operator has restarted etcd to close`, "the member controller, for an exit that is no crash"},
 		{"launcher", `^the operator has restarted etcd.*lacks etcdutl`, "the member controller, for NoEtcdutl"},

@@ -80,6 +80,8 @@ var Checks = []Check{
 	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},
 
 	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, replacing a lost voter takes minutes.", noReadySpare},
+	{"InvisibleInPassword", Advice, "Write only the password into the Secret, as `--from-literal` does. This changes it in etcd, " +
+		"so restart the clients that read the Secret.", invisibleInPassword},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",

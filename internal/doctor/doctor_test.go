@@ -112,6 +112,12 @@ var risks = map[string]func(*Subject){
 		both := metav1.Condition{Type: v1alpha2.ConditionTwoPrimaries, Status: "True", Reason: v1alpha2.ReasonFormerPrimaryRuns, Message: "both"}
 		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, both)
 	},
+	"InvisibleInPassword": func(s *Subject) {
+		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, metav1.Condition{
+			Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAsDesired,
+			Message: "authentication is on; the password in Secret app ends with a line break, which clients have to send too",
+		})
+	},
 	"AccessKept": func(s *Subject) {
 		kept := metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAccessKept, Message: "user app"}
 		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, kept)

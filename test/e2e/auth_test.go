@@ -164,13 +164,21 @@ func TestUsersAndRolesFollowTheSpec(t *testing.T) {
 	c.Expect(c.doAs(app, putKey("/other"))).To(gomega.MatchError(rpctypes.ErrPermissionDenied))
 	c.Expect(c.doAs(root, putKey("/other"))).To(gomega.Succeed())
 
-	c.writePassword("root", "root-second")
-	c.writePassword("app", "app-second")
-	for _, who := range []account{{"root", "root-second"}, {"app", "app-second"}} {
+	former := app
+	root, app = account{"root", "root-second\n"}, account{"app", "\ufeff app-second \r\n"} // as echo and Notepad write them
+	c.writePassword("root", root.password)
+	c.writePassword("app", app.password)
+	for _, who := range []account{root, app} {
 		c.await(who.name+" can log in with its new password", func() { c.Expect(c.doAs(who, putKey("/app/a"))).To(gomega.Succeed()) })
 	}
-	c.Expect(c.doAs(app, putKey("/app/a"))).To(gomega.MatchError(rpctypes.ErrAuthFailed))
-	app, root = account{"app", "app-second"}, account{"root", "root-second"}
+	c.Expect(c.doAs(former, putKey("/app/a"))).To(gomega.MatchError(rpctypes.ErrAuthFailed))
+	c.await("etcdctl logs in with both passwords, and doctor names their line breaks", func() {
+		// The flags that runPlugin appends must not reach etcdctl, so there is no "--".
+		c.runPlugin("exec", c.name, "put", "/app/b", "from root")
+		c.Expect(c.runPlugin("exec", c.name, "--credentials-secret=app", "get", "/app/b")).To(gomega.ContainSubstring("from root"))
+		findings, _ := c.tryPlugin("doctor", c.name) // it fails because of other findings
+		c.Expect(findings).To(gomega.ContainSubstring("InvisibleInPassword"))
+	})
 
 	victim := c.memberNames()[0]
 	c.requestReplacement(victim)

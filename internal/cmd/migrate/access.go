@@ -76,7 +76,7 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 			return target, fmt.Errorf("read the password: %w", err)
 		}
 		target.Username = a.user
-		target.Password = etcd.NewSecret(strings.TrimRight(string(text), "\r\n"))
+		target.Password = etcd.NewSecret(string(text)) // the whole file, for choosePassword
 	}
 	return target, nil
 }

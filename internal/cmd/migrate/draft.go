@@ -27,6 +27,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 const fileUsage = "Manifest with an EtcdCluster whose fields override the plan, and with its Secrets"
@@ -214,7 +215,8 @@ func (d *draft) checkRoot(ctx context.Context, api apiClient, old etcd.Target) {
 		old.Username = etcd.Root
 		old.Password = etcd.NewSecret(string(password))
 		if err := api.call(ctx, old, func(ctx context.Context, member etcd.Client) error { return member.LogIn(ctx) }); err != nil {
-			d.refuse("the old etcd rejects the password in Secret %s: use root's current password (%v)", name, err)
+			d.refuse("the old etcd rejects the password in Secret %s: use root's current password (%v)%s", name, err,
+				textfile.Hint("the one in the Secret", string(password)))
 		}
 	case !mutual:
 		d.refuse("the operator needs the password of root: add --user root --password-file FILE")

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding/unicode"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/utils/exec"
 
@@ -21,6 +23,7 @@ import (
 type etcdctl struct {
 	calls  []string
 	result error
+	stderr string
 	during func(context.Context) // called during each call; may be nil
 }
 
@@ -48,6 +51,7 @@ func (c etcdctlCall) StreamWithContext(ctx context.Context, streams remotecomman
 		input = string(text)
 	}
 	c.calls = append(c.calls, c.command+" < "+input)
+	_, _ = io.WriteString(streams.Stderr, c.stderr)
 	if c.during != nil {
 		c.during(ctx)
 	}
@@ -143,6 +147,73 @@ func TestExecSaysHowARootWithoutAPasswordLogsIn(t *testing.T) {
 		out := testEnv{state: s, attach: e.attach}.transcript(t, "exec demo -- get a")
 		if strings.Contains(out, "kubectl get secret -n default demo-operator-tls") != on {
 			t.Errorf("authentication on: %t, output: %s", on, out)
+		}
+	}
+}
+
+func TestExecSendsAPasswordAsItWasSet(t *testing.T) {
+	for password, want := range map[string]string{
+		"a b\n":   `etcdctl --quoted-password --user=root put k < "a b\n"`,
+		"a\nb":    `etcdctl --quoted-password --user=root put k < "a\nb"`,
+		"a\r":     `etcdctl --quoted-password --user=root put k < "a\r"`,
+		" a b ":   "etcdctl --user=root put k <  a b ",
+		"\ufeffa": "etcdctl --user=root put k < \ufeffa",
+	} {
+		s, _, objects := securedState(t, false)
+		s.Cluster.Spec.Auth, s.Cluster.Status.AuthEnabled = &v1alpha2.AuthSpec{Enabled: true}, true
+		objects = append(objects, resource.RootSecret(s.Cluster, resource.Root{Managed: true, Password: password}))
+		e := &etcdctl{}
+		_, err := testEnv{
+			state: s, objects: objects, dialer: loginDialer{stateDialer{State: s}, password}, attach: e.attach, in: strings.NewReader("value"),
+		}.run(t, "exec", "demo", "--", "put", "k")
+		if err != nil || !slices.Equal(e.calls, []string{want + "\nvalue"}) {
+			t.Errorf("%q: the calls are %q, %v", password, e.calls, err)
+		}
+	}
+}
+
+func TestExecNamesALineBreakOnlyIfTheLoginFails(t *testing.T) {
+	for stderr, want := range map[string]bool{
+		"Error: unknown flag: --quoted-password":                                true,
+		"Error: etcdserver: authentication failed, invalid user ID or password": true,
+		"Error: etcdserver: permission denied":                                  false,
+	} {
+		s := demoState(3)
+		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, metav1.Condition{
+			Type: v1alpha2.ConditionAuthReady, Message: "the password in Secret app ends with a line break, which clients have to send too",
+		})
+		e := &etcdctl{result: exec.CodeExitError{Err: io.EOF, Code: 1}, stderr: stderr}
+		out := testEnv{state: s, attach: e.attach}.transcript(t, "exec demo -- --user=app:x get a")
+		if strings.Contains(out, "line break") != want {
+			t.Error(out)
+		}
+	}
+}
+
+func TestShellReadsFilesAsEditorsSaveThem(t *testing.T) {
+	const file = "put a 1 # it's new\n\n  # don't (yet); later\nget a\n"
+	windows := strings.ReplaceAll(file, "\n", "\r\n")
+	powerShell, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(windows)
+	for _, text := range []string{
+		file, windows, powerShell, strings.ReplaceAll(file, "\n", "\r"), "put a 1\rget a\n", "\ufeffput a 1\n\ufeffget a",
+	} {
+		out, calls := runShell(t, text)
+		if !slices.Equal(calls, []string{"etcdctl put a 1 < nothing", "etcdctl get a < nothing"}) || strings.Contains(out, "error") {
+			t.Errorf("%q: the calls are %q: %s", text, calls, out)
+		}
+	}
+	out, _ := runShell(t, powerShell[2:])
+	contains(t, out, "UTF-16 without a byte order mark")
+}
+
+func TestShellKeepsDataThatLooksLikeACommentOrALineEnd(t *testing.T) {
+	for _, line := range []string{
+		"put a #fff", "put a b#c", "put a #", "put # 1", "put a 'b # c'", `put a b\ # c`, "put a # --lease=1", "put a 'b\rc'",
+		"del # z", "del ! # --prev-kv", "get --keys-only a",
+	} {
+		want := "etcdctl " + strings.NewReplacer("'", "", `\`, "").Replace(line) + " < nothing"
+		if out, calls := runShell(t, line+"\netcdctl "+line+" # a comment"); !slices.Equal(calls, []string{want, want}) {
+			t.Errorf("%q: the calls are %q: %s", line, calls, out)
 		}
 	}
 }

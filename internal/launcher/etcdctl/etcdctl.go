@@ -35,15 +35,14 @@ func Exec(given []string) error {
 	for arg := range bytes.SplitSeq(command, []byte{0}) {
 		etcd = append(etcd, string(arg))
 	}
+	login, given, err := readLogin(given, os.Getenv, os.Stdin)
+	if err != nil {
+		return err
+	}
 	environment := os.Environ()
-	if name, rest := userWithoutPassword(given, os.Getenv); name != "" {
-		password, err := readPassword(os.Stdin)
-		if err != nil {
-			return fmt.Errorf("read the password of %s: %w", name, err)
-		}
+	if login != "" {
 		environment = slices.DeleteFunc(environment, func(v string) bool { return strings.HasPrefix(v, userVariable+"=") })
-		given = rest
-		environment = append(environment, userVariable+"="+name+":"+password)
+		environment = append(environment, userVariable+"="+login)
 	}
 	args := slices.Concat([]string{program}, missingFlags(given, os.Getenv, etcd), given)
 	if err := syscall.Exec(program, args, environment); err != nil {

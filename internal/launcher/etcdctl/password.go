@@ -6,10 +6,35 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 const userVariable = "ETCDCTL_USER"
+
+// quotedPasswordFlag, as the first argument, says that the password on stdin is a Go string literal. So it can have line breaks.
+// "kubectl etcd exec" uses it.
+const quotedPasswordFlag = "--quoted-password" //nolint:gosec // the name of a flag
+
+// readLogin returns the value for userVariable, and the remaining arguments. The value is empty if no password has to be read.
+func readLogin(given []string, env func(string) string, from *os.File) (login string, rest []string, err error) {
+	name, rest := userWithoutPassword(given, env)
+	if name == "" {
+		return "", given, nil
+	}
+	password, err := readPassword(from)
+	if err == nil && given[0] == quotedPasswordFlag {
+		rest = rest[1:]
+		password, err = strconv.Unquote(password)
+	}
+	if err != nil {
+		return "", nil, fmt.Errorf("read the password of %s: %w", name, err)
+	}
+	if strings.ContainsRune(password, 0) {
+		return "", nil, fmt.Errorf("the password of %s has NUL bytes, as in UTF-16, and etcdctl cannot take them: save it as UTF-8", name)
+	}
+	return name + ":" + password, rest, nil
+}
 
 // userWithoutPassword returns the name in --user if there is no password for it, and the other arguments. etcdctl would ask
 // for the password itself, but needs the program stty for that, which etcd's image lacks.

@@ -1,6 +1,7 @@
 package etcdctl
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -48,5 +49,26 @@ func TestPasswordIsTheFirstLine(t *testing.T) {
 	}
 	if _, err := readPassword(read); err == nil {
 		t.Error("an empty input counts as a password")
+	}
+}
+
+func TestQuotedPasswordKeepsItsLineBreaks(t *testing.T) {
+	for _, c := range []struct{ flag, line, login, problem string }{
+		{"--quoted-password", `"\ufeff a:b \xe4\r\n"`, "root:\ufeff a:b \xe4\r\n", ""},
+		{"", `"a\n"`, `root:"a\n"`, ""},
+		{"--quoted-password", "a", "", "invalid syntax"},
+		{"", "\xff\xfea\x00", "", "UTF-16"},
+	} {
+		read, write, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprintln(write, c.line)
+		write.Close()
+		login, rest, err := readLogin(strings.Fields(c.flag+" --user=root txn"), func(string) string { return "" }, read)
+		read.Close()
+		if login != c.login || !strings.Contains(fmt.Sprint(err), c.problem) || (err == nil && !slices.Equal(rest, []string{"txn"})) {
+			t.Errorf("%s %q: got %q, %q, %v", c.flag, c.line, login, rest, err)
+		}
 	}
 }

@@ -11,12 +11,12 @@ import (
 type etcdctlCommand struct{ *pflag.FlagSet }
 
 // Flags of etcdctl that take a value, and those that do not. The lists have only the global flags, and the flags of the commands that may
-// read their standard input.
+// read their standard input. boolFlags also has those of get and del.
 const (
 	valueFlags = "cacert cert command-timeout dial-timeout discovery-srv-name endpoints keepalive-time keepalive-timeout key lease " +
 		"max-recv-bytes max-request-bytes new-user-password password rev user"
 	boolFlags = "debug hex ignore-lease ignore-value insecure-discovery insecure-skip-tls-verify insecure-transport no-password " +
-		"prefix prev-kv progress-notify"
+		"prefix prev-kv progress-notify count-only from-key keys-only print-value-only range"
 )
 
 func parseEtcdctl(args []string) (etcdctlCommand, error) {
@@ -67,4 +67,13 @@ func readsInput(args []string) bool {
 		return !c.has("no-password") && !c.has("new-user-password") && !strings.Contains(c.Arg(2), ":")
 	}
 	return c.is(0, "user") && c.is(1, "passwd")
+}
+
+// lacksKeyOrValue reports whether etcdctl would take one more argument for the key, or for the value.
+func lacksKeyOrValue(args []string) bool {
+	c, _ := parseEtcdctl(args) // etcdctl reports invalid flags
+	if c.is(0, "put") && !c.has("ignore-value") {
+		return c.NArg() < 3
+	}
+	return c.NArg() == 1 && (c.is(0, "get") || c.is(0, "del") || c.is(0, "watch"))
 }

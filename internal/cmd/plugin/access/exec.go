@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
@@ -81,6 +83,10 @@ func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 	return nil, fmt.Errorf("no member of %[1]s is healthy: see kubectl etcd status %[1]s", o.Cluster.Name)
 }
 
+// quotedPasswordFlag tells the launcher, which wraps etcdctl, that the password is a Go string literal. Older launchers pass the flag
+// on, and etcdctl refuses it. So it is used only for passwords that need it.
+const quotedPasswordFlag = "--quoted-password" //nolint:gosec // the name of a flag
+
 // login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes
 // nothing if authentication is off, if the arguments name a user, or if no password is known.
 func (r *runner) login(ctx context.Context, o *remote.Observation, args []string) (all []string, password string, err error) {
@@ -96,6 +102,9 @@ func (r *runner) login(ctx context.Context, o *remote.Observation, args []string
 	if password == "" {
 		return args, "", nil
 	}
+	if strings.Contains(password, "\n") || strings.HasSuffix(password, "\r") {
+		return append([]string{quotedPasswordFlag, "--user=" + name}, args...), strconv.Quote(password) + "\n", nil
+	}
 	return append([]string{"--user=" + name}, args...), password + "\n", nil
 }
 
@@ -106,7 +115,8 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 	if err != nil {
 		return err
 	}
-	streams := remotecommand.StreamOptions{Stdout: printable.Unwrap(r.Out), Stderr: printable.Unwrap(r.ErrOut)}
+	var stderr head
+	streams := remotecommand.StreamOptions{Stdout: printable.Unwrap(r.Out), Stderr: io.MultiWriter(printable.Unwrap(r.ErrOut), &stderr)}
 	switch {
 	case passesInput:
 		streams.Stdin = io.MultiReader(strings.NewReader(password), r.In)
@@ -124,6 +134,7 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 		if !named && password == "" {
 			r.adviseLogin(o)
 		}
+		r.advisePassword(o, pod, string(stderr))
 		return cli.Exit(failed.ExitStatus())
 	}
 	if err != nil {
@@ -134,6 +145,27 @@ func (r *runner) runEtcdctl(ctx context.Context, o *remote.Observation, pod *cor
 
 func namesUser(args []string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool { return arg == "--user" || strings.HasPrefix(arg, "--user=") })
+}
+
+// head is a writer that keeps the first 16 KiB.
+type head []byte
+
+func (h *head) Write(p []byte) (int, error) {
+	room := 16<<10 - len(*h)
+	*h = append(*h, p[:min(len(p), room)]...)
+	return len(p), nil
+}
+
+// advisePassword names a line break or a byte order mark in a password, if etcdctl may have failed because of it.
+func (r *runner) advisePassword(o *remote.Observation, pod *corev1.Pod, stderr string) {
+	switch remarks := observe.PasswordRemarks(o.Cluster); {
+	case strings.Contains(stderr, "unknown flag: "+quotedPasswordFlag):
+		_, _ = fmt.Fprintf(r.ErrOut, `The password has a line break. %s cannot pass that to etcdctl, because an older operator started it.
+Remove the line break from the Secret. Or upgrade the operator, and then run: kubectl etcd restart %s -n %s
+`, pod.Name, o.Cluster.Name, o.Cluster.Namespace)
+	case remarks != "" && strings.Contains(stderr, "invalid user ID or password"):
+		_, _ = fmt.Fprintf(r.ErrOut, "Note: %s. --credentials-secret sends a password as its Secret has it.\n", printable.Line(remarks))
+	}
 }
 
 // adviseLogin explains how to authenticate after etcdctl has failed without a user. Member Pods have no user certificate.

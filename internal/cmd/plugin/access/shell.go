@@ -2,6 +2,7 @@ package access
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,12 +11,12 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/mattn/go-shellwords"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
+	"github.com/cozystack/etcd-operator/internal/textfile"
 )
 
 func shellCommand(s *cli.Session) *cobra.Command {
@@ -26,6 +27,8 @@ func shellCommand(s *cli.Session) *cobra.Command {
 		Long: `Run etcdctl commands interactively. Each one runs in a healthy member, as with "kubectl etcd exec". "exit" or Ctrl-D
 exits the shell, and Ctrl-C interrupts the running command. Commands can also come from a file, one per line. If one
 fails, the others still run, and the exit code is 1.
+
+A line that begins with # is a comment. So is " # text" after a complete command. Any other # is data, as in "put colour #fff".
 
 Quote words that contain spaces or & ; | < >. For commands that read stdin, such as txn, use "kubectl etcd exec".`,
 		Example: `  kubectl etcd shell demo
@@ -76,14 +79,11 @@ const maxCommand = 16 << 20
 
 var errEndOfShell = errors.New("the user has left the shell")
 
-// runLine runs one line of the shell. The line may begin with "etcdctl", which people type out of habit.
+// runLine runs one line of the shell.
 func (r *runner) runLine(ctx context.Context, args []string, line string) error {
 	words, err := splitLine(line)
 	if err != nil {
 		return err
-	}
-	if len(words) > 0 && words[0] == "etcdctl" {
-		words = words[1:]
 	}
 	if len(words) == 0 {
 		return nil
@@ -107,19 +107,6 @@ func (r *runner) runLine(ctx context.Context, args []string, line string) error 
 	return r.runEtcdctl(ctx, o, pod, words)
 }
 
-// splitLine splits a line into words, as a shell does.
-func splitLine(line string) ([]string, error) {
-	parser := shellwords.NewParser()
-	words, err := parser.Parse(line)
-	if err != nil {
-		return nil, fmt.Errorf("parse the command: %w", err)
-	}
-	if parser.Position >= 0 { // the parser has stopped at a shell operator, and left out the rest of the line
-		return nil, errors.New("the command has one of & ; | < > outside quotes: put the whole word in quotes, as in 'a&b'")
-	}
-	return words, nil
-}
-
 // untilInterrupt returns the context for one command. On a terminal, Ctrl-C must cancel only that command. The signal also cancels the
 // process context, so the returned context is detached from it.
 func untilInterrupt(ctx context.Context, s *cli.Session) (context.Context, context.CancelFunc) {
@@ -133,17 +120,7 @@ func untilInterrupt(ctx context.Context, s *cli.Session) (context.Context, conte
 func lineReader(s *cli.Session, prompt string) func() (string, error) {
 	file, _ := s.In.(*os.File)
 	if !s.IsInteractive() {
-		lines := bufio.NewScanner(s.In)
-		lines.Buffer(nil, maxCommand)
-		return func() (string, error) {
-			switch {
-			case lines.Scan():
-				return lines.Text(), nil
-			case lines.Err() != nil:
-				return "", lines.Err()
-			}
-			return "", io.EOF
-		}
+		return fileReader(s.In)
 	}
 	screen := term.NewTerminal(struct {
 		io.Reader
@@ -156,5 +133,23 @@ func lineReader(s *cli.Session, prompt string) func() (string, error) {
 		}
 		line, err := screen.ReadLine()
 		return line, errors.Join(err, term.Restore(int(file.Fd()), before))
+	}
+}
+
+// fileReader returns a function that reads the next line of a file or pipe.
+func fileReader(from io.Reader) func() (string, error) {
+	lines := bufio.NewScanner(textfile.NewReader(from))
+	lines.Buffer(nil, maxCommand)
+	var pending []string
+	return func() (string, error) {
+		if len(pending) == 0 {
+			if !lines.Scan() {
+				return "", cmp.Or(lines.Err(), io.EOF)
+			}
+			pending = splitAtCarriageReturns(lines.Text())
+		}
+		line := pending[0]
+		pending = pending[1:]
+		return line, nil
 	}
 }
