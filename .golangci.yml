@@ -160,7 +160,7 @@ linters:
         pki:
           list-mode: strict
           files: ["**/internal/pki/*.go", "!$test"]
-          allow: [$gostd]
+          allow: [$gostd, github.com/cozystack/etcd-operator/internal/textfile]
         resource:
           list-mode: strict
           files: ["**/internal/resource/*.go", "!$test"]

@@ -10,8 +10,6 @@ import (
 	"slices"
 )
 
-const certificateBlock = "CERTIFICATE"
-
 // Bundle is a set of CA certificates. The zero Bundle is empty, so it trusts no certificate.
 type Bundle struct{ certificates []*x509.Certificate }
 
@@ -22,51 +20,59 @@ func NewBundle(certificates ...*x509.Certificate) Bundle {
 	return Bundle{slices.CompactFunc(all, (*x509.Certificate).Equal)}
 }
 
-// blockStart begins every block of a PEM file.
-const blockStart = "-----BEGIN "
-
-// separateBlocks inserts the line break that is missing between two PEM blocks if files were concatenated and the first had no final line
-// break. pem.Decode would skip both blocks.
-func separateBlocks(text []byte) []byte {
-	return bytes.ReplaceAll(text, []byte("-----"+blockStart), []byte("-----\n"+blockStart))
-}
-
-// countBlocks counts the lines that begin a block.
-func countBlocks(text []byte) int {
-	return bytes.Count(slices.Concat([]byte("\n"), text), []byte("\n"+blockStart))
-}
-
-// ParseBundle parses a PEM file as strictly as etcd, which does not start if the file contains anything but certificates. A corrupt block
-// is an error wherever it is: pem.Decode skips it, and the CA would be lost.
+// ParseBundle is ReadBundle without the warning, for files that the operator has written.
 func ParseBundle(text []byte) (Bundle, error) {
+	bundle, _, err := ReadBundle(text)
+	return bundle, err
+}
+
+// ReadBundle parses the CAs for members. A block that is no certificate is an error, because members would restart without that CA.
+// The warning names other parts that are skipped.
+func ReadBundle(text []byte) (cas Bundle, warning string, err error) {
+	f := readFile(text)
+	if len(f.blocks) > maxCertificates {
+		return Bundle{}, "", errManyCertificates
+	}
+	return f.bundle(f.wasOverlooked)
+}
+
+// ParseRoots parses the CAs with which a client verifies a server. One readable CA is enough, because system bundles have certificates
+// that Go rejects. The warning names the rest.
+func ParseRoots(text []byte) (cas Bundle, warning string, err error) {
+	return readFile(text).bundle(func(block) bool { return true })
+}
+
+func (f *file) bundle(maySkip func(block) bool) (Bundle, string, error) {
 	var all []*x509.Certificate
-	for rest := separateBlocks(text); ; {
-		begun := countBlocks(rest)
-		if begun > maxCertificates {
-			return Bundle{}, errManyCertificates
+	for _, b := range f.blocks {
+		switch c, err := b.certificate(); {
+		case err == nil:
+			all = append(all, c)
+		case maySkip(b):
+			f.skip(err)
+		default:
+			return Bundle{}, "", fmt.Errorf("%w: %w", ErrUnparsable, err)
 		}
-		var block *pem.Block
-		block, rest = pem.Decode(rest)
-		if block == nil && !bytes.Contains(rest, []byte(blockStart)) {
-			break
-		}
-		if block == nil || begun-countBlocks(rest) > 1 {
-			return Bundle{}, fmt.Errorf("%w: block %d is incomplete or corrupt", ErrUnparsable, len(all)+1)
-		}
-		if block.Type != certificateBlock {
-			return Bundle{}, fmt.Errorf("%w: block %d is a %q, not a certificate", ErrUnparsable, len(all)+1, block.Type)
-		}
-		certificate, err := parseCertificate(block.Bytes)
-		if err != nil {
-			return Bundle{}, fmt.Errorf("%w: block %d: %w", ErrUnparsable, len(all)+1, err)
-		}
-		all = append(all, certificate)
 	}
 	if len(all) == 0 {
-		return Bundle{}, fmt.Errorf("%w: it holds no certificate", ErrUnparsable)
+		return Bundle{}, "", f.lacks("certificate")
 	}
-	return NewBundle(all...), nil
+	return NewBundle(all...), f.warning(), nil
 }
+
+// Overlooked returns the CAs in a file that earlier releases skipped without an error.
+func Overlooked(text []byte) Bundle {
+	var all []*x509.Certificate
+	f := readFile(text)
+	for _, b := range f.blocks {
+		if c, err := b.certificate(); err == nil && f.wasOverlooked(b) {
+			all = append(all, c)
+		}
+	}
+	return NewBundle(all...)
+}
+
+func (f *file) wasOverlooked(b block) bool { return !b.startsLine && f.blocks[len(f.blocks)-1].plain }
 
 // With returns the union of two bundles.
 func (b Bundle) With(other Bundle) Bundle {

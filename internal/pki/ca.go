@@ -95,6 +95,20 @@ func (a CA) Data(trust Bundle) (map[string][]byte, error) {
 	return data, nil
 }
 
+// Warnings name the parts of the CA's files that are not used.
+func (a CA) Warnings() []string { return a.material.Warnings }
+
+// Convert returns, in plain PEM, the entries of the CA's Secret that have another form.
+func (a CA) Convert(data map[string][]byte) map[string][]byte {
+	converted := map[string][]byte{}
+	for _, entry := range a.material.Converted(data) {
+		if plain, err := a.Data(a.material.Bundle); err == nil { // every key that parses can be encoded
+			converted[entry] = plain[entry]
+		}
+	}
+	return converted
+}
+
 // TraditionalKey returns an ECDSA key as EC PRIVATE KEY (SEC 1), and any other text as it is. Kamaji signs with the key of a CA, and
 // reads PKCS #8 only from 26.7.5-edge on.
 func TraditionalKey(text []byte) []byte {

@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"crypto"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -113,18 +112,22 @@ func Check(name string, data map[string][]byte, need Need) (Material, error) {
 		}
 		found.checkNames(m.Leaf(), need.Names)
 	}
-	if len(found.List) > 0 {
-		return m, found
+	return m, found.result(m)
+}
+
+// result returns nil if there is no problem. Otherwise it adds the skipped parts of the files, which may be the cause.
+func (p *Problems) result(m Material) error {
+	if len(p.List) == 0 {
+		return nil
 	}
-	return m, nil
+	for _, warning := range m.Warnings {
+		p.add(ErrUnparsable, "%s", warning)
+	}
+	return p
 }
 
 func (p *Problems) checkKey(m Material) {
-	if m.key == nil {
-		return
-	}
-	public, ok := m.key.Public().(interface{ Equal(crypto.PublicKey) bool })
-	if !ok || !public.Equal(m.Leaf().PublicKey) {
+	if m.key != nil && !isKeyOf(m.key, m.Leaf()) {
 		p.add(ErrKeyMismatch, "%s is not the key of the certificate in %s", PrivateKeyEntry, ChainEntry)
 	}
 }

@@ -33,7 +33,7 @@ func TestFilesOfCertificatesHaveLimits(t *testing.T) {
 		}
 		text := bytes.Repeat(pem.EncodeToMemory(&pem.Block{Type: certificateBlock, Bytes: der}), tc.count)
 		_, asBundle := ParseBundle(text)
-		_, asChain := parseChain(text)
+		_, asChain := readFile(text).chain(nil, &file{})
 		if (asBundle == nil) != tc.valid || (asChain == nil) != tc.valid {
 			t.Errorf("%+v: %v, and %v", tc, asBundle, asChain)
 		}

@@ -10,7 +10,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 )
 
@@ -23,28 +23,48 @@ const (
 
 // Material is the content of a TLS Secret. Printing or encoding it never reveals the private key.
 type Material struct {
-	Chain  []*x509.Certificate // the leaf first, then intermediates
-	Bundle Bundle              // empty if there is no ca.crt
-	key    crypto.Signer
+	Chain    []*x509.Certificate // the leaf first, then intermediates
+	Bundle   Bundle              // empty if there is no ca.crt
+	Warnings []string            // name the parts of the files that are not used
+	key      crypto.Signer
 }
 
 // Parse parses the data of a TLS Secret. It does not check whether the certificate is valid: see Check.
 func Parse(data map[string][]byte) (Material, error) {
 	var m Material
 	var errs []error
-	var err error
-	if m.Chain, err = parseChain(data[ChainEntry]); err != nil {
-		errs = append(errs, fmt.Errorf("%s %w", ChainEntry, err))
-	}
-	if m.key, err = parseKey(data[PrivateKeyEntry]); err != nil {
-		errs = append(errs, fmt.Errorf("%s %w", PrivateKeyEntry, err))
-	}
-	if len(data[BundleEntry]) > 0 {
-		if m.Bundle, err = ParseBundle(data[BundleEntry]); err != nil {
-			errs = append(errs, fmt.Errorf("%s %w", BundleEntry, err))
+	report := func(entry, warning string, err error) {
+		switch {
+		case err != nil && len(data[entry]) == 0:
+			errs = append(errs, fmt.Errorf("%s %w", entry, ErrMissing))
+		case err != nil:
+			errs = append(errs, fmt.Errorf("%s %w", entry, err))
+		case warning != "":
+			m.Warnings = append(m.Warnings, entry+" "+warning)
 		}
 	}
+	chain, keys := readFile(data[ChainEntry]), readFile(data[PrivateKeyEntry])
+	if len(data[PrivateKeyEntry]) == 0 { // tls.crt may have both
+		keys.blocks = slices.DeleteFunc(slices.Clone(chain.blocks), func(b block) bool { return !b.isKey() })
+	}
+	var chainErr, keyErr error
+	m.key, keyErr = keys.key(chain)
+	m.Chain, chainErr = chain.chain(m.key, keys)
+	report(ChainEntry, chain.warning(), chainErr)
+	report(PrivateKeyEntry, keys.warning(), keyErr)
+	if chainErr != nil && keyErr != nil && areSwapped(chain, keys) {
+		errs = []error{fmt.Errorf("%s %w: it is swapped with %s", ChainEntry, ErrUnparsable, PrivateKeyEntry)}
+	}
+	if len(data[BundleEntry]) > 0 {
+		bundle, warning, err := ReadBundle(data[BundleEntry])
+		m.Bundle = bundle
+		report(BundleEntry, warning, err)
+	}
 	return m, errors.Join(errs...)
+}
+
+func areSwapped(chain, keys *file) bool {
+	return slices.ContainsFunc(chain.blocks, block.isKey) && slices.ContainsFunc(keys.blocks, block.isCertificate)
 }
 
 // ParsePair parses the data of a TLS Secret, and returns an error if the key and the certificate do not belong together.
@@ -55,10 +75,7 @@ func ParsePair(name string, data map[string][]byte) (Material, error) {
 	}
 	found := &Problems{Material: name}
 	found.checkKey(m)
-	if len(found.List) > 0 {
-		return m, found
-	}
-	return m, nil
+	return m, found.result(m)
 }
 
 // Leaf returns the certificate itself, without intermediates.
@@ -72,7 +89,7 @@ func (m Material) Data(trust Bundle) (map[string][]byte, error) {
 	}
 	return map[string][]byte{
 		ChainEntry:      encode(m.Chain),
-		PrivateKeyEntry: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}),
+		PrivateKeyEntry: pem.EncodeToMemory(&pem.Block{Type: keyBlock, Bytes: der}),
 		BundleEntry:     trust.PEM(),
 	}, nil
 }
@@ -103,47 +120,6 @@ func (m Material) GoString() string { return m.String() }
 
 // Serial returns the serial number of c in hexadecimal, as in the status.
 func Serial(c *x509.Certificate) string { return fmt.Sprintf("%x", c.SerialNumber) }
-
-// parseChain parses the certificates in a PEM file. It skips other blocks, as package tls does for etcd.
-func parseChain(text []byte) ([]*x509.Certificate, error) {
-	if len(text) == 0 {
-		return nil, ErrMissing
-	}
-	if countBlocks(separateBlocks(text)) > maxCertificates {
-		return nil, errManyCertificates
-	}
-	var chain []*x509.Certificate
-	for block, rest := pem.Decode(separateBlocks(text)); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != certificateBlock {
-			continue
-		}
-		c, err := parseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("%w: certificate %d: %w", ErrUnparsable, len(chain)+1, err)
-		}
-		chain = append(chain, c)
-	}
-	if len(chain) == 0 {
-		return nil, fmt.Errorf("%w: it holds no certificate", ErrUnparsable)
-	}
-	return chain, nil
-}
-
-// parseKey parses the first private key in a PEM file. Its errors never contain parts of the file.
-func parseKey(text []byte) (crypto.Signer, error) {
-	if len(text) == 0 {
-		return nil, ErrMissing
-	}
-	for block, rest := pem.Decode(separateBlocks(text)); block != nil; block, rest = pem.Decode(rest) {
-		switch {
-		case block.Type == "ENCRYPTED PRIVATE KEY", strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED"):
-			return nil, fmt.Errorf("%w: the private key is encrypted", ErrUnparsable)
-		case block.Type == "PRIVATE KEY", strings.HasSuffix(block.Type, " PRIVATE KEY"):
-			return decodeKey(block.Bytes)
-		}
-	}
-	return nil, fmt.Errorf("%w: it holds no private key", ErrUnparsable)
-}
 
 func decodeKey(der []byte) (crypto.Signer, error) {
 	if len(der) > maxKeyBytes {

@@ -78,7 +78,7 @@ func TestParsePairNeedsACertificateAndItsKey(t *testing.T) {
 	}
 }
 
-func TestBundlesAreParsedAsStrictlyAsByEtcd(t *testing.T) {
+func TestBundlesHoldOnlyCertificates(t *testing.T) {
 	a, b := certificateForm{name: "a", ca: true}.make(t, nil), certificateForm{name: "b", ca: true}.make(t, nil)
 	one := encode([]*x509.Certificate{a.Certificate})
 	two := encode([]*x509.Certificate{a.Certificate, b.Certificate})
@@ -97,7 +97,7 @@ func TestBundlesAreParsedAsStrictlyAsByEtcd(t *testing.T) {
 		"certificate and private key":        {slices.Concat(one, pkcs8(t, a.key)), 0},
 		"certificate and corrupt block":      {slices.Concat(one, pemOf("CERTIFICATE", []byte("x"))), 0},
 		"corrupt base64 between others":      {slices.Concat(one, bytes.Replace(one, []byte("\nMII"), []byte("\n!!!"), 1), two), 0},
-		"certificate with an OpenSSL type":   {pemOf("TRUSTED CERTIFICATE", a.Raw), 0},
+		"certificate with an OpenSSL type":   {pemOf("TRUSTED CERTIFICATE", a.Raw), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := ParseBundle(c.text)

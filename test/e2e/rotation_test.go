@@ -3,9 +3,12 @@
 package e2e
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/x509"
+	"encoding/base64"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -99,13 +102,27 @@ func (p *userCA) writeSecrets() {
 	}
 }
 
+// writeSecretsInOtherForms writes files of which etcd itself can read none.
+func (p *userCA) writeSecretsInOtherForms() {
+	p.t.Helper()
+	for _, name := range []string{serverSecret, operatorSecret, peerSecret} {
+		data := p.issue(name)
+		folded := bytes.ReplaceAll(data[pki.ChainEntry], []byte("\n"), []byte(" "))
+		p.writeSecret(name, map[string][]byte{
+			pki.ChainEntry:      slices.Concat(data[pki.BundleEntry], []byte("\ufeff"), folded),
+			pki.PrivateKeyEntry: base64.StdEncoding.AppendEncode(nil, data[pki.PrivateKeyEntry]),
+			pki.BundleEntry:     p.ca.Certificate().Raw,
+		})
+	}
+}
+
 func TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t, userCertificates)
 	p := c.newUserCA()
 	c.awaitCondition(v1alpha2.ConditionTLSReady, "False "+v1alpha2.ReasonSecretMissing)
 	c.Expect(c.pods()).To(gomega.BeEmpty(), "members must not start without certificates")
-	p.writeSecrets()
+	p.writeSecretsInOtherForms()
 	c.awaitReady(3)
 	w := &busyCluster{c, c.startLoad()}
 	w.expectOnlyTrusted()

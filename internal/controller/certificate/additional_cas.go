@@ -3,8 +3,6 @@ package certificate
 import (
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -31,7 +29,7 @@ func (p *plane) readAdditionalCAs() []problem {
 	if secret == nil {
 		return []problem{{v1alpha2.ReasonSecretMissing, from.String() + " does not exist"}}
 	}
-	bundle, err := parseAdditionalCAs(secret, resource.CAKey(ref.Key))
+	bundle, err := p.parseAdditionalCAs(from, secret.Data, resource.CAKey(ref.Key))
 	if err != nil {
 		return []problem{{v1alpha2.ReasonCertificateInvalid, fmt.Sprintf("%s: %v", from, err)}}
 	}
@@ -40,10 +38,18 @@ func (p *plane) readAdditionalCAs() []problem {
 	return nil
 }
 
-func parseAdditionalCAs(secret *corev1.Secret, key string) (pki.Bundle, error) {
-	bundle, err := pki.ParseBundle(secret.Data[key])
+func (p *plane) parseAdditionalCAs(from secretReference, data map[string][]byte, key string) (pki.Bundle, error) {
+	text := data[key]
+	bundle, warning, err := pki.ReadBundle(text)
+	if warning != "" {
+		p.warnAbout(from.String(), key+" "+warning)
+	}
+	if err == nil && p.isReadByEtcd(from.name) {
+		bundle, err = p.mountedBundle(from, key, text, bundle)
+	}
+	bundle = p.withoutOverlooked(from, text, pki.Material{Bundle: bundle})
 	switch {
-	case len(secret.Data[key]) == 0:
+	case len(text) == 0:
 		return bundle, fmt.Errorf("%s %w", key, pki.ErrMissing)
 	case err != nil:
 		return bundle, fmt.Errorf("%s %w", key, err)

@@ -32,7 +32,7 @@ type certificateSecret struct {
 	sameCAsSince time.Time
 }
 
-// readCertificateSecret parses a Secret. If the certificate or its key does not parse, the result is not usable.
+// readCertificateSecret parses a Secret. Its holder mounts it, so it is usable only in plain PEM.
 func readCertificateSecret(secret *corev1.Secret) certificateSecret {
 	if secret == nil {
 		return certificateSecret{}
@@ -40,7 +40,7 @@ func readCertificateSecret(secret *corev1.Secret) certificateSecret {
 	s := certificateSecret{secret: secret, presentedID: secret.Annotations[v1alpha2.AnnotationCertificateShown]}
 	var err error
 	s.material, err = pki.ParsePair(secret.Name, secret.Data)
-	s.usable = err == nil
+	s.usable = err == nil && len(s.material.Converted(secret.Data)) == 0
 	if text := secret.Data[previousKey]; len(text) > 0 {
 		previous, _ := pki.Parse(map[string][]byte{pki.ChainEntry: text}) // the error about the missing key is expected
 		s.previousChain = previous.Chain

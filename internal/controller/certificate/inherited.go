@@ -94,10 +94,10 @@ func (p *plane) giveFirstOffer(holder string) {
 // isTolerated reports whether members of an inherited cluster can use a certificate although it fails pki.Check. Version 0.5 checked
 // nothing, so such certificates are in use. In the phase Preparing, a matching key and a CA are enough. Later, the certificate must name
 // the existing members and have the usages that the other side verifies.
-func (p *plane) isTolerated(secret *corev1.Secret, need pki.Need) bool {
+func (p *plane) isTolerated(name string, data map[string][]byte, need pki.Need) bool {
 	switch {
 	case p.isPreparingAdoption():
-		m, err := pki.ParsePair(secret.Name, secret.Data)
+		m, err := pki.ParsePair(name, data)
 		return err == nil && m.Bundle.Len()+need.Bundle.Len() > 0
 	case !p.isInherited() || len(need.Names) == 0:
 		return false
@@ -109,7 +109,7 @@ func (p *plane) isTolerated(secret *corev1.Secret, need pki.Need) bool {
 			need.Names = append(need.Names, p.hostOf(m.name))
 		}
 	}
-	_, err := pki.Check(secret.Name, secret.Data, need)
+	_, err := pki.Check(name, data, need)
 	return err == nil
 }
 

@@ -55,6 +55,7 @@ func (r *Reconciler) autoSource(p *plane, durations v1alpha2.AutoCertificates) c
 			fmt.Sprintf("Secret %s: %v; to get a new CA, delete the Secret", name, err)}}
 		return s
 	}
+	p.warnAbout("Secret "+name, current.Warnings()...)
 	a := &caSecret{secret: secret, current: current, notYetValid: p.now.Before(current.Certificate().NotBefore)}
 	former, err := pki.ParseCA(map[string][]byte{pki.ChainEntry: secret.Data[formerChain], pki.PrivateKeyEntry: secret.Data[formerKey]})
 	if err == nil && p.now.Before(former.Certificate().NotAfter) {
@@ -130,8 +131,9 @@ func (p *plane) createCA(before *caSecret, durations v1alpha2.AutoCertificates) 
 		if before.notYetValid {
 			before.keepFormer(data)
 		} else if p.now.Before(before.current.Certificate().NotAfter) {
-			data[formerChain] = before.secret.Data[pki.ChainEntry]
-			data[formerKey] = before.secret.Data[pki.PrivateKeyEntry]
+			former := before.plainData()
+			data[formerChain] = former[pki.ChainEntry]
+			data[formerKey] = former[pki.PrivateKeyEntry]
 		}
 		secret := before.secret.DeepCopy()
 		secret.Data = data
@@ -153,6 +155,7 @@ func (a *caSecret) keepFormer(data map[string][]byte) {
 // client needs it. It returns nil if the Secret is up to date.
 func (a *caSecret) maintainSecret(p *plane) *step {
 	secret := a.secret.DeepCopy()
+	secret.Data = a.plainData()
 	description := "publish CAs " + p.decision.Bundle.Short() + " in Secret " + secret.Name
 	secret.Data[pki.BundleEntry] = p.clientBundle().PEM()
 	secret.Data[pki.PrivateKeyEntry] = pki.TraditionalKey(secret.Data[pki.PrivateKeyEntry]) // earlier releases wrote PKCS #8

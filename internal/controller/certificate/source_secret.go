@@ -123,11 +123,22 @@ func (p *plane) checkSecret(n secretReference, need pki.Need) (pki.Material, *pr
 	if secret == nil {
 		return pki.Material{}, &problem{v1alpha2.ReasonSecretMissing, n.String() + " does not exist"}
 	}
-	m, err := pki.Check(n.String(), secret.Data, need)
+	if isForMembers := len(need.Names) > 0; isForMembers && p.isReadByEtcd(n.name) {
+		return p.checkMounted(n, secret.Data, need)
+	}
+	return p.checkData(n, secret.Data, need)
+}
+
+func (p *plane) checkData(n secretReference, data map[string][]byte, need pki.Need) (pki.Material, *problem) {
+	m, err := pki.Check(n.String(), data, need)
+	if need.Bundle.Len() == 0 {
+		m.Bundle = p.withoutOverlooked(n, data[pki.BundleEntry], m)
+	}
 	switch {
 	case err == nil:
+		p.warnAbout(n.String(), m.Warnings...)
 		return m, p.checkGatewayName(n, m, need)
-	case p.isTolerated(secret, need):
+	case p.isTolerated(n.name, data, need):
 		p.warnings = append(p.warnings, fmt.Sprintf("%v: %s", err, trust.UnfitForNewMembers))
 		p.unfitForNewMembers = true
 		return m, nil
