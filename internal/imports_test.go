@@ -33,7 +33,8 @@ func TestDependencyRule(t *testing.T) {
 		{claim: "quorum uses only the standard library", from: "internal/quorum", onlyStd: true, never: []string{"context", "net"}},
 		{claim: "plan uses only quorum, etcdversion, reasons and the standard library", from: "internal/plan", onlyStd: true,
 			also: []string{"internal/quorum", "internal/etcdversion", "internal/reasons"}, never: []string{"context", "net"}},
-		{claim: "pki uses only the standard library", from: "internal/pki", onlyStd: true},
+		{claim: "pki works without Kubernetes and etcd", from: "internal/pki", also: []string{"internal/textfile"},
+			never: slices.Concat(kubernetes, etcd, []string{module})},
 		{claim: "the launcher uses only the standard library", from: "internal/launcher", onlyStd: true, also: []string{"internal/permission"}},
 		{claim: "etcd-launcher uses only the launcher", from: "cmd/etcd-launcher", onlyStd: true,
 			also: []string{"internal/launcher", "internal/permission", "internal/version"}},
@@ -118,6 +119,24 @@ func TestOnlyTheOperatorCompletesControllers(t *testing.T) {
 		returned := strings.Count(string(text), ") *ctrl.Builder {")
 		if built > 0 && (built != returned || completes.Match(text)) {
 			t.Errorf("%s must return the builder of each controller to internal/operator, without completing it", path)
+		}
+	})
+}
+
+// TestOnlyPKIReadsCertificatesAndKeys rejects the readers of libraries, which skip what they cannot read.
+func TestOnlyPKIReadsCertificatesAndKeys(t *testing.T) {
+	reader := regexp.MustCompile(`pem\.Decode|X509KeyPair|AppendCertsFromPEM|x509\.Parse\w+|client-go/util/(cert|keyutil)"|/tlsutil"`)
+	eachFile(t, func(path string) {
+		isProduct := (isBelow(path, "internal") || isBelow(path, "cmd")) && filepath.Ext(path) == ".go" && !strings.HasSuffix(path, "_test.go")
+		if !isProduct || isBelow(path, "internal/pki") {
+			return
+		}
+		text, err := os.ReadFile(filepath.Join("..", path))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := reader.Find(text); found != nil {
+			t.Errorf("%s uses %s: use internal/pki instead", path, found)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/snapshot/encryption"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -21,6 +22,13 @@ func (a *Agent) storeAccess() (store.Access, error) {
 		return string(value)
 	}
 	return store.Access{Secret: secret, InPod: true, CAs: cas}, withReason(task.BadTask, err)
+}
+
+func (a *Agent) logSkippedCAs() {
+	access, _ := a.storeAccess() // the task reports errors
+	if _, warning, _ := pki.ParseRoots(access.CAs); warning != "" {
+		a.Log.Info("the store's CA bundle " + warning)
+	}
 }
 
 // folder returns the objects under the prefix that a location names.

@@ -67,6 +67,7 @@ var errTask = errors.New("the snapshot command got invalid settings")
 
 // Run executes the task and returns its report.
 func (a *Agent) Run(ctx context.Context, kind task.Kind, t task.Task) task.Report {
+	a.logSkippedCAs()
 	report, err := a.execute(ctx, kind, t)
 	if err != nil {
 		reason := reasonOf(ctx, err)

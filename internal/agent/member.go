@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -232,10 +232,11 @@ func readTLS(dir, serverName string) (*tls.Config, error) {
 		return nil, fmt.Errorf("read the CA of etcd: %w", err)
 	}
 	if cas != nil {
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(cas) {
-			return nil, fmt.Errorf("%w: the CA bundle for connections to etcd (ca.crt) contains no certificate", errTask)
+		bundle, err := pki.ParseBundle(cas)
+		if err != nil {
+			return nil, fmt.Errorf("%w: the CA bundle for connections to etcd (ca.crt) %w", errTask, err)
 		}
+		config.RootCAs = bundle.Pool()
 	}
 	certificate, err := readOptional(filepath.Join(dir, "tls.crt"))
 	if err != nil || certificate == nil {
@@ -245,7 +246,7 @@ func readTLS(dir, serverName string) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the key of the client certificate for etcd: %w", err)
 	}
-	pair, err := tls.X509KeyPair(certificate, key)
+	pair, _, err := pki.KeyPair(dir, certificate, key) // the operator wrote these files, so nothing is skipped
 	if err != nil {
 		return nil, fmt.Errorf("read the client certificate for etcd: %w", err)
 	}

@@ -3,9 +3,9 @@ package migrate
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"os"
@@ -18,12 +18,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // etcdAccess holds the TLS and credential flags for the old etcd, named as in etcdctl.
 type etcdAccess struct {
 	ca, certificate, key, user, passwordFile string
+
+	warnings []string // name the parts of the files that target has skipped
 }
 
 func (a *etcdAccess) add(f *pflag.FlagSet) {
@@ -54,21 +57,14 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		target.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
 	if a.ca != "" {
-		text, err := os.ReadFile(a.ca)
-		if err != nil {
+		if err := a.readCA(target.TLS); err != nil {
 			return target, fmt.Errorf("read the CA: %w", err)
-		}
-		target.TLS.RootCAs = x509.NewCertPool()
-		if !target.TLS.RootCAs.AppendCertsFromPEM(text) {
-			return target, fmt.Errorf("%s has no certificate in PEM format", a.ca)
 		}
 	}
 	if a.certificate != "" {
-		pair, err := tls.LoadX509KeyPair(a.certificate, a.key)
-		if err != nil {
+		if err := a.readPair(target.TLS); err != nil {
 			return target, fmt.Errorf("read the client certificate: %w", err)
 		}
-		target.TLS.Certificates = []tls.Certificate{pair}
 	}
 	if a.user != "" {
 		text, err := os.ReadFile(a.passwordFile)
@@ -79,6 +75,44 @@ func (a *etcdAccess) target() (etcd.Target, error) {
 		target.Password = etcd.NewSecret(string(text)) // the whole file, for choosePassword
 	}
 	return target, nil
+}
+
+func (a *etcdAccess) readCA(config *tls.Config) error {
+	text, err := os.ReadFile(a.ca)
+	if err != nil {
+		return err
+	}
+	cas, warning, err := pki.ParseRoots(text)
+	if err != nil {
+		return fmt.Errorf("%s %w", a.ca, err)
+	}
+	if warning != "" {
+		a.warnings = append(a.warnings, a.ca+" "+warning)
+	}
+	config.RootCAs = cas.Pool()
+	return nil
+}
+
+func (a *etcdAccess) readPair(config *tls.Config) error {
+	chain, chainErr := os.ReadFile(a.certificate)
+	key, keyErr := os.ReadFile(a.key)
+	if err := errors.Join(chainErr, keyErr); err != nil {
+		return err
+	}
+	const name = "--cert (tls.crt) and --key (tls.key)"
+	pair, warnings, err := pki.KeyPair(name, chain, key)
+	for _, warning := range warnings {
+		a.warnings = append(a.warnings, name+": "+warning)
+	}
+	config.Certificates = []tls.Certificate{pair}
+	return err
+}
+
+func (a *etcdAccess) printWarnings(to io.Writer) {
+	for _, warning := range a.warnings {
+		fmt.Fprintln(to, "warning:", warning)
+	}
+	a.warnings = nil
 }
 
 // urls returns endpoints as URLs. Like etcdctl, it accepts comma-separated lists, and addresses without a scheme.

@@ -106,6 +106,7 @@ func (f *copier) findSource(ctx context.Context, endpoints []string) error {
 	if err != nil {
 		return err
 	}
+	f.access.printWarnings(f.ErrOut)
 	var failures []error
 	for _, endpoint := range f.access.urls(endpoints) {
 		target.Endpoint = endpoint

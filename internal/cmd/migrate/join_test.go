@@ -135,7 +135,8 @@ func TestNewClusterGetsTheOldCAAndTheOldNames(t *testing.T) {
 		w := newJoinWorld(t, func(s *scene) {
 			data := s.useCertificates(0).Data
 			own, further = data["ca.crt"], newCertificate(t, 0, "other")["ca.crt"]
-			data["ca.crt"] = slices.Concat(further, own)
+			unread := newCertificate(t, 0, "unread")["ca.crt"] // etcd skips it, and trusts the others
+			data["ca.crt"] = slices.Concat(further, own, []byte("\ufeff"), unread)
 		})
 		w.must(w.run("begin"))
 		for _, name := range []string{"main-ca", "main-peer-ca"} {
@@ -220,6 +221,10 @@ func TestObstaclesOfAJoinAreNamedWithTheirRemedy(t *testing.T) {
 		"only with the type":                 func(s *scene) { s.to, s.clients.Spec.Type = "store/main", corev1.ServiceTypeLoadBalancer },
 		`"shop/etcd" is not a valid source`:  func(s *scene) { s.source = "shop/etcd" },
 		`"" is not a valid source`:           func(s *scene) { s.source = "" },
+		"openssl pkey -in": func(s *scene) {
+			delete(s.useCertificates(0).Data, "ca.key")
+			s.flags.caKey = s.writeFile("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n")
+		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			w := newJoinWorld(t, change)

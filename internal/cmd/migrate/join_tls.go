@@ -29,12 +29,13 @@ import (
 
 // oldPlane has the old members' certificates for one plane: client traffic or peer traffic.
 type oldPlane struct {
-	chains  [][]*x509.Certificate // of the members, as far as they are known
-	trusted pki.Bundle            // members accept certificates of these CAs
-	roots   pki.Bundle            // CAs of the members' own certificates
-	ca      *pki.CA               // one of roots; nil if no key was found
-	keyFrom string                // where its key was found
-	renewed bool                  // cert-manager renews the Secret with the key
+	chains   [][]*x509.Certificate // of the members, as far as they are known
+	trusted  pki.Bundle            // members accept certificates of these CAs
+	roots    pki.Bundle            // CAs of the members' own certificates
+	ca       *pki.CA               // one of roots; nil if no key was found
+	keyError error                 // why the file with its key is unreadable
+	keyFrom  string                // where its key was found
+	renewed  bool                  // cert-manager renews the Secret with the key
 }
 
 func (o *oldEtcd) hasPeerTLS() bool { return resource.IsSecure(o.list.Members[0].PeerURLs[0]) }
@@ -72,8 +73,12 @@ func (j *joiner) readPlane(ctx context.Context, prefix, caFile, keyFile string) 
 	p := &oldPlane{}
 	if caFile != "" {
 		text, err := os.ReadFile(caFile)
+		var warning string
 		if err == nil {
-			p.roots, err = pki.ParseBundle(text)
+			p.roots, warning, err = pki.ReadBundle(text)
+		}
+		if warning != "" {
+			j.note("%s %s", caFile, warning)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", caFile, err)
@@ -97,10 +102,10 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 	trusted, trustedErr := s.readFile(ctx, s.flags[prefix+"trusted-ca-file"])
 	// Each file may be missing. The checks then ask for a flag such as --cacert.
 	issuers, _ := pki.ParseBundle(beside)
-	accepted, _ := pki.ParseBundle(trusted)
+	accepted, _ := pki.ParseBundle(pki.PlainBundle(trusted)) // what the old members trust
 	p.trusted = p.trusted.With(accepted)
 	p.roots = p.roots.With(issuers).With(accepted)
-	if m, _ := pki.Parse(map[string][]byte{pki.ChainEntry: chain}); len(m.Chain) > 0 {
+	if m, _ := pki.Parse(map[string][]byte{pki.ChainEntry: pki.PlainPEM(chain)}); len(m.Chain) > 0 {
 		p.chains = append(p.chains, m.Chain)
 	}
 	return errors.Join(chainErr, besideErr, trustedErr)
@@ -112,6 +117,9 @@ func (j *joiner) findKey(ctx context.Context, p *oldPlane, file string) error {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
+		}
+		if err := pki.CheckKey(text); err != nil {
+			p.keyError = fmt.Errorf("%s %w", file, err)
 		}
 		p.tryKey(text, file)
 	}
@@ -146,6 +154,7 @@ func (p *oldPlane) tryKey(key []byte, from string) {
 
 // secureAccess gives target the old CA and, if members require one, a short-lived certificate for root.
 func (j *joiner) secureAccess(target *etcd.Target) error {
+	j.access.printWarnings(j.ErrOut)
 	p, s := j.old.planes[resource.ClientPlane], j.old.first()
 	switch {
 	case s.isOn("auto-tls") && s.flags["cert-file"] == "":
@@ -159,7 +168,7 @@ func (j *joiner) secureAccess(target *etcd.Target) error {
 		return nil
 	}
 	if p.ca == nil || !p.trustsCA() {
-		return errors.New("the old members require a client certificate: add --ca-key, or --cert and --key")
+		return cmp.Or(p.keyError, errors.New("the old members require a client certificate: add --ca-key, or --cert and --key"))
 	}
 	own, err := p.ca.Issue(pki.LeafRequest{
 		CommonName: etcd.Root, Usages: pki.ClientUsages(), Life: 24 * time.Hour, Now: j.now(), Random: rand.Reader,
@@ -274,6 +283,8 @@ func (j *joiner) checkIssuer(ctx context.Context, plane resource.Plane, secret *
 		}
 	case !slices.Contains(autoPlanes(j.cluster), plane):
 		j.note("the issuer for %s connections has to use the old CA, or the learner does not start", plane)
+	case p.ca == nil && p.keyError != nil:
+		j.refuse("%v", p.keyError)
 	case p.ca == nil:
 		keyFlags := map[resource.Plane]string{resource.ClientPlane: "--ca-key", resource.PeerPlane: "--peer-cacert and --peer-ca-key"}
 		j.refuse("the key of the CA for %s connections is unknown: add %s, or %s", plane, keyFlags[plane], otherIssuer)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/pki"
 )
 
 // Source has the objects of a cluster of the source operator, as they were before the first change. The migration
@@ -195,7 +195,8 @@ func (api apiClient) clientTLS(ctx context.Context, s *Source) (*tls.Config, err
 	if s.secretName("serverSecret") == "" {
 		return nil, nil
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	var roots pki.Bundle
 	for _, field := range []string{"serverSecret", "serverTrustedCASecret", "clientSecret"} {
 		name := s.secretName(field)
 		if name == "" {
@@ -206,12 +207,14 @@ func (api apiClient) clientTLS(ctx context.Context, s *Source) (*tls.Config, err
 			return nil, err
 		}
 		if field != "clientSecret" {
-			config.RootCAs.AppendCertsFromPEM(secret.Data["ca.crt"])
+			cas, _, _ := pki.ParseRoots(secret.Data[pki.BundleEntry]) // either Secret may have the CA; checkForms reports the rest
+			roots = roots.With(cas)
+			config.RootCAs = roots.Pool()
 			continue
 		}
-		pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
+		pair, _, err := pki.KeyPair("Secret "+name, secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
 		if err != nil {
-			return nil, fmt.Errorf("read the client certificate in Secret %s: %w", name, err)
+			return nil, fmt.Errorf("read the client certificate in %w", err)
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -120,13 +119,11 @@ func transport(access Access) (http.RoundTripper, error) {
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 		WriteBufferSize: 64 << 10, ReadBufferSize: 64 << 10,
 	}
-	if len(access.CAs) > 0 {
-		t.TLSClientConfig.RootCAs = x509.NewCertPool()
-		if !t.TLSClientConfig.RootCAs.AppendCertsFromPEM(access.CAs) {
-			return nil, fmt.Errorf("%w: ca.crt of the store contains no certificate", ErrBadLocation)
-		}
+	verifying, err := trusting(t, access.CAs)
+	if err != nil {
+		return nil, err
 	}
-	return recordingTransport{listingGuard{bodyGuard{t}}}, nil
+	return recordingTransport{listingGuard{bodyGuard{verifying}}}, nil
 }
 
 // stallGuard is a connection that fails if it stalls: after stallTimeout in a write, and after responseTimeout without a response.
