@@ -60,6 +60,20 @@ type Check struct {
 	evidence    func(*Subject) string // empty if there is nothing to report
 }
 
+// remediations has, by check name, the functions that choose a remediation from the facts. If one returns "", Check.Remediation applies.
+var remediations = map[string]func(*Subject) string{
+	"AlarmRaised":       alarmRemediation,
+	"DatabaseNearQuota": spaceRemediation,
+	"Fragmented":        spaceRemediation,
+}
+
+func (c Check) remediation(s *Subject) string {
+	if choose := remediations[c.Name]; choose != nil {
+		return cmp.Or(choose(s), c.Remediation)
+	}
+	return c.Remediation
+}
+
 // Examine runs all checks. Findings are in the order of Checks, which begins with problems.
 func Examine(s *Subject) []Finding { return examine(s, nil) }
 
@@ -69,7 +83,7 @@ func examine(s *Subject, recorded map[string]string) []Finding {
 	names := placeholders(s)
 	for _, check := range Checks {
 		if evidence := cmp.Or(check.evidence(s), recorded[check.Name]); evidence != "" {
-			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.Remediation)})
+			findings = append(findings, Finding{check.Name, check.Severity, evidence, names.Replace(check.remediation(s))})
 		}
 	}
 	return findings

@@ -40,6 +40,8 @@ func limitOf(request any) responseLimit {
 		}
 	case *etcdserverpb.LeaseLeasesRequest:
 		return responseLimit{maxDataBytes, 1 << 21}
+	case allLeasesRequest: // enough for leases that fill 2 GiB
+		return responseLimit{384 << 20, 1 << 25}
 	case *etcdserverpb.TxnRequest, *etcdserverpb.AuthUserListRequest, *etcdserverpb.AuthUserGetRequest,
 		*etcdserverpb.AuthRoleListRequest, *etcdserverpb.AuthRoleGetRequest:
 		return responseLimit{2 << 20, 1 << 15}

@@ -12,6 +12,8 @@ import (
 // The metrics that only MVCC reads.
 const (
 	keysMetric             = "etcd_debugging_mvcc_keys_total"
+	grantedMetric          = "etcd_debugging_lease_granted_total"
+	revokedMetric          = "etcd_debugging_lease_revoked_total"
 	putsMetric             = "etcd_mvcc_put_total"
 	indexCompactionsMetric = "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds"
 	dbCompactionsMetric    = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds"
@@ -25,8 +27,10 @@ type MVCC struct {
 	CompactRevision int64     // 0 before the first compaction
 	CompactedAt     time.Time // long ago if this process has finished no compaction
 	SendsSnapshot   bool      // to a client or a member
+	Watchers        int64
 
 	// Since the process has started:
+	Leases                             int64 // granted, less those that were revoked or have expired
 	Puts                               int64
 	CompactionsBegun, CompactionsEnded int64
 	FullHashes                         int64 // hashes for which it has read the whole database
@@ -44,7 +48,8 @@ func (m *Metrics) MVCC(ctx context.Context, port Target) (s MVCC, err error) {
 
 func parseMVCC(body io.Reader) (MVCC, error) {
 	families, err := parseFamilies(body, revisionMetric, keysMetric, compactedMetric, compactedAtMetric, peerSnapshotsMetric, putsMetric,
-		indexCompactionsMetric, dbCompactionsMetric, fullHashesMetric, startedRPCsMetric, requestsMetric)
+		indexCompactionsMetric, dbCompactionsMetric, fullHashesMetric, startedRPCsMetric, requestsMetric,
+		grantedMetric, revokedMetric, watchersMetric)
 	if err != nil {
 		return MVCC{}, err
 	}
@@ -52,6 +57,8 @@ func parseMVCC(body io.Reader) (MVCC, error) {
 	begun, ended := families[startedRPCsMetric], families[requestsMetric]
 	return MVCC{
 		Revision: total(revisionMetric), Keys: total(keysMetric), Puts: total(putsMetric),
+		Leases:           max(total(grantedMetric)-total(revokedMetric), 0),
+		Watchers:         total(watchersMetric),
 		CompactRevision:  total(compactedMetric),
 		CompactedAt:      time.Unix(total(compactedAtMetric), 0),
 		SendsSnapshot:    total(peerSnapshotsMetric) > 0 || callsOf(begun, "Snapshot") > callsOf(ended, "Snapshot"),

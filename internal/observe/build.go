@@ -67,6 +67,7 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	c.Consistency = s.buildConsistency(now)
 	c.FreeNodes = s.eligibleNodes
 	c.Versions = s.buildVersions(now)
+	c.ClusterName = s.Cluster.Name
 	c.Space = s.buildSpace()
 	c.History = s.buildHistory(now)
 	c.RolloutChoice, c.StartupCheck = s.rolloutChoice(c, now)

@@ -76,9 +76,19 @@ func isWorthDraining(c Cluster, m Member) bool {
 	return !IsReadQuickly(dataSize(c)) && len(c.Alarms) == 0 && mayWithhold(c, m)
 }
 
+// RestartsForDefrag reports whether an EtcdDefrag would restart a member, to disconnect its clients.
+func RestartsForDefrag(c Cluster, name string) bool {
+	m, _ := c.findMember(name)
+	return isDrainedForDefrag(c, m)
+}
+
+func isDrainedForDefrag(c Cluster, m Member) bool {
+	return isWorthDraining(c, m) && restartObstacle(c, m) == ""
+}
+
 // awaitsClientDrain reports whether m must still be drained of clients before its defragmentation. It is false if draining is impossible.
 func awaitsClientDrain(c Cluster, m Member) bool {
-	if !m.Defragmentation.Requested || !isWorthDraining(c, m) || restartObstacle(c, m) != "" {
+	if !m.Defragmentation.Requested || !isDrainedForDefrag(c, m) {
 		return false
 	}
 	isLeavingService := !m.OutOfService && m.WithheldFor < serviceUpdateTimeout

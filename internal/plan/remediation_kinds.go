@@ -177,5 +177,6 @@ func (a Attempt) Report() string {
 		return fmt.Sprintf("%d defragmentations of %s freed no space, so the operator will not retry: check the etcd container log; raise "+
 			"spec.storage.size or options.quotaBackendBytes, delete keys, or try again with kubectl etcd defrag", a.Times, a.Member)
 	}
-	return fmt.Sprintf("compaction freed none of the %d MiB in use: delete keys, or raise options.quotaBackendBytes", a.Before>>20)
+	return fmt.Sprintf("compaction freed none of the %d MiB in use: see what takes them with kubectl etcd usage, "+
+		"or raise options.quotaBackendBytes", a.Before>>20)
 }

@@ -95,7 +95,8 @@ func spaceAdvice(c Cluster, m Member) string {
 	if c.Space.Volume > 0 {
 		most = min(most, spaceForDefrag(c, m))
 	}
-	deleteKeys := fmt.Sprintf("delete keys until at most %d MiB are in use: the operator then frees their space", most>>20)
+	d := c.DatabaseOf(m.Name)
+	goal := fmt.Sprintf("; the operator frees the space once at most %d MiB are in use", most>>20)
 	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)
 	switch {
 	case c.lastAttempt(defragRemediation).HasFailed():
@@ -103,12 +104,12 @@ func spaceAdvice(c Cluster, m Member) string {
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
 	case most < 1<<20:
-		return "; its volume has no space for a defragmentation, so deleting keys is not enough: raise spec.storage.size, " +
+		return "; its volume has no space for a defragmentation, so removing data is not enough: raise spec.storage.size, " +
 			"and options.quotaBackendBytes if it is set"
 	case !hasFreeSpace(c, m):
-		return "; raise options.quotaBackendBytes, or " + deleteKeys
+		return "; " + d.Advice() + goal
 	}
-	return free + "; its volume has no space for the copy that a defragmentation makes: raise spec.storage.size, or " + deleteKeys
+	return free + "; its volume has no space for the copy that a defragmentation makes: raise spec.storage.size, or " + d.shrink() + goal
 }
 
 // spaceWaitsFor names the unhealthy voters that prevent clearing NOSPACE, to be appended to a message.

@@ -74,10 +74,10 @@ func TestClusterWithNoSpaceAlarmIsNotAvailable(t *testing.T) {
 func TestNoAutomaticDefragmentationWithTooLittleRoom(t *testing.T) {
 	const mib = 1 << 20
 	for name, change := range map[string]func(*Cluster){
-		"raise spec.storage.size, or delete keys until at most 616 MiB": func(c *Cluster) {
+		"the operator frees the space once at most 616 MiB are in use": func(c *Cluster) {
 			c.Members[0].DBInUse, c.Space.Volume = 1000*mib, 9000*mib
 		},
-		"deleting keys is not enough": func(c *Cluster) { c.Space.Volume = 8200 * mib },
+		"removing data is not enough": func(c *Cluster) { c.Space.Volume = 8200 * mib },
 	} {
 		m := Member{Name: "a", Storage: Storage{DBSize: 8000 * mib, DBInUse: 3000 * mib, Quota: 8192 * mib}}
 		c := Cluster{Want: 1, ClusterID: 1, HasMemberList: true, Alarms: []Alarm{{ID: 1}}, Members: []Member{m}}

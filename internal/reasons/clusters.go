@@ -228,7 +228,7 @@ var clusters = []Reason{
 
 	// Alarms of etcd.
 	{NoSpaceAlarm, "A database has reached its quota. Clients can read and delete, but not write.",
-		"Raise `spec.options.quotaBackendBytes`, or delete keys: see [tuning](../operations/tuning.md#when-the-database-is-full)."},
+		"Follow the message, or raise `spec.options.quotaBackendBytes`: see [tuning](../operations/tuning.md#when-the-database-is-full)."},
 	{
 		CorruptAlarm, "etcd found members with different data and refuses writes.",
 		"Wait until the operator has compared the data. It then replaces a member whose data differs, or asks you to request that.",
@@ -310,7 +310,7 @@ var clusters = []Reason{
 	{ExpandingVolume, "A volume is being enlarged.", ""},
 	{GrowingVolume, "The operator changes the size of a volume within `spec.storage.maxSize`.", ""},
 	{VolumeLimitReached, "Volumes have grown to their limit, and may need more space.",
-		"Raise `spec.storage.maxSize`, or delete keys and defragment."},
+		"Raise `spec.storage.maxSize`, or follow the advice of `kubectl etcd usage CLUSTER`."},
 	{VolumeCannotGrow, "The StorageClass does not allow expansion, or an expansion was refused or has taken ten minutes.",
 		"Correct the cause that the message names, or lower `spec.storage.maxSize`."},
 	{GrowthNeedsRestart, "In a cluster of one or two members, a member needs a restart to use its larger volume.",

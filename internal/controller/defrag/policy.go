@@ -128,7 +128,7 @@ func (r *PolicyReconciler) runIfDue(
 		return progress.Condition{}, 0, fmt.Errorf("observe EtcdCluster %s: %w", key.Name, err)
 	}
 	if !ruleOf(policy.Spec.Rule).SelectsAny(cluster) {
-		return defrag.NothingToReclaim, state.UntilNextWindow(), nil
+		return defrag.NothingToReclaim(cluster), state.UntilNextWindow(), nil
 	}
 	created := buildDefrag(policy, due)
 	if state.Next != nil {

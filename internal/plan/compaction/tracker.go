@@ -25,7 +25,9 @@ type Metrics struct {
 	CompactRevision int64
 	CompactedAt     time.Time
 	SendsSnapshot   bool
+	Watchers        int64
 
+	Leases                             int64
 	Puts                               int64
 	CompactionsBegun, CompactionsEnded int64
 	FullHashes                         int64
@@ -62,6 +64,7 @@ func (r Round) leader() Member {
 // Findings are the Tracker's results. They are empty while nothing is known.
 type Findings struct {
 	CompactRevision, Keys int64
+	Counts                Counts // only for advice
 
 	AgedRevision int64 // a revision that is at least as old as KeptHistory
 	Growth       int64 // of the space in use since AgedRevision, in bytes per second
@@ -125,6 +128,7 @@ func (t Tracker) Next(r Round) Tracker {
 		t.Keys = now.Keys
 		t.leader = *now
 	}
+	t.noteCounts(r)
 	t.SendsSnapshot = slices.ContainsFunc(r.Members, func(m Member) bool { return m.Metrics != nil && m.Metrics.SendsSnapshot })
 	t.ClientCompacts = r.Time.Sub(t.clientCompact) < clientCompactionWindow
 	t.read = r

@@ -88,9 +88,12 @@ type Decision struct {
 // RunRequeue is the time between two reconciles of an EtcdDefrag if no watch reports a change.
 const RunRequeue = 10 * time.Second
 
-// NothingToReclaim is the condition of an EtcdDefrag or a policy whose rule selects no member.
-var NothingToReclaim = progress.Ready.Because(reasons.NothingToReclaim,
-	"nothing to defragment: spec.rule selects no member; deleted keys count as free space only after a compaction")
+const noMemberSelected = "nothing to defragment: spec.rule selects no member"
+
+// NothingToReclaim returns the condition of an EtcdDefrag or a policy whose rule selects no member of c.
+func NothingToReclaim(c plan.Cluster) progress.Condition {
+	return progress.Ready.Because(reasons.NothingToReclaim, noMemberSelected+"; "+c.LargestDatabase().DefragAdvice())
+}
 
 // HasStarted reports whether the members are selected.
 func (r Run) HasStarted() bool { return len(r.MemberRuns) > 0 }
@@ -149,7 +152,11 @@ func (r Run) selectMembers() Decision {
 		}
 		runs = append(runs, t)
 	}
-	return Decision{Condition: summarize(runs), MemberRuns: runs}
+	condition = summarize(runs)
+	if condition.Reason == reasons.NothingToReclaim {
+		condition = NothingToReclaim(*r.Cluster)
+	}
+	return Decision{Condition: condition, MemberRuns: runs}
 }
 
 // advance records the outcomes of the finished members, and requests the first member that is still pending.
@@ -219,5 +226,5 @@ func summarize(runs []MemberRun) progress.Condition {
 	case slices.ContainsFunc(runs, func(t MemberRun) bool { return t.Reason == reasons.MemberGone }):
 		return progress.Ready.Because(reasons.MemberGone, "nothing was defragmented: the members that spec.rule selected have left the cluster")
 	}
-	return NothingToReclaim
+	return progress.Ready.Because(reasons.NothingToReclaim, noMemberSelected)
 }

@@ -1,0 +1,158 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/cozystack/etcd-operator/internal/plan/compaction"
+)
+
+const (
+	// leaseBytes is the space of one lease: a record of 40 bytes, in pages that bbolt fills by half.
+	leaseBytes = 80
+	// keyOverhead is what etcd stores with each key and value, in bytes.
+	keyOverhead = 64
+)
+
+// Database is what is known about the contents of a member's database. All advice about space comes from it, but no step depends on it.
+type Database struct {
+	Size, InUse int64 // bytes
+	compaction.Counts
+
+	// Scanned means that all keys were read, which only "kubectl etcd usage" does. KeyBytes is then the size of the keys and values.
+	Scanned  bool
+	KeyBytes int64
+
+	cluster      string
+	hasRetention bool
+	noSpace      bool // the operator compacts and defragments by itself
+}
+
+// DatabaseOf returns the database of a member. The space in use is the least that a voter reports: see dataSize.
+func (c Cluster) DatabaseOf(name string) Database {
+	m, _ := c.findMember(name)
+	d := Database{
+		Size: m.DBSize, InUse: cmp.Or(m.DBInUse, m.DBSize), Counts: c.History.Counts,
+		cluster:      cmp.Or(c.ClusterName, "CLUSTER"),
+		hasRetention: c.History.HasRetention && !c.History.KeepsAll,
+		noSpace:      len(c.Alarms) > 0 && !isCorrupt(c),
+	}
+	for _, voter := range c.membersThat(isVoter) {
+		d.InUse = min(d.InUse, cmp.Or(voter.DBInUse, d.InUse))
+	}
+	return d
+}
+
+// LargestDatabase returns the database with the largest file.
+func (c Cluster) LargestDatabase() Database {
+	var largest Member
+	for _, m := range c.Members {
+		if m.DBSize > largest.DBSize {
+			largest = m
+		}
+	}
+	return c.DatabaseOf(largest.Name)
+}
+
+// WithKeys returns d after all its keys were read. They may have grown since the sizes were reported.
+func (d Database) WithKeys(keys, bytes int64) Database {
+	d.Scanned = true
+	d.Keys = keys
+	d.KeyBytes = bytes
+	d.InUse = max(d.InUse, bytes)
+	d.Size = max(d.Size, bytes)
+	return d
+}
+
+// DatabaseParts add up to the size of a database, in bytes. etcd reports only Free. Leases and History are estimates.
+type DatabaseParts struct {
+	Keys, Leases, History, Free int64
+	// Other is overhead if the keys were read. Otherwise it also has the keys, and the history and leases that metrics do not reveal.
+	Other int64
+}
+
+// Parts breaks down the size of d.
+func (d Database) Parts() DatabaseParts {
+	p := DatabaseParts{Keys: d.KeyBytes, Free: max(d.Size-d.InUse, 0)}
+	p.Leases = min(d.Leases*leaseBytes, d.InUse-p.Keys)
+	rest := d.InUse - p.Keys - p.Leases
+	switch {
+	case d.IsCompacted():
+	case d.Scanned:
+		p.History = max(rest-d.Keys*keyOverhead, 0)
+	case d.Revisions > d.Keys: // each key is current in one revision at most; this assumes that all revisions have the same size
+		p.History = int64(float64(rest) * float64(d.Revisions-d.Keys) / float64(d.Revisions))
+	}
+	p.Other = rest - p.History
+	return p
+}
+
+// IsCompacted reports whether d is known to have no history.
+func (d Database) IsCompacted() bool { return d.Known && d.Revisions == 0 }
+
+// hasLeakedLeases reports whether leases without keys take a quarter of the file, and more than the history. A key has one lease at most.
+func (d Database) hasLeakedLeases() bool {
+	p := d.Parts()
+	return min((d.Leases-d.Keys)*leaseBytes, p.Leases) > max(d.Size/4, p.History)
+}
+
+func (d Database) isMostlyHistory() bool { return d.Parts().History > max(d.Size/4, d.InUse/2) }
+
+// Advice says what takes the space, and how to get more. It has no figures, so that a status does not change with each write.
+func (d Database) Advice() string {
+	const history = "the history seems to take most of the space in use: "
+	const raise = "raise options.quotaBackendBytes, or "
+	thenDefragment := ", then " + d.command("defrag")
+	if d.noSpace {
+		thenDefragment = ""
+	}
+	switch {
+	case d.hasLeakedLeases():
+		return "leases without keys take much of the space: stop the client that leaks them, and " + d.shrink() + thenDefragment
+	case d.isMostlyHistory() && d.noSpace:
+		return history + "the operator compacts it; " + d.limitHistory()
+	case d.isMostlyHistory() && !d.Scanned: // a few large keys beside a small, busy one have the same metrics
+		return history + "run " + d.command("compact") + thenDefragment + "; " + d.limitHistory() + "; if that frees little, " + d.shrink()
+	case d.isMostlyHistory():
+		return history + "run " + d.command("compact") + thenDefragment + "; " + d.limitHistory()
+	case d.Parts().Free > d.Size/5:
+		return "much of the file is free: run " + d.command("defrag")
+	case d.Scanned && d.noSpace:
+		return raise + "delete keys that you do not need"
+	case d.Scanned:
+		return raise + "delete keys that you do not need, and run " + d.command("compact") + thenDefragment
+	case d.noSpace && d.Revisions > 0:
+		return "the operator compacts the history first; if that is not enough, " + raise + d.shrink()
+	}
+	return raise + d.shrink()
+}
+
+// DefragAdvice says what has to come first if a defragmentation would free little.
+func (d Database) DefragAdvice() string {
+	switch {
+	case d.hasLeakedLeases(), d.isMostlyHistory():
+		return d.Advice()
+	case d.IsCompacted():
+		return "to see what takes the space, run " + d.command("usage")
+	}
+	return "deleted keys count as free space only after a compaction: run " + d.command("compact") + " first"
+}
+
+// shrink says how to reduce the data. Metrics can miss leases, so it does not claim that keys take the space.
+func (d Database) shrink() string {
+	if d.hasLeakedLeases() {
+		return "run " + d.command("revoke-leases")
+	}
+	return "find keys or leases to remove with " + d.command("usage")
+}
+
+func (d Database) limitHistory() string {
+	if d.hasRetention {
+		return "to keep it small, shorten options.autoCompactionRetention"
+	}
+	return "to keep it small, set options.autoCompactionRetention above 0"
+}
+
+func (d Database) command(name string) string {
+	return fmt.Sprintf(`"kubectl etcd %s %s"`, name, d.cluster)
+}
