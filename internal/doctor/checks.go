@@ -9,7 +9,7 @@ var Checks = []Check{
 	{"AvailabilityUnknown", Problem, "The cluster may still serve. Check the connection: `kubectl etcd status CLUSTER`", availabilityUnknown},
 	{"MemberDown", Problem, "See `kubectl etcd explain CLUSTER`", memberDown},
 	{"OutsideMemberDown", Problem, "Start it again, unless you have stopped it to finish the join.", externalMemberDown},
-	{"AlarmRaised", Problem, "For NOSPACE, delete keys or raise `options.quotaBackendBytes`. For CORRUPT, wait for the operator.",
+	{"AlarmRaised", Problem, "For NOSPACE, follow the advice of `kubectl etcd usage CLUSTER`. For CORRUPT, wait for the operator.",
 		alarmRaised},
 	{"OperatorAbsent", Problem, "Start the operator. Until then, nothing heals the cluster.", operatorAbsent},
 	{"NotSelected", Problem, "Correct its labels, or start the shard that selects them. Until then, nothing heals the cluster.", notSelected},
@@ -57,7 +57,7 @@ var Checks = []Check{
 	{"LogNearMemory", Warning, "Raise the memory limit, or set `options.snapshotCatchUpEntries` (to etcd's 5000 if your writes are smaller).",
 		logNearMemory},
 	{"DataNearMemory", Warning, "Raise `resources.limits.memory` above `storage.size`.", dataNearMemory},
-	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, set `options.autoCompactionRetention`, or find large keys: " +
+	{"DatabaseNearQuota", Warning, "Raise `options.quotaBackendBytes`, or reduce the keys, leases or history that take the space: " +
 		"`kubectl etcd usage CLUSTER`", databaseNearQuota},
 	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the quota, and etcd's hash check never runs.",
 		noCompaction},

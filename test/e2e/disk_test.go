@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/onsi/gomega"
@@ -197,6 +198,49 @@ func TestFullClusterThatCompactsByRevisionAcceptsWritesAgain(t *testing.T) {
 	w.awaitAcks(w.load, 20)
 	w.expectSurvivors(before)
 	w.stopAndVerify(w.load)
+}
+
+// TestFullClusterAcceptsWritesAfterLeakedLeasesAreRevoked follows the advice in the status. A key with a lease must survive that.
+func TestFullClusterAcceptsWritesAfterLeakedLeasesAreRevoked(t *testing.T) {
+	parallel(t, 3)
+	c := newCluster(t, withSize("1Gi"), func(o *v1alpha2.EtcdCluster) {
+		o.Spec.Options = &v1alpha2.EtcdOptions{QuotaBackendBytes: new(int64(1 << 20))}
+	})
+	c.awaitReady(3)
+	etcd := c.dial(endpoint(c.pod(c.memberNames()[0])))
+	const day = 86400
+	c.await("a key has a lease", func() {
+		lease, err := etcd.Grant(c.callContext(), day)
+		c.Expect(err).NotTo(gomega.HaveOccurred())
+		_, err = etcd.Put(c.callContext(), "session", "alive", clientv3.WithLease(lease.ID))
+		c.Expect(err).NotTo(gomega.HaveOccurred())
+	})
+	var leaking sync.WaitGroup
+	for range 50 {
+		leaking.Go(func() {
+			for range 1000 {
+				if _, err := etcd.Grant(c.ctx, day); err != nil && strings.Contains(err.Error(), "database space exceeded") {
+					return
+				}
+			}
+		})
+	}
+	leaking.Wait()
+	c.awaitCondition(v1alpha2.ConditionAvailable, "False NoSpaceAlarm")
+	advice := gomega.ContainSubstring("revoke-leases " + c.name)
+	c.await("the status names the leases", func() {
+		c.Expect(c.get().Status.Conditions).To(gomega.ContainElement(gomega.HaveField("Message", advice)))
+	})
+	c.Expect(c.runPlugin("usage", c.name)).To(advice)
+	c.Expect(c.runPlugin("revoke-leases", c.name, "--idle", "0s", "--yes")).To(gomega.ContainSubstring("kept 1 with keys"))
+	c.awaitCondition(v1alpha2.ConditionAvailable, "True")
+	c.await("etcd accepts writes, and has kept the key", func() {
+		_, err := etcd.Put(c.callContext(), "after", "yes")
+		c.Expect(err).NotTo(gomega.HaveOccurred())
+		kept, err := etcd.Get(c.callContext(), "session")
+		c.Expect(err).NotTo(gomega.HaveOccurred())
+		c.Expect(kept.Kvs).To(gomega.HaveLen(1))
+	})
 }
 
 // TestRetainedVolumesAreNotUsedByTheNextCluster deletes a cluster that retains its volumes, and creates another with the same name, which

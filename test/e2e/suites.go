@@ -150,6 +150,7 @@ var suites = map[string][]string{
 		"TestCommandsNameTheRewrittenKeyAndThePodThatListsEverything",
 		"TestFullClusterAcceptsWritesAfterItsVolumeGrows",
 		"TestFullClusterAcceptsWritesAfterKeysAreDeleted",
+		"TestFullClusterAcceptsWritesAfterLeakedLeasesAreRevoked",
 		"TestFullClusterThatCompactsByRevisionAcceptsWritesAgain",
 		"TestHistoryIsDroppedBeforeTheDatabaseIsFull",
 		"TestMemberWaitsForItsVolumeOnEveryKindOfStorage",

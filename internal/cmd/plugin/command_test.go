@@ -114,6 +114,7 @@ type testEnv struct {
 	onlyNamespace  bool // the user may list nothing in other namespaces
 	attach         func(*corev1.Pod, *corev1.PodExecOptions) (remotecommand.Executor, error)
 	intercept      interceptor.Funcs // gets each request first, with its context
+	mvcc           etcd.MVCC         // the metrics of each member
 }
 
 func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
@@ -184,6 +185,7 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 		return st.folder, nil
 	}
 	s.Measure = func(context.Context, etcd.Target) (etcd.Measurements, error) { return etcd.Measurements{}, nil }
+	s.ReadMVCC = func(context.Context, etcd.Target) (etcd.MVCC, error) { return st.mvcc, nil }
 	s.ReadCounters = func(context.Context, etcd.Target) (etcd.Counters, error) { return etcd.Counters{}, nil }
 	s.ReadMetrics = func(context.Context, etcd.Target) ([]byte, error) { return []byte("etcd_server_has_leader 1\n"), nil }
 	s.ReadLog = func(_ context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error) {

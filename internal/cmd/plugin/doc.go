@@ -6,7 +6,7 @@
 //   - backup: snapshot, schedule
 //   - archive: archive, restore-keys
 //   - restore: restore, recover, promote
-//   - maintain: defrag, compact, move-leader, alarm, members, verify, top, usage, copy-keys
+//   - maintain: defrag, compact, revoke-leases, move-leader, alarm, members, verify, top, usage, copy-keys
 //   - access: exec, shell, certificate
 //
 // The groups share cli for flags, connections and output, and ui for rendering. They reach clusters through internal/cmd/remote.

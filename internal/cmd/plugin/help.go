@@ -14,7 +14,7 @@ var commandGroups = []struct {
 }{
 	{"Inspect and troubleshoot", []string{"doctor", "explain", "members", "status", "support-bundle", "top", "usage", "verify"}},
 	{"Connect", []string{"certificate", "exec", "shell"}},
-	{"Upgrade and maintain", []string{"alarm", "compact", "defrag", "move-leader", "restart", "upgrade"}},
+	{"Upgrade and maintain", []string{"alarm", "compact", "defrag", "move-leader", "restart", "revoke-leases", "upgrade"}},
 	{"Back up", []string{"archive", "schedule", "snapshot"}},
 	{"Restore and recover", []string{"copy-keys", "promote", "recover", "restore", "restore-keys"}},
 }

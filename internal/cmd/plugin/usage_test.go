@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"testing"
@@ -37,6 +38,18 @@ func (c keyedClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyVal
 		visit(etcd.KeyValue{Key: []byte(key), Value: make([]byte, size)})
 	}
 	return nil
+}
+
+func (c keyedClient) ReadPrefix(ctx context.Context, prefix string, visit func(etcd.KeyValue)) error {
+	return c.ReadKeys(ctx, 0, func(kv etcd.KeyValue) {
+		if strings.HasPrefix(string(kv.Key), prefix) {
+			visit(kv)
+		}
+	})
+}
+
+func (keyedClient) WriteKey(context.Context, etcd.KeyValue, bool) (bool, error) {
+	return false, etcd.ErrUnreachable
 }
 
 func TestUsageShortensLongKeys(t *testing.T) {
@@ -78,6 +91,7 @@ const privateValue = "private-value"
 // busyClient is a member with these keys, whose watch gets these changes.
 type busyClient struct {
 	keyedClient
+	*leaseStore
 	present  []etcd.KeyValue
 	changes  []etcd.Event // one for each revision
 	missed   int64        // revisions that the watch does not get in time
@@ -89,12 +103,13 @@ func (c *busyClient) in(s *observe.State) testEnv {
 	return testEnv{state: s, dialer: dialFunc(func(to etcd.Target) (etcd.Client, error) {
 		member, err := stateDialer{State: s}.Dial(to)
 		own := *c
+		own.leaseStore = cmp.Or(c.leaseStore, &leaseStore{})
 		own.Client, own.revision = member, 7
 		return &own, err
 	})}
 }
 
-func (c *busyClient) ReadKeys(_ context.Context, _ int64, visit func(etcd.KeyValue)) error {
+func (c *busyClient) ReadPrefix(_ context.Context, _ string, visit func(etcd.KeyValue)) error {
 	for _, kv := range c.present {
 		visit(kv)
 	}

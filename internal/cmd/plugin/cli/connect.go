@@ -56,6 +56,7 @@ func (s *Session) connectLive() (client.Client, etcd.Dialer, func(pod string) er
 	}
 	metrics := etcd.NewMetrics(forwarder.Adapter())
 	s.Measure = metrics.Measure
+	s.ReadMVCC = metrics.MVCC
 	s.ReadCounters = metrics.ReadCounters
 	s.ReadMetrics = metrics.ReadText
 	return reader, etcd.NewPool(forwarder.Adapter(), s.Clock, idleTimeout), forwarder.Failure, nil

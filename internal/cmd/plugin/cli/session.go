@@ -41,6 +41,7 @@ type Session struct {
 	// These functions connect to Kubernetes, members and stores, and read from them. Tests replace them.
 	Stream       Streamer
 	Measure      func(ctx context.Context, port etcd.Target) (etcd.Measurements, error)
+	ReadMVCC     func(ctx context.Context, port etcd.Target) (etcd.MVCC, error)
 	ReadMetrics  func(ctx context.Context, port etcd.Target) ([]byte, error)
 	ReadLog      func(ctx context.Context, pod *corev1.Pod, options *corev1.PodLogOptions) ([]byte, error)
 	ReadCounters func(ctx context.Context, port etcd.Target) (etcd.Counters, error)

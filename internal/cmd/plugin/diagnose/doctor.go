@@ -69,6 +69,8 @@ func examine(ctx context.Context, s *cli.Session, obs *remote.Observer, key type
 		d.Notes = append(d.Notes, "the cluster is paused: its members were not checked")
 	}
 	if o.Unreachable == nil {
+		s.ReadCounts(ctx, o)
+		subject.PlannerInput.History = o.PlannerInput.History
 		subject.State = o.State
 		subject.Measurements, err = remote.ForEachMember(ctx, o, s.Measure)
 		d.noteError("read the metrics of the members", err)

@@ -11,6 +11,6 @@ import (
 func Commands(s *cli.Session) []*cobra.Command {
 	return []*cobra.Command{
 		topCommand(s), membersCommand(s), verifyDataCommand(s), usageCommand(s), copyKeysCommand(s),
-		defragCommand(s), compactCommand(s), alarmCommand(s), moveLeaderCommand(s),
+		defragCommand(s), compactCommand(s), revokeLeasesCommand(s), alarmCommand(s), moveLeaderCommand(s),
 	}
 }

@@ -8,47 +8,65 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-func usageCommand(s *cli.Session) *cobra.Command {
-	m := &cli.Target{Session: s}
-	var by grouping
-	cmd := m.Command("usage CLUSTER", "Show which keys take the most space",
-		`Show which keys take the most space, grouped by the directories in their names. The command reads all keys from a follower,
-page by page, and prints no values. It has three tables:
+// maxListedLeases is the number from which the count in the metrics has to do. A list of all leases costs the member memory.
+const maxListedLeases = 500_000
 
-1. The sizes of the current keys and values, by directory.
-2. The parts of the member's database: current data, history and free space. "kubectl etcd compact" turns the history into
-free space, and "kubectl etcd defrag" gives that back to the volume.
-3. The keys that were written most often since they were created. Each write adds to the history.`,
+// usageOptions holds the flags of "usage".
+type usageOptions struct {
+	cli.Target
+	grouping
+	prefix, output string
+}
+
+func usageCommand(s *cli.Session) *cobra.Command {
+	m := &usageOptions{Target: cli.Target{Session: s}}
+	cmd := m.Command("usage CLUSTER", "Show what takes the space in the database",
+		`Show what takes the space in the database, and how to get more. The command reads all keys from a follower, page by page,
+and prints no values. It has four tables:
+
+1. The sizes of the current keys and values, by directory. In a name without slashes, colons separate the directories.
+2. The largest keys.
+3. The keys that were written most often since they were created. Each write adds to the history.
+4. The parts of the member's database: current keys, leases, history and free space. It is left out with --prefix.`,
 		`  kubectl etcd usage demo
-  kubectl etcd usage demo --depth 3`, func(ctx context.Context, o *remote.Observation) error {
-			if err := by.check(); err != nil {
-				return err
-			}
-			from, err := memberToRead(m, o)
-			if err != nil {
-				return err
-			}
-			u, err := readUsage(ctx, from.Probe.Client, by)
-			if err != nil {
-				return fmt.Errorf("read the keys of %s: %w", from.Object.Name, err)
-			}
-			p := m.Page(false)
-			_, err = fmt.Fprint(m.Out, usageText(u.groups, by.limit, p), "\n", databaseText(from, u.bytes, p), "\n", rewrittenText(u.rewritten, p))
-			return err
-		})
-	by.addFlags(cmd)
+  kubectl etcd usage demo --prefix /registry/pods/ --depth 3
+  kubectl etcd usage demo -o json`, m.run)
+	m.addFlags(cmd)
+	cmd.Flags().StringVar(&m.prefix, "prefix", "", "Read only the keys that begin with this text")
+	cli.OutputFlag(cmd, &m.output, "table", "json", "yaml")
 	return cmd
+}
+
+func (m *usageOptions) run(ctx context.Context, o *remote.Observation) error {
+	if err := m.check(); err != nil {
+		return err
+	}
+	from, err := memberToRead(&m.Target, o)
+	if err != nil {
+		return err
+	}
+	u := &Usage{
+		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Usage"}, Name: o.Cluster.Name, Member: from.Object.Name,
+		Prefix: escapeKey(m.prefix), Directories: []KeyGroup{}, Largest: []KeySize{}, MostRewritten: []KeySize{},
+	}
+	if err := m.readKeys(ctx, from.Probe.Client, u); err != nil {
+		return fmt.Errorf("read the keys of %s: %w", from.Object.Name, err)
+	}
+	if m.prefix == "" {
+		u.Database = m.readDatabase(ctx, o, from, u.Total)
+	}
+	return m.Print(cli.Result{Text: u.Text, Object: u}, m.output)
 }
 
 // grouping says how keys are grouped, and how many rows a table has.
@@ -81,68 +99,70 @@ func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error)
 	return nil, fmt.Errorf("no member responds: see kubectl etcd status %s", o.Cluster.Name)
 }
 
-// keyGroup is the keys in one directory.
-type keyGroup struct {
-	directory   string
-	keys, bytes int64
-}
-
-// rewrittenKey is a key that was written more than once.
-type rewrittenKey struct {
-	name          string
-	writes, bytes int64
-}
-
-// keyUsage describes the current keys. The largest group and the most rewritten key come first.
-type keyUsage struct {
-	bytes     int64
-	groups    []*keyGroup
-	rewritten []rewrittenKey
-}
-
-func readUsage(ctx context.Context, from etcd.Client, by grouping) (u keyUsage, err error) {
-	reader, able := etcd.SaverOf(from)
+func (m *usageOptions) readKeys(ctx context.Context, from etcd.Client, u *Usage) error {
+	reader, able := etcd.KeyCopierOf(from)
 	if !able {
-		return u, errors.New("this connection to etcd does not support reading all keys")
+		return errors.New("this connection to etcd does not support reading all keys")
 	}
-	groups := map[string]*keyGroup{}
-	err = reader.ReadKeys(ctx, 0, func(kv etcd.KeyValue) {
-		key, size := string(kv.Key), int64(len(kv.Key)+len(kv.Value))
-		directory := directoryOf(key, by.depth)
+	groups := map[string]KeyGroup{}
+	err := reader.ReadPrefix(ctx, m.prefix, func(kv etcd.KeyValue) {
+		key := KeySize{Name: escapeKey(string(kv.Key)), Bytes: int64(len(kv.Key) + len(kv.Value)), Writes: kv.Version}
+		directory := directoryOf(key.Name, m.depth)
 		group := groups[directory]
-		if group == nil {
-			group = &keyGroup{directory: directory}
-			groups[directory] = group
-		}
-		group.keys++
-		group.bytes += size
-		u.bytes += size
-		if kv.Version > 1 {
-			u.rank(rewrittenKey{key, kv.Version, size}, by.limit)
+		groups[directory] = KeyGroup{directory, group.Keys + 1, group.Bytes + key.Bytes}
+		u.Total.Keys++
+		u.Total.Bytes += key.Bytes
+		u.Largest = m.rank(u.Largest, key, func(k KeySize) int64 { return k.Bytes })
+		if key.Writes > 1 {
+			u.MostRewritten = m.rank(u.MostRewritten, key, func(k KeySize) int64 { return k.Writes })
 		}
 	})
-	u.groups = slices.SortedFunc(maps.Values(groups), func(a, b *keyGroup) int {
-		return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.directory, b.directory))
+	sorted := slices.SortedFunc(maps.Values(groups), func(a, b KeyGroup) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name))
 	})
-	return u, err
+	u.Directories = append(u.Directories, firstOf(sorted, m.limit)...)
+	return err
 }
 
-// rank keeps a key if it is among the most rewritten ones.
-func (u *keyUsage) rank(key rewrittenKey, limit int) {
-	at, _ := slices.BinarySearchFunc(u.rewritten, key, func(a, b rewrittenKey) int {
-		return cmp.Or(cmp.Compare(b.writes, a.writes), cmp.Compare(a.name, b.name))
+// rank adds a key to top if it is among those with the highest figure.
+func (m *usageOptions) rank(top []KeySize, key KeySize, figure func(KeySize) int64) []KeySize {
+	at, _ := slices.BinarySearchFunc(top, key, func(a, b KeySize) int {
+		return cmp.Or(cmp.Compare(figure(b), figure(a)), cmp.Compare(a.Name, b.Name))
 	})
-	u.rewritten = firstOf(slices.Insert(u.rewritten, at, key), limit)
+	return firstOf(slices.Insert(top, at, key), m.limit)
+}
+
+func (m *usageOptions) readDatabase(ctx context.Context, o *remote.Observation, from *observe.Member, all KeyGroup) *DatabaseUsage {
+	m.ReadCounts(ctx, o)
+	d := o.PlannerInput.DatabaseOf(from.Object.Name).WithKeys(all.Keys, all.Bytes)
+	listed := false
+	if d.Leases < maxListedLeases {
+		if _, ids, err := listLeases(ctx, from); err != nil {
+			_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot list the leases, so they may count as history or overhead: %s\n", remote.ShortError(err))
+		} else {
+			d.Leases = int64(len(ids))
+			listed = true
+		}
+	}
+	p := d.Parts()
+	return &DatabaseUsage{
+		Bytes: d.Size, KeyBytes: p.Keys, LeaseBytes: p.Leases, HistoryBytes: p.History, OverheadBytes: p.Other, FreeBytes: p.Free,
+		Leases: d.Leases, LeasesListed: listed, Advice: d.Advice(),
+	}
 }
 
 func firstOf[T any](all []T, limit int) []T { return all[:min(len(all), limit)] }
 
 // directoryOf returns the first directories of a key: /registry/pods/ for /registry/pods/shop/web-1 and depth 2. It is empty for a key
-// without any.
+// without any. In a key without slashes, such as cart:web:1, colons separate the directories.
 func directoryOf(key string, depth int) string {
+	separator := byte(':')
+	if strings.Contains(key, "/") {
+		separator = '/'
+	}
 	end := 0
-	for i := 1; i < len(key) && depth > 0; i++ { // a slash at the beginning does not count
-		if key[i] == '/' {
+	for i := 1; i < len(key) && depth > 0; i++ { // a separator at the beginning does not count
+		if key[i] == separator {
 			end = i + 1
 			depth--
 		}
@@ -165,51 +185,4 @@ func shortKey(key string) string {
 		return string(letters[:longest]) + "..."
 	}
 	return key
-}
-
-func usageText(groups []*keyGroup, limit int, p ui.Page) string {
-	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "KEYS", Right: true}, {Head: "KEYS BELOW"}}}
-	var rest, all keyGroup
-	for i, group := range groups {
-		all.keys += group.keys
-		all.bytes += group.bytes
-		if i >= limit {
-			rest.keys += group.keys
-			rest.bytes += group.bytes
-			continue
-		}
-		t.Add(ui.Cell{Text: bytesize.Format(group.bytes)}, ui.Cell{Text: ui.Number(group.keys)},
-			ui.Cell{Text: cmp.Or(shortKey(escapeKey(group.directory)), noDirectory)})
-	}
-	if rest.keys > 0 {
-		t.Add(ui.Cell{Text: bytesize.Format(rest.bytes)}, ui.Cell{Text: ui.Number(rest.keys)}, ui.Cell{Text: "(all others)"})
-	}
-	t.Add(ui.Cell{Text: bytesize.Format(all.bytes)}, ui.Cell{Text: ui.Number(all.keys)}, ui.Cell{Text: "(all keys)"})
-	return t.Render(p)
-}
-
-// databaseText breaks down a member's database size. etcd counts only the pages in use, so it cannot tell history from overhead.
-func databaseText(m *observe.Member, current int64, p ui.Page) string {
-	inUse := max(m.Probe.Status.DBSizeInUse, current) // the keys were read after the sizes
-	file := max(m.Probe.Status.DBSize, inUse)
-	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "SHARE", Right: true}, {Head: "DATABASE OF " + m.Object.Name}}}
-	add := func(bytes int64, what string) {
-		t.Add(ui.Cell{Text: bytesize.Format(bytes)}, ui.Cell{Text: ui.Percent(bytes, file)}, ui.Cell{Text: what})
-	}
-	add(current, "current keys and values")
-	add(inUse-current, "history and overhead: a compaction frees the history")
-	add(file-inUse, "free: new writes use it, a defragmentation returns it")
-	add(file, "(whole file)")
-	return t.Render(p)
-}
-
-func rewrittenText(keys []rewrittenKey, p ui.Page) string {
-	if len(keys) == 0 {
-		return "No current key was written more than once.\n"
-	}
-	t := ui.Table{Columns: []ui.Column{{Head: "SIZE", Right: true}, {Head: "WRITES", Right: true}, {Head: "MOST REWRITTEN KEYS"}}}
-	for _, key := range keys {
-		t.Add(ui.Cell{Text: bytesize.Format(key.bytes)}, ui.Cell{Text: ui.Number(key.writes)}, ui.Cell{Text: shortKey(escapeKey(key.name))})
-	}
-	return t.Render(p)
 }
