@@ -183,9 +183,17 @@ type PlaneTLSStatus struct {
 	// NotAfter is when the first certificate of a member expires.
 	// +optional
 	NotAfter *metav1.Time `json:"notAfter,omitempty"`
-	// RootsNotAfter is when the first CA in the bundle expires.
+	// RootsNotAfter is when the first CA expires that a certificate in use may need.
 	// +optional
 	RootsNotAfter *metav1.Time `json:"rootsNotAfter,omitempty"`
+	// ExpiringCA describes the CA that expires at rootsNotAfter.
+	// +optional
+	ExpiringCA string `json:"expiringCA,omitempty"`
+	// LeftoverCAs describes up to five expired or renewed CAs that no certificate needs. They can be removed.
+	//
+	// +listType=atomic
+	// +optional
+	LeftoverCAs []string `json:"leftoverCAs,omitempty"`
 	// UnfitForNewMembers is true if a certificate names only the current members.
 	// +optional
 	UnfitForNewMembers bool `json:"unfitForNewMembers,omitempty"`

@@ -34,7 +34,8 @@ var Checks = []Check{
 		accessKept},
 	{"JoinOpen", Warning, "Finish or undo the join with `etcd-migrate join`. It blocks snapshots, rollouts and user changes.", joinOpen},
 	{"CertificateEnds", Warning, "Renew the certificates. With `auto` or `certManager`, see the condition `TLSReady`.", certificateExpires},
-	{"CAEnds", Warning, "Replace the CA early, so that clients have time to trust the new one.", caExpires},
+	{"CAEnds", Warning, "Replace the CA early, so that clients have time to trust the new one. " +
+		"If it is replaced already, make sure that no client still has a certificate of it.", caExpires},
 	{"OneMember", Warning, "Set `replicas` to 3. With one member, each restart is an outage, and the data has only one copy.", oneMember},
 	{"TwoMembers", Warning, "Set `replicas` to 3. Two members tolerate no failure, and block the drain of their nodes.", twoMembers},
 	{"SharedNode", Warning, "Add nodes, or correct `affinity` and `topologySpreadConstraints`. The operator then moves members.", sharedNode},
@@ -82,6 +83,8 @@ var Checks = []Check{
 	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, replacing a lost voter takes minutes.", noReadySpare},
 	{"InvisibleInPassword", Advice, "Write only the password into the Secret, as `--from-literal` does. This changes it in etcd, " +
 		"so restart the clients that read the Secret.", invisibleInPassword},
+	{"LeftoverCA", Advice, "Remove the CA there. If it is the last one of `additionalCASecretRef`, remove that field. " +
+		"No client loses access. Members may restart, one at a time.", leftoverCAs},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",

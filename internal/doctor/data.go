@@ -67,7 +67,7 @@ func backupNotVerified(s *Subject) string {
 func backupFailing(s *Subject) string {
 	for i := range s.Schedules {
 		schedule := &s.Schedules[i]
-		if n := schedule.Status.ConsecutiveFailures; n > 0 {
+		if n := schedule.Status.ConsecutiveFailures; n > 0 && !schedule.Spec.Suspend {
 			return fmt.Sprintf("snapshots of the schedule %s fail (%d in a row); the last failure: %s", schedule.Name, n,
 				schedule.Status.LastFailure)
 		}

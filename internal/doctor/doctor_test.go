@@ -154,6 +154,9 @@ var risks = map[string]func(*Subject){
 	"CertificateEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Peer.NotAfter = &metav1.Time{Time: now.Add(3 * day)}
 	},
+	"LeftoverCA": func(s *Subject) {
+		s.Cluster.Status.TLS.Peer.LeftoverCAs = []string{`the CA "CN=old" in ca.crt of Secret peers expired on 2025-01-01`}
+	},
 	"CAEnds": func(s *Subject) {
 		s.Cluster.Status.TLS.Client.RootsNotAfter = &metav1.Time{Time: now.Add(20 * day)}
 	},
@@ -247,6 +250,15 @@ func TestEachCheckFindsItsRisk(t *testing.T) {
 			}
 			t.Error("the check has found nothing")
 		})
+	}
+}
+
+func TestASuspendedScheduleDoesNotFail(t *testing.T) {
+	s := healthy()
+	s.Schedules[0].Status.ConsecutiveFailures = 2
+	s.Schedules[0].Spec.Suspend = true
+	if got := backupFailing(s); got != "" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -34,13 +34,30 @@ func certificatesNotReady(s *Subject) string {
 }
 
 func certificateExpires(s *Subject) string {
-	return s.firstExpiry("a certificate of a member", 14*day, func(p plane) (*metav1.Time, time.Duration) {
+	finding, _ := s.firstExpiry("a certificate of a member", 14*day, func(p plane) (*metav1.Time, time.Duration) {
 		return p.status.NotAfter, p.renewCertificates
 	})
+	return finding
 }
 
 func caExpires(s *Subject) string {
-	return s.firstExpiry("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) { return p.status.RootsNotAfter, p.renewCA })
+	finding, on := s.firstExpiry("a trusted CA", 30*day, func(p plane) (*metav1.Time, time.Duration) {
+		return p.status.RootsNotAfter, p.renewCA
+	})
+	if finding != "" && on.status.ExpiringCA != "" { // older operators do not name it
+		finding += ": " + on.status.ExpiringCA
+	}
+	return finding
+}
+
+func leftoverCAs(s *Subject) string {
+	var all []string
+	for _, p := range s.planes() {
+		if p.status != nil {
+			all = append(all, p.status.LeftoverCAs...)
+		}
+	}
+	return strings.Join(all, "; ")
 }
 
 // plane has the state and the renewal times of the certificates for one kind of connections: from clients, or between members.
@@ -89,7 +106,7 @@ func (p *plane) renewByCertManager(of v1alpha2.CertManagerCertificates) {
 // firstExpiry reports the certificate or CA that expires first, if it expires within limit. With automatic renewal, it reports only a late
 // renewal: one that was due 10 days before expiry, for example, when fewer than 5 are left. Otherwise it would keep reporting
 // short-lived certificates.
-func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (*metav1.Time, time.Duration)) (finding string) {
+func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (*metav1.Time, time.Duration)) (finding string, on plane) {
 	first := s.Now.Add(limit)
 	for _, p := range s.planes() {
 		if p.status == nil {
@@ -104,9 +121,14 @@ func (s *Subject) firstExpiry(what string, limit time.Duration, of func(plane) (
 			continue
 		}
 		first = end.Time
-		finding = fmt.Sprintf("%s for connections %s expires on %s", what, p.connections, first.UTC().Format(time.DateOnly))
+		on = p
+		expires := "expires"
+		if first.Before(s.Now) {
+			expires = "expired"
+		}
+		finding = fmt.Sprintf("%s for connections %s %s on %s", what, p.connections, expires, first.UTC().Format(time.DateOnly))
 	}
-	return finding
+	return finding, on
 }
 
 func plainClients(s *Subject) string {

@@ -199,41 +199,12 @@ func (p *Problems) checkNames(leaf *x509.Certificate, names []string) {
 // TrustedBy returns the fingerprints of the CAs in trust that verify the chain at this time, for all usages.
 func TrustedBy(chain []*x509.Certificate, trust Bundle, usages []x509.ExtKeyUsage, at time.Time) []string {
 	var all []string
-	if len(usages) == 0 {
-		usages = []x509.ExtKeyUsage{x509.ExtKeyUsageAny}
-	}
 	for _, ca := range trust.certificates {
-		refused := slices.ContainsFunc(usages, func(usage x509.ExtKeyUsage) bool {
-			return verify(chain, NewBundle(ca), usage, at) != nil
-		})
-		if !refused {
+		if verifiesForAll(chain, NewBundle(ca), usages, at) {
 			all = append(all, Fingerprint(ca))
 		}
 	}
 	return all
-}
-
-// UsableUntil returns when a chain stops being usable: when one of its certificates expires, or when its CA in trust does. If several CAs
-// verify the chain, such as a CA and its renewal with the same key, the one that expires last counts.
-func UsableUntil(chain []*x509.Certificate, trust Bundle) time.Time {
-	end := chain[0].NotAfter
-	for _, c := range chain[1:] {
-		end = earlierOf(end, c.NotAfter)
-	}
-	var last time.Time
-	for _, ca := range trust.certificates {
-		issued := verify(chain, NewBundle(ca), x509.ExtKeyUsageAny, earlierOf(end, ca.NotAfter)) == nil
-		if ca.NotAfter.Before(chain[0].NotBefore) { // there is no time at which both are valid
-			issued = slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil })
-		}
-		if issued && ca.NotAfter.After(last) {
-			last = ca.NotAfter
-		}
-	}
-	if last.IsZero() {
-		return end
-	}
-	return earlierOf(end, last)
 }
 
 func earlierOf(a, b time.Time) time.Time {

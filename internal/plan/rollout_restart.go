@@ -43,8 +43,11 @@ func awaitTrustedCAs(c Cluster) (Decision, bool) {
 	if !c.TrustUnknown || hasSuccessor {
 		return noDecision()
 	}
-	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls; see the TLSReady condition",
-		progress.RepairDelay)
+	cause := "; see the TLSReady condition"
+	if c.TLSProblem != "" {
+		cause = ": " + c.TLSProblem
+	}
+	return waitFor(reasons.AwaitingCertificates, "waiting for the certificates of spec.tls"+cause, progress.RepairDelay)
 }
 
 // hasWrongTemplate reports whether m has settings that Kubernetes refuses, or that were rolled back before it restarted with them.

@@ -94,6 +94,8 @@ func TestAlertsFireForTheirReason(t *testing.T) {
 			etcd_operator_cluster_rollout_failed{$cluster} 1x60
 			etcd_operator_cluster_members{$cluster, state="updated"} 0x60`,
 			"EtcdRolloutFailed EtcdRolloutStuck"},
+		{"a schedule was suspended after it had failed",
+			`etcd_operator_snapshot_schedule_consecutive_failures{$cluster, schedule="former"} 2x60`, ""},
 		{"snapshots fail", `
 			etcd_operator_snapshot_schedule_consecutive_failures{$cluster, schedule="daily"} 2x60
 			etcd_operator_snapshot_schedule_success_due_timestamp_seconds{$cluster, schedule="daily"} -9999x60

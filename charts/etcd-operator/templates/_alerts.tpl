@@ -227,7 +227,7 @@
         summary: "A certificate of {{ $cluster }} was not renewed and expires soon, or has expired"
         description: >-
           The certificate's kind is {{ "{{ $labels.kind }}" }}, and its plane is {{ "{{ $labels.plane }}" }}. The
-          condition TLSReady of the EtcdCluster has the reason.
+          condition TLSReady of the EtcdCluster has the reason. For a CA, expiringCA in status.tls names it.
       runbook:
         when: A certificate has fewer than `alerts.certificateHoursLeft` ({{ .Values.alerts.certificateHoursLeft }}) hours left.
         impact: After it expires, new connections of clients or peers fail.
@@ -279,7 +279,9 @@
 - name: etcd-operator.snapshots
   rules:
     - alert: EtcdSnapshotsFailing
-      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_consecutive_failures) >= 2
+      expr: |-
+        max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_consecutive_failures
+          and etcd_operator_snapshot_schedule_success_due_timestamp_seconds) >= 2
       labels: {severity: warning}
       annotations:
         summary: "Snapshots of {{ $which }} have failed {{ $value }} times in a row"

@@ -34,6 +34,7 @@ func (p *plane) readAdditionalCAs() []problem {
 		return []problem{{v1alpha2.ReasonCertificateInvalid, fmt.Sprintf("%s: %v", from, err)}}
 	}
 	p.additionalCAs = bundle
+	p.caFiles = append(p.caFiles, caFile{fmt.Sprintf("in %s of %s", resource.CAKey(ref.Key), from), bundle})
 	p.knownCAs = p.knownCAs.With(bundle)
 	return nil
 }

@@ -62,7 +62,9 @@ func (p *plane) decide() {
 // can change that. It is empty if there is nothing to say.
 func (p *plane) formerClientsMessage() string {
 	annotation := v1alpha2.AnnotationFormerClientCAs + "=" + v1alpha2.FormerClientCAsDrop
-	switch n := len(p.formerClientCAs); {
+	hasExpired := func(ca *x509.Certificate) bool { return !p.now.Before(ca.NotAfter) }
+	valid := slices.DeleteFunc(p.knownCAs.Only(p.formerClientCAs).Certificates(), hasExpired)
+	switch n := len(valid); {
 	case n > 0:
 		return fmt.Sprintf("; members still trust former CAs (%d in all) and accept their client certificates until these CAs expire; "+
 			"to reject them now, set the annotation %s", n, annotation)

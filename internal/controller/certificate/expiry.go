@@ -2,7 +2,6 @@ package certificate
 
 import (
 	"crypto/x509"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -26,13 +25,13 @@ const (
 // expiry is the certificate of a kind that expires first.
 type expiry struct {
 	kind    string
-	subject string    // names the certificate in Events
+	subject string    // names the certificate in Events and in the status
 	end     time.Time // when the certificate or its CA expires, whichever is first
 	*x509.Certificate
 }
 
 // expiries returns, for each kind, the certificate that expires first on this plane (client or peer connections). The field Certificate is
-// nil if there is none of that kind.
+// nil if there is none of that kind. Only CAs that a certificate may need count.
 func (p *plane) expiries() []expiry {
 	leaf, ca := expiry{kind: kindLeaf}, expiry{kind: kindCA}
 	operator, application := expiry{kind: kindOperator}, expiry{kind: kindApplication}
@@ -41,11 +40,12 @@ func (p *plane) expiries() []expiry {
 			leaf.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the certificate of member "+m.name)
 		}
 	}
-	for _, c := range p.publishedCAs().With(p.additionalCAs).Certificates() {
-		// A former client CA that has expired does not count: no certificate depends on it any more.
-		if p.now.Before(c.NotAfter) || !slices.Contains(p.formerClientCAs, pki.Fingerprint(c)) {
-			ca.keepEarliest(c, c.NotAfter, fmt.Sprintf("the CA %q", c.Subject))
-		}
+	known, possible := p.neededCAs()
+	for _, c := range known.Certificates() {
+		ca.keepEarliest(c, c.NotAfter, p.describeCA(c))
+	}
+	for _, c := range possible.Certificates() {
+		ca.keepEarliest(c, c.NotAfter, p.describeCA(c)+" that certificates unknown to the operator may need")
 	}
 	if stored := p.certificates[p.operatorSecret()]; stored.usable {
 		operator.keepEarliest(stored.material.Leaf(), p.usableUntil(stored), "the client certificate of the operator")

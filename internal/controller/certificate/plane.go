@@ -37,6 +37,8 @@ type plane struct {
 	source certificateSource
 	// additionalCAs are the additional client CAs that the spec names.
 	additionalCAs pki.Bundle
+	// caFiles say where the CAs of users and of cert-manager come from.
+	caFiles []caFile
 	// warnings describe flaws of certificates that are used.
 	warnings []string
 	// unfitForNewMembers is true if one of these certificates names only the existing members.

@@ -123,6 +123,7 @@ func certManagerSource(p *plane) (s certificateSource) {
 			continue
 		}
 		s.desiredCAs = s.desiredCAs.With(m.Bundle)
+		p.caFiles = append(p.caFiles, caFile{"from the issuer of " + o.String(), m.Bundle})
 		p.knownCAs = p.knownCAs.With(m.Bundle)
 		into := &s.memberOffers
 		if o.operator {

@@ -73,6 +73,7 @@ func secretSource(p *plane) (s certificateSource) {
 			continue
 		}
 		s.desiredCAs = m.Bundle
+		p.caFiles = append(p.caFiles, caFile{fmt.Sprintf("in %s of %s", pki.BundleEntry, n), m.Bundle})
 		p.knownCAs = p.knownCAs.With(m.Bundle)
 		s.memberOffers = []offer{p.offerCopy(m, n.String(), p.verifiedUsages())}
 		if p.isInherited() && !p.isPreparingAdoption() {

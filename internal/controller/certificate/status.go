@@ -64,6 +64,7 @@ func (s *clusterState) tlsStatus(planes []*plane, publish bool) *v1alpha2.TLSSta
 		default:
 			(*into).Stage = v1alpha2.TLSStage(p.nextStage())
 			(*into).Message = p.stageProgress()
+			p.setExpiries(*into)
 		}
 	}
 	if *status == (v1alpha2.TLSStatus{}) {
@@ -103,18 +104,26 @@ func (p *plane) planeStatus(publish bool) *v1alpha2.PlaneTLSStatus {
 		}
 	}
 	status.Message = strings.Join(messages, "; ")
+	p.setExpiries(status)
+	return status
+}
+
+// setExpiries writes what expires first into the status. Nothing does on a plane that no member uses any more.
+func (p *plane) setExpiries(status *v1alpha2.PlaneTLSStatus) {
 	status.NotAfter = nil
 	status.RootsNotAfter = nil
+	status.ExpiringCA = ""
+	status.LeftoverCAs = p.leftoverCAs()
 	for _, e := range p.expiries() {
 		switch {
 		case e.Certificate == nil:
 		case e.kind == kindLeaf:
 			status.NotAfter = &metav1.Time{Time: e.end}
 		case e.kind == kindCA:
-			status.RootsNotAfter = &metav1.Time{Time: e.NotAfter}
+			status.RootsNotAfter = &metav1.Time{Time: e.end}
+			status.ExpiringCA = e.subject
 		}
 	}
-	return status
 }
 
 // setBundleTimes writes the decided CAs into the status. A CA that was already published keeps its time of publication.

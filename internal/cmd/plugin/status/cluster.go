@@ -83,7 +83,7 @@ func expectedInstead(reported, computed Summary) *Summary {
 func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 	st := &c.Status
 	secured := resource.StageOf(c, resource.ClientPlane) != v1alpha2.TLSPlain
-	if len(st.InitialMembers) == 0 && st.ClusterID == "" { // no member exists yet, and the first ones start as the spec says
+	if len(st.Members) == 0 && st.ClusterID == "" { // no member exists yet, and the first ones start as the spec says
 		secured, _ = resource.WantsTLS(c, resource.ClientPlane)
 	}
 	s := Cluster{
@@ -104,6 +104,10 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 			Name: last.Name, AgeSeconds: max(int64(now.Sub(last.CompletedAt.Time).Seconds()), 0), SizeBytes: last.SizeBytes,
 			Revision: last.Revision, Verified: last.Verified,
 		}
+	}
+	missing := resource.MessageWith(c, v1alpha2.ConditionTLSReady, v1alpha2.ReasonSecretMissing)
+	if missing != "" && !strings.Contains(s.Operator.Message, missing) { // the operator reports only what is most urgent
+		s.Notes = append(s.Notes, missing)
 	}
 	s.BackupMissing = slices.Contains(observe.RecordedRisks(c), "NoBackup")
 	voters, healthy := 0, 0
