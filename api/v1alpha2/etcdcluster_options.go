@@ -45,7 +45,7 @@ const DefaultQuotaBackendBytes int64 = 2 << 30
 // A change restarts the members, one after the other. Before that, a startup check starts etcd once with the new
 // options in a Pod of its own, so that options that etcd rejects never reach a member.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$') || (!(has(self.autoCompactionMode) && self.autoCompactionMode == 'revision') && self.autoCompactionRetention.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'))",message="options.autoCompactionRetention must be an integer (revisions, or hours with mode periodic) or, with mode periodic, a duration such as 30m"
+// +kubebuilder:validation:XValidation:rule="!has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$') || (!(has(self.autoCompactionMode) && self.autoCompactionMode == 'revision') && self.autoCompactionRetention.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'))",message="options.autoCompactionRetention must be an integer (revisions, or hours with mode periodic) or, with mode periodic, a duration such as 30m, or 24h for a day: the units are h, m and s"
 // +kubebuilder:validation:XValidation:rule="self.?electionTimeoutMilliseconds.orValue(1000) >= 5 * self.?heartbeatIntervalMilliseconds.orValue(100)",message="options.electionTimeoutMilliseconds (default 1000) must be at least 5 times heartbeatIntervalMilliseconds (default 100): etcd does not start otherwise"
 // +kubebuilder:validation:XValidation:rule="!has(self.cipherSuites) || !has(self.tlsMinVersion) || self.tlsMinVersion != 'TLS1.3'",message="options.cipherSuites apply only to TLS 1.2: etcd does not start with them and tlsMinVersion TLS1.3"
 type EtcdOptions struct {

@@ -78,8 +78,8 @@ type EtcdDefragSpec struct {
 // DefragRule selects the members whose databases are worth a defragmentation.
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.all) && self.all) || !(has(self.freeSpaceAbove) || has(self.freeShareAbove) || has(self.quotaUsageAbove) || has(self.minReclaim))",message="all selects every member: remove it, or the other fields"
-// +kubebuilder:validation:XValidation:rule="!has(self.freeSpaceAbove) || quantity(string(self.freeSpaceAbove)).isGreaterThan(quantity('0'))",message="freeSpaceAbove must be greater than 0"
-// +kubebuilder:validation:XValidation:rule="!has(self.minReclaim) || quantity(string(self.minReclaim)).isGreaterThan(quantity('0'))",message="minReclaim must be greater than 0"
+// +kubebuilder:validation:XValidation:rule="!has(self.freeSpaceAbove) || isQuantity(string(self.freeSpaceAbove)) && quantity(string(self.freeSpaceAbove)).isGreaterThan(quantity('0'))",message="freeSpaceAbove must be greater than 0; units such as Mi and Gi have no B"
+// +kubebuilder:validation:XValidation:rule="!has(self.minReclaim) || isQuantity(string(self.minReclaim)) && quantity(string(self.minReclaim)).isGreaterThan(quantity('0'))",message="minReclaim must be greater than 0; units such as Mi and Gi have no B"
 // +kubebuilder:validation:XValidation:rule="!has(self.minReclaim) || has(self.quotaUsageAbove) || has(self.freeShareAbove)",message="minReclaim needs quotaUsageAbove or freeShareAbove"
 type DefragRule struct {
 	// All selects every member.

@@ -62,6 +62,9 @@ var Checks = []Check{
 		"`kubectl etcd usage CLUSTER`", databaseNearQuota},
 	{"NoCompaction", Warning, "Set `options.autoCompactionRetention`. Old values fill the quota, and etcd's hash check never runs.",
 		noCompaction},
+	{"RetentionTooLong", Warning, "Lower `options.autoCompactionRetention`, or raise `options.quotaBackendBytes` and `storage.size`. " +
+		"A full database rejects writes.", retentionTooLong},
+	{"SuspiciousValue", Warning, "Correct each value as the finding says. It is valid, but probably not what you meant.", suspiciousValue},
 	{"CPULimit", Warning, "Raise `resources.limits.cpu`, or find the busy client: `kubectl etcd top CLUSTER --clients`", atCPULimit},
 	{"Overloaded", Warning, "Raise `resources.requests.cpu`, or find the busy client: `kubectl etcd top CLUSTER --clients`", overloaded},
 	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
@@ -90,6 +93,8 @@ var Checks = []Check{
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",
 		archiveGrows},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the memory limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},
+	{"FrequentRaftSnapshots", Advice, "Raise `storage.size` as the finding says. When the volumes have grown: `kubectl etcd restart CLUSTER`",
+		frequentRaftSnapshots},
 	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"AutoscalerWithoutEffect", Advice, "Set `verticalAutoscaling: true`, or give the autoscaler the `updateMode` Off.",
 		autoscalerWithoutEffect},

@@ -24,6 +24,7 @@ type Subject struct {
 	OperatorAbsentFor time.Duration
 	Schedules         []v1alpha2.EtcdSnapshotSchedule // the cluster's schedules
 	SchedulesKnown    bool
+	DefragPolicies    []v1alpha2.EtcdDefragPolicy
 	Quotas            []corev1.ResourceQuota // the quotas in the cluster's namespace
 	Zones             map[string]string      // by node
 	Measurements      map[string]etcd.Measurements

@@ -200,6 +200,15 @@ var risks = map[string]func(*Subject){
 	"NotAutoscaled": func(s *Subject) {
 		s.Cluster.Spec.VerticalAutoscaling, s.Cluster.Status.Autoscaling = true, &v1alpha2.AutoscalingStatus{Failure: "exceeded quota"}
 	},
+	"RetentionTooLong": func(s *Subject) {
+		s.overwriteKeys(v1alpha2.CompactionPeriodic, "72h")
+	},
+	"SuspiciousValue": func(s *Subject) {
+		s.Cluster.Spec.Resources.Requests["memory"] = apiresource.MustParse("512m")
+	},
+	"FrequentRaftSnapshots": func(s *Subject) {
+		s.writeOnVolume("1Gi", 1500)
+	},
 	"DataUnclear": func(s *Subject) {
 		s.Cluster.Status.Consistency = &v1alpha2.ConsistencyCheck{Verdict: v1alpha2.ConsistencyUnclear, Message: "not compared"}
 	},

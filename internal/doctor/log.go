@@ -32,6 +32,32 @@ func logNearVolume(s *Subject) string {
 	return ""
 }
 
+// maxRaftSnapshotRate is the number of Raft snapshots a second from which they are reported. Each one needs several fsyncs.
+const maxRaftSnapshotRate = 3
+
+// frequentRaftSnapshots finds a default snapshotCount that slows writes. It advises a larger volume, because with a higher count alone,
+// large writes could fill the volumes of all members.
+func frequentRaftSnapshots(s *Subject) string {
+	options := ptr.Deref(resource.OptionsOf(s.Cluster), v1alpha2.EtcdOptions{})
+	if s.State == nil || options.SnapshotCount != nil || s.Cluster.Spec.Storage.Medium == v1alpha2.StorageMediumMemory {
+		return ""
+	}
+	for _, m := range s.State.Members {
+		measured := s.Measurements[m.Object.Name]
+		rate := float64(measured.RaftSnapshots) / s.uptime(measured).Seconds()
+		if m.Pod == nil || rate < maxRaftSnapshotRate {
+			continue
+		}
+		count := resource.LogLimitsOf(m.Pod).OnVolume
+		writesPerSecond := int64(rate * float64(count))
+		if volume, higher := resource.VolumeForSnapshotCount(resource.NewVolumeSize(s.Cluster), &options, writesPerSecond); higher > count {
+			return fmt.Sprintf("writes wait for %.0f Raft snapshots a second on %s, because its default snapshotCount is %d; "+
+				"a volume of %s allows %d", rate, m.Object.Name, count, &volume, higher)
+		}
+	}
+	return ""
+}
+
 // ordinaryWrite is a generous average size, in bytes, for writes of configuration, locks and Kubernetes objects.
 const ordinaryWrite = 16 << 10
 

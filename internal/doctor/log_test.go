@@ -8,6 +8,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -45,6 +46,43 @@ func TestTheDefaultsFitEveryVolumeThatIsNotCalledSmall(t *testing.T) {
 		small, log := smallVolume(s), logNearVolume(s)
 		if size < 768<<20 && !strings.HasSuffix(small, "at least 768Mi") || size >= 768<<20 && small+log != "" {
 			t.Fatalf("%s: got %q and %q", &volume, small, log)
+		}
+	}
+}
+
+// writeOnVolume starts member b on a volume of this size, and lets it write for a day.
+func (s *Subject) writeOnVolume(size string, writesPerSecond int64) *Subject {
+	volume := apiresource.MustParse(size)
+	s.Cluster.Spec.Storage.Size = volume
+	s.PlannerInput.Space = plan.Space{Volume: volume.Value(), Quota: resource.Quota(s.Cluster.Spec.Options, volume)}
+	pod := resource.Pod(resource.Member(s.Cluster, resource.MemberIntent{}), resource.PodIntent{})
+	s.State.Members[1].Pod = pod
+	s.measure(func(m *etcd.Measurements) {
+		m.RaftSnapshots = writesPerSecond * 86400 / resource.LogLimitsOf(pod).OnVolume
+	})
+	return s
+}
+
+func TestFrequentRaftSnapshotsEndOnTheAdvisedVolume(t *testing.T) {
+	for writes, size := range map[int64]string{500: "4Gi", 1500: "8Gi", 50_000: "32Gi"} {
+		s := healthy().writeOnVolume("1Gi", writes)
+		if got := evidenceOf(Examine(s), "FrequentRaftSnapshots"); !strings.Contains(got, "a volume of "+size) {
+			t.Errorf("%d writes a second: got %q, want %s", writes, got, size)
+		}
+		s.writeOnVolume(size, writes)
+		if got := frequentRaftSnapshots(s) + logNearVolume(s); got != "" {
+			t.Errorf("%d writes a second on %s: %s", writes, size, got)
+		}
+	}
+}
+
+func TestRaftSnapshotsAreReportedOnlyIfTheDefaultDelaysWrites(t *testing.T) {
+	chosen, inMemory := healthy(), healthy()
+	chosen.Cluster.Spec.Options = &v1alpha2.EtcdOptions{SnapshotCount: new(int64(100))}
+	inMemory.Cluster.Spec.Storage.Medium = v1alpha2.StorageMediumMemory
+	for s, writes := range map[*Subject]int64{healthy(): 100, chosen: 5000, inMemory: 5000} {
+		if got := frequentRaftSnapshots(s.writeOnVolume("1Gi", writes)); got != "" {
+			t.Error(got)
 		}
 	}
 }

@@ -17,18 +17,26 @@ import (
 
 // The metrics that Measure reads.
 const (
-	startTimeMetric   = "process_start_time_seconds"
-	revisionMetric    = "etcd_debugging_mvcc_current_revision"
-	compactedMetric   = "etcd_debugging_mvcc_compact_revision"
-	compactedAtMetric = "etcd_debugging_mvcc_db_compaction_last"
+	startTimeMetric     = "process_start_time_seconds"
+	revisionMetric      = "etcd_debugging_mvcc_current_revision"
+	compactedMetric     = "etcd_debugging_mvcc_compact_revision"
+	compactedAtMetric   = "etcd_debugging_mvcc_db_compaction_last"
+	putBytesMetric      = "etcd_debugging_mvcc_total_put_size_in_bytes"
+	raftSnapshotsMetric = "etcd_snap_fsync_duration_seconds"
 )
 
-// Measurements are what a member reports about its clock and its history.
+// Measurements are what a member reports about its clock, its history and its writes.
 type Measurements struct {
 	Started   time.Time
 	Clock     time.Time // time of the member's machine, in whole seconds
 	History   int64     // revisions since the last compaction
 	Compacted time.Time // time of the last compaction; before Started if this process has made none
+	Keys      int64
+
+	// These count since Started.
+	Puts, PutBytes int64
+	Compactions    int64
+	RaftSnapshots  int64
 }
 
 // Measure reads the measurements of a member.
@@ -71,7 +79,8 @@ func (m *Metrics) read(ctx context.Context, port Target, parse func(*http.Respon
 }
 
 func parseMeasurements(body io.Reader) (Measurements, error) {
-	families, err := parseFamilies(body, startTimeMetric, revisionMetric, compactedMetric, compactedAtMetric)
+	families, err := parseFamilies(body, startTimeMetric, revisionMetric, compactedMetric, compactedAtMetric,
+		keysMetric, putsMetric, putBytesMetric, dbCompactionsMetric, raftSnapshotsMetric)
 	if err != nil {
 		return Measurements{}, err
 	}
@@ -79,6 +88,12 @@ func parseMeasurements(body io.Reader) (Measurements, error) {
 		Started:   time.Unix(int64(sum(families[startTimeMetric])), 0),
 		History:   int64(sum(families[revisionMetric]) - max(sum(families[compactedMetric]), 0)), // etcd reports -1 for never
 		Compacted: time.Unix(int64(sum(families[compactedAtMetric])), 0),
+		Keys:      int64(sum(families[keysMetric])),
+
+		Puts:          int64(sum(families[putsMetric])),
+		PutBytes:      int64(sum(families[putBytesMetric])),
+		Compactions:   observationsOf(families[dbCompactionsMetric]),
+		RaftSnapshots: observationsOf(families[raftSnapshotsMetric]),
 	}
 	return measured, nil
 }

@@ -128,9 +128,3 @@ func (o *Observer) readMVCCMetrics(ctx context.Context, listed []*Member, member
 	}
 	wg.Wait()
 }
-
-// isZeroRetention reports whether a retention turns etcd's compaction off, as "0" and "0s" do.
-func isZeroRetention(retention string) bool {
-	d, err := time.ParseDuration(retention)
-	return err == nil && d == 0
-}

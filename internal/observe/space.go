@@ -36,7 +36,8 @@ func (s *State) buildHistory(now time.Time) plan.History {
 	options := resource.OptionsOf(s.Cluster)
 	if options != nil {
 		h.HasRetention = options.AutoCompactionRetention != ""
-		h.KeepsAll = isZeroRetention(options.AutoCompactionRetention)
+		retention, isSet := RetentionOf(options)
+		h.KeepsAll = isSet && retention.IsZero()
 		h.BatchLimit = int64(ptr.Deref(options.CompactionBatchLimit, defaultCompactionBatch))
 	}
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {

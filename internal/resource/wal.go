@@ -38,6 +38,15 @@ func fittingSnapshotCount(volume resource.Quantity, o *v1alpha2.EtcdOptions) int
 	return min(max(WALSpace(volume.Value(), Quota(o, volume))/2/largest, minSnapshotCount), etcdSnapshotCount)
 }
 
+// VolumeForSnapshotCount doubles a volume until its default snapshotCount reaches wanted, or etcd's default. It also returns that count.
+func VolumeForSnapshotCount(volume resource.Quantity, o *v1alpha2.EtcdOptions, wanted int64) (resource.Quantity, int64) {
+	const largest = 1 << 40
+	for volume.Sign() > 0 && volume.Value() < largest && fittingSnapshotCount(volume, o) < min(wanted, etcdSnapshotCount) {
+		volume = *resource.NewQuantity(2*volume.Value(), volume.Format)
+	}
+	return volume, fittingSnapshotCount(volume, o)
+}
+
 // LogLimits bound the length of a member's Raft log, in the WAL and in memory.
 type LogLimits struct {
 	OnVolume, InMemory int64 // numbers of entries

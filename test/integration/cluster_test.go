@@ -171,6 +171,24 @@ bootstrap: {restore: {snapshotRef: {name: s}, source: {pvc: {claimName: c, subPa
 	}
 }
 
+func TestAnUnknownUnitGetsAHint(t *testing.T) {
+	ns := newNamespace(t)
+	for _, tc := range []struct{ kind, spec, want string }{
+		{"EtcdCluster", `{storage: {size: 1GB}}`, "have no B"},
+		{"EtcdCluster", `{storage: {size: 1GiB, maxSize: 8Gi}}`, "have no B"},
+		{"EtcdCluster", `{storage: {maxSize: 8GB}}`, "have no B"},
+		{"EtcdCluster", `{options: {autoCompactionRetention: 1d}}`, "24h for a day"},
+		{"EtcdDefrag", `{clusterRef: {name: demo}, rule: {freeSpaceAbove: 200MB}}`, "have no B"},
+		{"EtcdDefrag", `{clusterRef: {name: demo}, rule: {freeShareAbove: 40%, minReclaim: 32MB}}`, "have no B"},
+	} {
+		err := kube.Create(t.Context(), object(t, tc.kind, ns, "refused", tc.spec))
+		expectRefusal(t, err, tc.want)
+		if err != nil && strings.Contains(err.Error(), "evaluating rule") {
+			t.Errorf("%s: a rule fails on the value: %v", tc.spec, err)
+		}
+	}
+}
+
 func TestValidClustersAreAccepted(t *testing.T) {
 	ns := newNamespace(t)
 	for _, tc := range []struct{ claim, spec string }{

@@ -24,6 +24,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/pki"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -304,9 +305,9 @@ func (d *draft) printObstacles(out io.Writer) error {
 
 func (d *draft) printDraft(out io.Writer) error {
 	spec := &d.cluster.Spec
+	retention, _ := observe.RetentionOf(spec.Options)
 	fmt.Fprintf(out, "  The new members have volumes of %s and a quota of %s. Automatic compaction: %s.\n", spec.Storage.Size.String(),
-		bytesize.Format(d.quota()),
-		cmp.Or(strings.TrimSpace(string(spec.Options.AutoCompactionMode)+" "+spec.Options.AutoCompactionRetention), "none"))
+		bytesize.Format(d.quota()), retention)
 	if len(d.secrets) > 0 {
 		fmt.Fprintf(out, "  New Secrets: %s.\n", strings.Join(slices.Sorted(maps.Keys(d.secrets)), ", "))
 	}

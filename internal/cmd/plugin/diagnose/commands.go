@@ -35,7 +35,7 @@ Exit codes:
   kubectl etcd doctor -A
   kubectl etcd doctor demo -o json | jq '.items[].findings[].check'`,
 		Annotations: cli.RequiresPermissions(cli.ReadPermissions + "; without a name, `list` on `etcdclusters`. Without these permissions, " +
-			"some checks are skipped: `list` on `etcdsnapshotschedules`, core `resourcequotas` and core `nodes`"),
+			"some checks are skipped: `list` on `etcdsnapshotschedules`, `etcddefragpolicies`, core `resourcequotas` and core `nodes`"),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := examineAll(cmd.Context(), s, args, all, live)

@@ -88,8 +88,8 @@ func (d *Report) noteError(doing string, err error) {
 	}
 }
 
-// readRelatedObjects reads the snapshot schedules, ResourceQuotas and autoscaler. Many users lack permission for some of them,
-// so an error only becomes a note.
+// readRelatedObjects reads the snapshot schedules, ResourceQuotas, autoscaler and EtcdDefragPolicies. Many users lack permission for some
+// of them, so an error only becomes a note.
 func (d *Report) readRelatedObjects(ctx context.Context, reader client.Reader, subject *doctor.Subject) {
 	var schedules v1alpha2.EtcdSnapshotScheduleList
 	var quotas corev1.ResourceQuotaList
@@ -103,9 +103,18 @@ func (d *Report) readRelatedObjects(ctx context.Context, reader client.Reader, s
 	}
 	d.noteError("read the quotas of the namespace", reader.List(ctx, &quotas, client.InNamespace(d.Namespace)))
 	subject.Quotas = quotas.Items
-	// Most clusters have no autoscaler, so a missing permission is not worth a note.
+	// Most clusters have neither an autoscaler nor a policy, so a missing permission is not worth a note.
 	if subject.Autoscaler, err = autoscaler.Find(ctx, reader, subject.Cluster, subject.Now); !apierrors.IsForbidden(err) {
 		d.noteError("look for an autoscaler", err)
+	}
+	var policies v1alpha2.EtcdDefragPolicyList
+	if err := reader.List(ctx, &policies, client.InNamespace(d.Namespace)); !apierrors.IsForbidden(err) {
+		d.noteError("read the defragmentation policies", err)
+	}
+	for i := range policies.Items {
+		if policies.Items[i].Spec.ClusterRef.Name == d.Name {
+			subject.DefragPolicies = append(subject.DefragPolicies, policies.Items[i])
+		}
 	}
 }
 
