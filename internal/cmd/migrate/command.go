@@ -22,6 +22,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/version"
@@ -37,6 +38,7 @@ type command struct {
 	sourceDeployment, operator         string // Deployments, as NAMESPACE/NAME
 	version, rootSecret                string
 	backup                             backupFlags
+	dryRun                             dryrun.Mode
 
 	api       apiClient
 	forwarder *remote.Forwarder
@@ -69,15 +71,16 @@ namespace, or on the given ones. If it is interrupted, run it again.
 	shared.StringVarP(c.flags.KubeConfig, "kubeconfig", "k", "", "Path to the kubeconfig file")
 	shared.StringVar(c.flags.Context, "context", "", "Context of the kubeconfig file")
 	c.addFlags(root.Flags())
-	addSharedFlags(root, &c.apply)
+	c.addSharedFlags(root, &c.apply)
 	root.AddCommand(fromCommand(c), joinCommand(c), versionCommand(streams.Out))
 	return root
 }
 
 // addSharedFlags adds --timeout, and --dry-run, which overrides --apply.
-func addSharedFlags(cmd *cobra.Command, apply *bool) {
-	dryRun := cmd.Flags().Bool("dry-run", false, "Only show what the command would do, even with --apply")
-	cmd.PreRun = func(*cobra.Command, []string) { *apply = *apply && !*dryRun }
+func (c *command) addSharedFlags(cmd *cobra.Command, apply *bool) {
+	const usage = "Only show the plan, even with --apply: none, client, or server to let the API server check the first writes"
+	dryrun.AddFlag(cmd, usage, func(mode dryrun.Mode) { c.dryRun = mode })
+	cmd.PreRun = func(*cobra.Command, []string) { *apply = *apply && c.dryRun == dryrun.None }
 	deadline.AddFlag(cmd, new(time.Duration))
 }
 
@@ -116,7 +119,7 @@ func (c *command) connect() error {
 	if err != nil {
 		return err
 	}
-	c.api = apiClient{kubernetes, forwarder.Adapter()}
+	c.api = apiClient{c.dryRun.Wrap(kubernetes), forwarder.Adapter()}
 	c.forwarder = forwarder
 	return nil
 }

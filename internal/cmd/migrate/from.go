@@ -63,7 +63,7 @@ Without --apply, the command only shows what it would do. If it is interrupted, 
 	flags.StringVar(&f.directory, "backup-dir", ".", "Directory on this machine for the snapshot")
 	flags.BoolVar(&f.apply, "apply", false, "Create the cluster")
 	flags.BoolVarP(&f.apply, "yes", "y", false, "The same as --apply")
-	addSharedFlags(cmd, &f.apply)
+	c.addSharedFlags(cmd, &f.apply)
 	f.access.add(flags)
 	_ = cmd.MarkFlagRequired("to") // fails only for a flag that does not exist
 	return cmd

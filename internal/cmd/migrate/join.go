@@ -95,7 +95,7 @@ need SOURCE only if it is in another namespace, and the first run could not anno
 	flags.StringVar(&j.to, "to", "", "The new cluster, as NAMESPACE/CLUSTER")
 	flags.BoolVar(&c.apply, "apply", false, "Make the changes")
 	flags.BoolVarP(&c.apply, "yes", "y", false, "The same as --apply")
-	addSharedFlags(cmd, &c.apply)
+	c.addSharedFlags(cmd, &c.apply)
 	flags.BoolVar(&j.finish, "finish", false, "Promote the new members, switch the clients, and stop the old members. Rerun to repair")
 	flags.BoolVar(&c.undo, "undo", false, "Remove the new members, as long as an old one runs")
 	flags.BoolVar(&c.force, "force", false, "Confirm that you have stopped the operator or the GitOps tool of the old members")

@@ -15,13 +15,17 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
 func TestADryRunOutranksApply(t *testing.T) {
 	for _, start := range [][]string{{"shop/etcd"}, {"join", "--to=shop/main"}, {"from", "http://old", "--to=shop/main"}} {
-		for flag, want := range map[string]string{"--yes": "true", "--dry-run": "false"} {
+		for flag, want := range map[string]string{
+			"--yes": "true", "--dry-run=none": "true", "--dry-run": "false", "--dry-run=client": "false", "--dry-run=server": "false",
+		} {
 			root := Command(genericiooptions.NewTestIOStreamsDiscard(), time.Now)
 			args := slices.Concat(start, []string{"--apply", flag})
 			cmd, _, err := root.Find(args)
@@ -32,6 +36,20 @@ func TestADryRunOutranksApply(t *testing.T) {
 			if got := cmd.Flag("apply").Value.String(); got != want {
 				t.Errorf("with %q, --apply is %s", args, got)
 			}
+		}
+	}
+}
+
+func TestOnlyAServerDryRunNeedsThePermissionsOfATakeover(t *testing.T) {
+	for mode, isRefused := range map[dryrun.Mode]bool{dryrun.Bare: false, dryrun.Client: false, dryrun.Server: true} {
+		w := newWorld(t, nil)
+		w.refuse = func(client.Object) error { return kubetest.Forbidden("etcdclusters", "jane may not") }
+		var out strings.Builder
+		c := &command{api: apiClient{mode.Wrap(w), w.etcd}, now: time.Now, dryRun: mode}
+		c.Out = &out
+		m, err := c.plan(t.Context(), shop)
+		if err != nil || (m == nil) != isRefused || strings.Contains(out.String(), "jane may not") != isRefused {
+			t.Errorf("--dry-run=%s: %v\n%s", mode, err, &out)
 		}
 	}
 }

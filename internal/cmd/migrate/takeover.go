@@ -17,6 +17,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/kube"
 )
 
@@ -154,6 +155,11 @@ func (c *command) plan(ctx context.Context, key types.NamespacedName) (*migratio
 		return nil, err
 	} else if reason != "" {
 		return nil, printReasons(c.Out, key, []string{reason})
+	}
+	if c.dryRun == dryrun.Server && state == "" {
+		if err := m.tryObjects(ctx); err != nil {
+			return nil, printReasons(c.Out, key, []string{err.Error()})
+		}
 	}
 	return m, m.printPlan(state)
 }

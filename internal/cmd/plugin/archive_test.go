@@ -231,7 +231,7 @@ func TestAnInterruptedRestoreOfKeysContinuesAndCanBeUndone(t *testing.T) {
 
 func TestOnlyYesOrApplyWithoutADryRunRestoresKeys(t *testing.T) {
 	env, member := accidentEnv(t)
-	for _, flags := range []string{"", " --dry-run", " --apply --dry-run", " --yes --dry-run"} {
+	for _, flags := range []string{"", " --dry-run", " --apply --dry-run", " --yes --dry-run", " -y --dry-run=server"} {
 		contains(t, env.transcript(t, restoreApp+flags), "/app/config")
 		member.has(t, 0, afterAccident)
 	}

@@ -103,6 +103,7 @@ type testEnv struct {
 	onConnect      func()                 // called for each connection to Kubernetes
 	stream         cli.Streamer           // replaces the stream of a member's data
 	in             io.Reader              // standard input
+	errOut         io.Writer              // standard error; without it, that is part of the output
 	ctx            context.Context        // replaces the context of the test
 	memberLog      string                 // replaces the log of each member
 	operatorLog    string                 // replaces the log of the operator
@@ -174,8 +175,10 @@ func (st testEnv) run(t *testing.T, args ...string) (stdout string, err error) {
 
 	var out bytes.Buffer
 	s := cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: cmp.Or[io.Reader](st.in, strings.NewReader("")), Out: &out, ErrOut: &out},
-		Clock:     clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
+		IOStreams: genericiooptions.IOStreams{
+			In: cmp.Or[io.Reader](st.in, strings.NewReader("")), Out: &out, ErrOut: cmp.Or[io.Writer](st.errOut, &out),
+		},
+		Clock: clocktesting.NewFakeClock(now), Getenv: func(string) string { return "" },
 	})
 	s.Stream, s.Attach = st.stream, st.attach
 	s.OpenFolder = func(v1alpha2.SnapshotLocation, stores.Access) (stores.Folder, error) {

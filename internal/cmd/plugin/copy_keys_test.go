@@ -52,10 +52,11 @@ func TestOnlyMissingKeysAreCopied(t *testing.T) {
 	}{
 		"with a prefix": {"--prefix /app/", nil, "/app/b",
 			"demo-old to demo: 1 copied; 1 already exists and is unchanged; 1 with a lease is skipped"},
-		"in a dry run":       {"--prefix /app/ --overwrite --dry-run", nil, "", "1 new, 1 overwritten, 1 skipped"},
-		"with --overwrite":   {"--prefix /app/ --overwrite", nil, "/app/a /app/b", "2 copied; 1 with a lease is skipped"},
-		"without a prefix":   {"--prefix=", nil, "/app/b /other", "2 copied; 1 already exists"},
-		"a write is refused": {"--prefix=", etcd.ErrPermission, "", "0 copied"},
+		"in a dry run":        {"--prefix /app/ --overwrite --dry-run", nil, "", "1 new, 1 overwritten, 1 skipped"},
+		"in a server dry run": {"--prefix /app/ --dry-run=server", nil, "", "1 new"},
+		"with --overwrite":    {"--prefix /app/ --overwrite", nil, "/app/a /app/b", "2 copied; 1 with a lease is skipped"},
+		"without a prefix":    {"--prefix=", nil, "/app/b /other", "2 copied; 1 already exists"},
+		"a write is refused":  {"--prefix=", etcd.ErrPermission, "", "0 copied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			to := &keyStore{keys: from.keys[:1], refused: c.refused}

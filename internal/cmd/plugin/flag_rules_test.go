@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
-	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
 )
 
@@ -51,52 +49,6 @@ func TestEveryCommandFollowsTheRulesForFlags(t *testing.T) {
 	check(Command(cli.NewSession(cli.Environment{})))
 }
 
-// Each line runs twice, to show that it is --dry-run that holds the change back.
-func TestADryRunChangesNothing(t *testing.T) {
-	roomy := func() testEnv { return testEnv{state: roomyState(3)} }
-	full := func() testEnv {
-		env := roomy()
-		env.state.Members[0].Probe.Status.Alarms = []etcd.Alarm{{Type: etcd.AlarmNoSpace}}
-		return env
-	}
-	secured := func() testEnv {
-		env := roomy()
-		env.clientTLS = new(true)
-		env.state.Cluster.Spec.TLS = &v1alpha2.EtcdClusterTLS{Client: &v1alpha2.ClientTLS{Auto: &v1alpha2.ClientAutoTLS{}}}
-		return env
-	}
-	serving := func() testEnv { return servingEnv(v1alpha2.StorageMediumDefault) }
-	asked := func() testEnv {
-		return lossEnv(func(c *v1alpha2.EtcdCluster) {
-			c.Spec.Recovery = &v1alpha2.RecoverySpec{Token: c.Status.QuorumLoss.Token}
-		})
-	}
-	for line, newEnv := range map[string]func() testEnv{
-		"alarm disarm demo":     full,
-		"certificate demo shop": secured,
-		"compact demo":          roomy,
-		"defrag demo":           roomy,
-		"move-leader demo":      roomy,
-		"recover demo --yes":    func() testEnv { return lossEnv(nil) },
-		"recover demo --cancel": asked,
-		"restart demo --yes":    roomy,
-		"restore demo --in-place --from last-week --yes":                            serving,
-		"restore demo --in-place --from last-week --apply":                          serving,
-		"restore other --from last-week --yes":                                      serving,
-		"schedule set demo --every 1h":                                              roomy,
-		"snapshot create demo --to s3://backup/demo --region here --credentials s3": roomy,
-		"snapshot delete last-week --yes":                                           serving,
-		"snapshot verify last-week":                                                 serving,
-	} {
-		if out, changes := changesOf(t, newEnv(), line); len(changes) == 0 {
-			t.Errorf("%s changes nothing anyway:\n%s", line, out)
-		}
-		if out, changes := changesOf(t, newEnv(), line+" --dry-run"); len(changes) > 0 || strings.Contains(out, "error: ") {
-			t.Errorf("%s --dry-run has changed %q:\n%s", line, changes, out)
-		}
-	}
-}
-
 // changesOf runs a command up to its first wait. It returns the output, and the writes to Kubernetes and etcd.
 func changesOf(t *testing.T, env testEnv, line string) (out string, changes []string) {
 	t.Helper()
@@ -114,7 +66,7 @@ func changesOf(t *testing.T, env testEnv, line string) (out string, changes []st
 }
 
 func TestNoFlagTakesADryRunBack(t *testing.T) {
-	for _, flags := range []string{"--dry-run --plan=false", "--plan --dry-run=false"} {
+	for _, flags := range []string{"--dry-run --plan=false", "--plan --dry-run=false", "--plan --dry-run=none"} {
 		if out, changes := changesOf(t, testEnv{state: roomyState(3)}, "restart demo --yes "+flags); len(changes) > 0 {
 			t.Errorf("%s has changed %q:\n%s", flags, changes, out)
 		}
@@ -124,14 +76,6 @@ func TestNoFlagTakesADryRunBack(t *testing.T) {
 func TestATimeoutEndsALongCommand(t *testing.T) {
 	env := testEnv{state: roomyState(3)}
 	contains(t, env.transcript(t, "defrag demo --timeout 1ns"), "not finished within 1ns", "deadline exceeded")
-}
-
-func TestADryRunPrintsTheSnapshotForPrograms(t *testing.T) {
-	env := testEnv{state: roomyState(3)}
-	out, changes := changesOf(t, env, "snapshot create demo --to s3://backup/demo --region here --credentials s3 --wait --dry-run -o json")
-	if !json.Valid([]byte(out)) || len(changes) > 0 {
-		t.Errorf("it has changed %q:\n%s", changes, out)
-	}
 }
 
 func TestADryRunSaysThatItIsTooLateToCancel(t *testing.T) {

@@ -20,7 +20,15 @@ var commandGroups = []struct {
 }
 
 const optionsHelp = `Every command that changes a cluster accepts --dry-run, which overrides --yes and --apply. The exceptions are exec and
-shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.`
+shell, which forward their commands to etcdctl. --yes works wherever --apply does. Long-running commands have --timeout.
+
+Each dry run reads the cluster, and sends no write to etcd:
+  --dry-run=client  sends no write to the API server either, so it needs no permission to write
+  --dry-run=server  lets the API server check the writes, including RBAC and admission, without storing them
+  --dry-run         leaves it to the command which writes the API server checks
+
+With --dry-run and -o yaml or json, these commands print a manifest for "kubectl apply -f -": certificate, defrag,
+restore into a new cluster, schedule set and snapshot create.`
 
 const permissionsHelp = `The plugin connects to members by port forwarding. This needs RBAC permissions: get on etcdclusters, list on
 etcdmembers and pods, and create on pods/portforward.

@@ -15,11 +15,16 @@ func TestEveryCommandHasAGroup(t *testing.T) {
 	}
 }
 
+func TestBackupSuggestsTheCommandsForIt(t *testing.T) {
+	contains(t, testEnv{}.transcript(t, "backup demo"), "Did you mean", "snapshot", "schedule")
+}
+
 func TestGlobalFlagsAndPermissionsHaveTheirOwnHelp(t *testing.T) {
 	for _, tc := range []struct{ args, has, lacks string }{
 		{"--help", "kubectl etcd options", "--kubeconfig"},
 		{"--help", "kubectl etcd permissions", "pods/portforward"},
 		{"restore --help", "--valid-for duration", "--kubeconfig"},
+		{"restore --help", "cannot be restored in place", "--kubeconfig"},
 		{"snapshot create --help", "kubectl etcd options", "--kubeconfig"},
 		{"options", "--kubeconfig", "pods/portforward"},
 		{"permissions", "pods/portforward", "--kubeconfig"},

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/pki"
@@ -75,6 +76,7 @@ The command is idempotent: it reuses the existing Secret. The output contains no
 	cmd.Flags().BoolVar(&noCommonName, "no-common-name", false, "Omit the common name, for a client of the HTTP/JSON API")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the certificate")
 	s.DryRunFlag(cmd)
+	s.ManifestFlag(cmd)
 	return cmd
 }
 
@@ -96,6 +98,9 @@ func (a *certificateOptions) run(ctx context.Context, cluster types.NamespacedNa
 		return err
 	}
 	if err := a.createSecret(ctx); err != nil {
+		return err
+	}
+	if err := a.PrintManifest(a.kube, a.request()); err != nil {
 		return err
 	}
 	if a.DryRun {
@@ -137,27 +142,35 @@ func checkIssuable(c *v1alpha2.EtcdCluster) error {
 
 var secretName = regexp.MustCompile(`^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
 
-// createSecret creates the Secret that requests the certificate. An existing Secret with the same request is used as it
-// is.
-func (a *certificateOptions) createSecret(ctx context.Context) error {
-	if !secretName.MatchString(a.key.Name) {
-		return fmt.Errorf("%q is not a valid name for a Secret: set another one with --secret", a.key.Name)
-	}
-	secret := &corev1.Secret{
+// request returns the Secret that requests the certificate. It has no data.
+func (a *certificateOptions) request() *corev1.Secret {
+	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: a.key.Namespace, Name: a.key.Name,
 			Labels:      map[string]string{v1alpha2.LabelClientCertificateOf: a.cluster.Name},
 			Annotations: map[string]string{v1alpha2.AnnotationCommonName: a.name},
 		},
 	}
-	err := a.Writer(a.kube).Create(ctx, secret)
-	if !apierrors.IsAlreadyExists(err) {
-		if err != nil {
-			return fmt.Errorf("create Secret %s: %w", a.key.Name, err)
-		}
+}
+
+// createSecret creates the Secret that requests the certificate. An existing Secret with the same request is used as it
+// is.
+func (a *certificateOptions) createSecret(ctx context.Context) error {
+	if !secretName.MatchString(a.key.Name) {
+		return fmt.Errorf("%q is not a valid name for a Secret: set another one with --secret", a.key.Name)
+	}
+	err := a.kube.Create(ctx, a.request())
+	if client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("create Secret %s: %w", a.key.Name, err)
+	}
+	wasSent := a.DryRunMode != dryrun.Client
+	if wasSent && err == nil {
 		return nil
 	}
 	existing, err := a.getSecret(ctx)
+	if !wasSent && (apierrors.IsNotFound(err) || apierrors.IsForbidden(err)) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -19,9 +19,10 @@ func Commands(s *cli.Session) []*cobra.Command {
 func snapshotCommand(s *cli.Session) *cobra.Command {
 	m, force := &cli.Target{Session: s}, false
 	cmd := &cobra.Command{
-		Use:     "snapshot [FILE --pod MEMBER]",
-		Aliases: []string{"snapshots", "snap"},
-		Short:   "Take, list, verify and delete snapshots, or save one to this machine",
+		Use:        "snapshot [FILE --pod MEMBER]",
+		Aliases:    []string{"snapshots", "snap"},
+		SuggestFor: []string{"backup", "backups"},
+		Short:      "Take, list, verify and delete snapshots, or save one to this machine",
 		Long: `Take, list, verify and delete snapshots, or save one to this machine.
 
 The operator takes an EtcdSnapshot, and stores it in a bucket or on a PersistentVolumeClaim. It is Complete only

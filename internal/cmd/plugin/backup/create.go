@@ -96,13 +96,13 @@ func (c *createOptions) run(ctx context.Context) error {
 	if c.compress {
 		o.Spec.Compression = v1alpha2.CompressionZstd
 	}
-	if err := c.Writer(c.kube).Create(ctx, o); err != nil {
+	if err := c.kube.Create(ctx, o); err != nil {
 		return fmt.Errorf("create EtcdSnapshot %s: %w", o.Name, err)
 	}
-	if c.DryRun && !cli.IsMachineReadable(c.output) {
+	if c.DryRun {
 		return c.preview(ctx, cluster, o)
 	}
-	if c.wait && !c.DryRun {
+	if c.wait {
 		if o, err = AwaitSnapshot(ctx, c.Session, c.kube, o, c.timeout); err != nil {
 			return err
 		}
@@ -115,6 +115,9 @@ func (c *createOptions) run(ctx context.Context) error {
 func (c *createOptions) preview(ctx context.Context, cluster *v1alpha2.EtcdCluster, o *v1alpha2.EtcdSnapshot) error {
 	if err := warnOfMissingSecrets(ctx, c.Session, c.kube, o.Namespace, o.Spec.Destination); err != nil {
 		return err
+	}
+	if cli.IsMachineReadable(c.output) {
+		return c.PrintManifestAs(c.kube, o, c.output)
 	}
 	when := ""
 	switch pvc := missingPVC(ctx, c.kube, o.Namespace, o.Spec.Destination); {

@@ -72,16 +72,16 @@ func (d *deleteOptions) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 			data = "it has no complete data"
 		}
 		effect := fmt.Sprintf("%s (%s, %s) would be deleted, and %s", s.Name, s.Cluster, s.Phase, data)
-		if d.DryRun {
-			return d.Fprintf(d.Out, "%s. Nothing was changed.\n", printable.Line(effect))
+		if !d.DryRun {
+			return fmt.Errorf("%s: add --yes to confirm", effect)
 		}
-		return fmt.Errorf("%s: add --yes to confirm", effect)
+		if err := d.CheckOnServer(func() error { return d.submit(ctx, o) }); err != nil {
+			return err
+		}
+		return d.Fprintf(d.Out, "%s. Nothing was changed.\n", printable.Line(effect))
 	}
-	if err := d.markForDeletion(ctx, o); err != nil {
+	if err := d.submit(ctx, o); err != nil {
 		return err
-	}
-	if err := d.deleteSnapshot(ctx, o); client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete EtcdSnapshot %s: %w", s.Name, err)
 	}
 	if err := d.awaitDeletion(ctx, o); err != nil {
 		return err
@@ -97,6 +97,16 @@ func (d *deleteOptions) run(ctx context.Context, o *v1alpha2.EtcdSnapshot) error
 	return err
 }
 
+func (d *deleteOptions) submit(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
+	if err := d.markForDeletion(ctx, o); err != nil {
+		return err
+	}
+	if err := d.deleteSnapshot(ctx, o); client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete EtcdSnapshot %s: %w", o.Name, err)
+	}
+	return nil
+}
+
 // deleteSnapshot deletes the EtcdSnapshot. If the deletion protection policy denies that, it sets the allow-deletion annotation and
 // retries. The policy guards against bulk deletions, and the user has confirmed this one snapshot.
 func (d *deleteOptions) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnapshot) error {
@@ -108,6 +118,9 @@ func (d *deleteOptions) deleteSnapshot(ctx context.Context, o *v1alpha2.EtcdSnap
 	metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationAllowDeletion, "true")
 	if err := d.kube.Patch(ctx, o, client.MergeFrom(before)); err != nil {
 		return err
+	}
+	if d.DryRun { // the annotation was not stored, so the policy would deny the deletion again
+		return nil
 	}
 	return d.kube.Delete(ctx, o)
 }

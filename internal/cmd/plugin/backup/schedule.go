@@ -24,11 +24,12 @@ import (
 
 func scheduleCommand(s *cli.Session) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "schedule",
-		Aliases: []string{"schedules"},
-		Short:   "Take snapshots of a cluster regularly",
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Use:        "schedule",
+		Aliases:    []string{"schedules"},
+		SuggestFor: []string{"backup", "backups"},
+		Short:      "Take snapshots of a cluster regularly",
+		Args:       cobra.NoArgs,
+		RunE:       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(setScheduleCommand(s))
 	return cmd
@@ -61,6 +62,7 @@ Without --to, a new schedule stores its snapshots on a PVC that the operator cre
 The PVC is retained when the etcd cluster is deleted. To survive the loss of the whole Kubernetes cluster, store the
 snapshots in a bucket.`,
 		Example: `  kubectl etcd schedule set demo --every 6h --keep-for 72h
+  kubectl etcd schedule set demo --every 6h --keep-for 72h --dry-run=client -o yaml > schedule.yaml
   kubectl etcd schedule set demo --cron "0 2 * * *" --time-zone Europe/Berlin --keep-for 168h --verify-every 24h
   kubectl etcd schedule set demo --every 6h --keep-for 168h --continuous
   kubectl etcd schedule set demo --every 1h --to s3://backup/demo --endpoint https://s3.example.com:9000 --credentials s3`,
@@ -87,6 +89,7 @@ snapshots in a bucket.`,
 		"Where to store them: s3://bucket/prefix, az://container/prefix, gs://bucket/prefix or pvc://claim/directory")
 	cli.ExclusiveFlags(cmd, "every", "cron")
 	s.DryRunFlag(cmd)
+	s.ManifestFlag(cmd)
 	return cmd
 }
 
@@ -118,7 +121,7 @@ func (r *scheduleOptions) run(ctx context.Context) error {
 	if err := r.write(ctx, kube, before, schedule); err != nil {
 		return err
 	}
-	return r.report(schedule)
+	return errors.Join(r.PrintManifest(kube, schedule), r.report(schedule))
 }
 
 // checkManifest warns if a GitOps tool manages the schedule. It refuses to change the store type, such as s3 to pvc:
@@ -144,9 +147,9 @@ func schemeOf(schedule *v1alpha2.EtcdSnapshotSchedule) string {
 // write creates or changes the schedule, and fails if a GitOps tool reverts the change.
 func (r *scheduleOptions) write(ctx context.Context, kube client.Client, before, schedule *v1alpha2.EtcdSnapshotSchedule) (err error) {
 	if schedule.ResourceVersion == "" {
-		err = r.Writer(kube).Create(ctx, schedule)
+		err = kube.Create(ctx, schedule)
 	} else {
-		err = r.Writer(kube).Patch(ctx, schedule, client.MergeFrom(before))
+		err = kube.Patch(ctx, schedule, client.MergeFrom(before))
 	}
 	if err != nil {
 		return fmt.Errorf("write EtcdSnapshotSchedule %s: %w", schedule.Name, err)

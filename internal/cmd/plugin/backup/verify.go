@@ -39,7 +39,7 @@ compares the data with what was recorded. With --wait, the exit code is 1 unless
 			request := s.Clock.Now().UTC().Format(time.RFC3339Nano)
 			before := o.DeepCopy()
 			metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha2.AnnotationVerify, request)
-			if err := s.Writer(kube).Patch(cmd.Context(), o, client.MergeFrom(before)); err != nil {
+			if err := kube.Patch(cmd.Context(), o, client.MergeFrom(before)); err != nil {
 				return fmt.Errorf("request the verification: %w", err)
 			}
 			if s.DryRun {

@@ -27,10 +27,10 @@ func (s *Session) RESTConfig() (*rest.Config, error) {
 	return config, nil
 }
 
-// Kubernetes returns a client of the Kubernetes API.
+// Kubernetes returns a client of the Kubernetes API. With --dry-run, its writes change nothing.
 func (s *Session) Kubernetes() (client.Client, error) {
 	kube, _, _, err := s.Connect()
-	return kube, err
+	return s.DryRunMode.Wrap(kube), err
 }
 
 // NewObserver returns an Observer that uses the user's RBAC permissions, and the etcd user in --credentials-secret.

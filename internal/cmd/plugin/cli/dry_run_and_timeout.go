@@ -2,14 +2,18 @@ package cli
 
 import (
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/internal/cmd/deadline"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 )
 
 // DryRunFlag adds --dry-run. Every command that changes a cluster has it.
 func (s *Session) DryRunFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&s.DryRun, "dry-run", false, "Show what the command would do, and change nothing")
+	const usage = "Show what the command would do, and change nothing: none, client, or server to let the API server check the writes"
+	dryrun.AddFlag(cmd, usage, func(mode dryrun.Mode) {
+		s.DryRunMode = mode
+		s.DryRun = mode != dryrun.None
+	})
 }
 
 // PrintDryRun prints the result of a dry run: "Would <action>. Nothing was changed."
@@ -17,12 +21,12 @@ func (s *Session) PrintDryRun(format string, args ...any) error {
 	return s.Fprintf(s.Out, "Would "+format+". Nothing was changed.\n", args...)
 }
 
-// Writer returns kube, or with --dry-run a client that makes every write a server-side dry run.
-func (s *Session) Writer(kube client.Client) client.Client {
-	if s.DryRun {
-		return client.NewDryRunClient(kube)
+// CheckOnServer calls write only with --dry-run=server. write must use the client from Kubernetes, and must not write to etcd.
+func (s *Session) CheckOnServer(write func() error) error {
+	if s.DryRunMode != dryrun.Server {
+		return nil
 	}
-	return kube
+	return write()
 }
 
 // TimeoutFlag adds --timeout to a long-running command.

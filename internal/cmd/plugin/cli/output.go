@@ -80,12 +80,13 @@ func (s *Session) Show(ctx context.Context, view View, output string) error {
 }
 
 // Print prints a result in a format of --output.
-func (s *Session) Print(r Result, output string) error {
+func (s *Session) Print(r Result, output string) error { return s.printTo(s.Out, r, output) }
+
+func (s *Session) printTo(out io.Writer, r Result, output string) error {
 	text, err := s.render(r, output)
 	if err != nil {
 		return err
 	}
-	out := s.Out
 	if IsMachineReadable(output) {
 		out = printable.Unwrap(out)
 	}

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/printable"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
@@ -31,11 +32,13 @@ type Environment struct {
 // Session has what all commands share: the environment, the common flags, and the connections to Kubernetes and etcd.
 type Session struct {
 	Environment
-	DryRun  bool          // the command changes nothing
-	Timeout time.Duration // of the whole command; 0 means none
+	DryRun     bool          // the command changes nothing
+	DryRunMode dryrun.Mode   // the value of --dry-run
+	Timeout    time.Duration // of the whole command; 0 means none
 
-	flags  *genericclioptions.ConfigFlags
-	colour string
+	flags    *genericclioptions.ConfigFlags
+	colour   string
+	manifest manifestOutput
 	// credentials names the Secret with an etcd user. If it is empty, the plugin uses the operator's credentials.
 	credentials string
 	// These functions connect to Kubernetes, members and stores, and read from them. Tests replace them.

@@ -1,11 +1,9 @@
 package maintain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,6 +45,7 @@ defragmentation is running. Each volume needs free space for a copy of the data.
 	cmd.Annotations = cli.RequiresPermissions(cli.ReadPermissions +
 		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
 	s.DryRunFlag(cmd)
+	s.ManifestFlag(cmd)
 	s.TimeoutFlag(cmd)
 	return cmd
 }
@@ -60,6 +59,9 @@ func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) e
 		return err
 	}
 	defrag, obstacle := m.prepareEtcdDefrag(ctx, kube, o)
+	if obstacle != nil && m.WantsManifest() {
+		return fmt.Errorf("%w: without --output, the command defragments the members itself", obstacle)
+	}
 	m.ReadCounts(ctx, o)
 	isWasteful := m.preview(o, obstacle == nil)
 	stopsServing := o.PlannerInput.Voters() < 3
@@ -67,7 +69,7 @@ func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) e
 		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
 	}
 	if m.DryRun {
-		return m.PrintDryRun("defragment %s", cmp.Or(m.Pod, strings.Join(o.MemberNames(), ", ")))
+		return m.reportDryRun(kube, o, defrag, obstacle)
 	}
 	mustAsk := stopsServing || (isWasteful && m.IsInteractive())
 	if mustAsk && !m.yes {

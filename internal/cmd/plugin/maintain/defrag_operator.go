@@ -72,7 +72,7 @@ func (m *defragOptions) runEtcdDefrag(ctx context.Context, kube client.Client, d
 	case defrag.Status.Phase != v1alpha2.EtcdDefragPhaseComplete:
 		return errors.New(progress.message)
 	}
-	return nil
+	return m.PrintManifest(kube, defrag)
 }
 
 // createDefrag waits for the response even if ctx is cancelled, because the cleanup needs the generated name.

@@ -100,7 +100,7 @@ func (r *restoreOptions) replacePassword(ctx context.Context, user string, ref *
 func (r *restoreOptions) createPasswords(ctx context.Context) error {
 	for _, secret := range r.passwords {
 		if err := r.kube.Create(ctx, secret); client.IgnoreAlreadyExists(err) != nil {
-			return fmt.Errorf("EtcdCluster %s is created, but waits for its passwords: create Secret %s: %w", r.cluster.Name, secret.Name, err)
+			return fmt.Errorf("create Secret %s: %w", secret.Name, err)
 		}
 	}
 	return nil

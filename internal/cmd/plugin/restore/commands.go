@@ -66,8 +66,8 @@ its spec and bootstraps from the snapshot.
 	r.AddFlags(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&r.inPlace, "in-place", false, "Replace the data of an existing cluster")
-	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot, a location (s3://, az://, gs://, pvc://), ./file, "+
-		"volumes or volume/PVC; with --in-place also previous or present")
+	flags.StringVar(&r.from, "from", "", "Data to restore: an EtcdSnapshot or a location (s3://, az://, gs://, pvc://); "+
+		"without --in-place also ./file, volumes or volume/PVC; with it also previous or present")
 	flags.StringVar(&r.likeCluster, "like", "", "EtcdCluster whose spec is copied (default: the one that the snapshot was taken from)")
 	flags.StringVar(&r.version, "version", "", "Version of etcd (default: that of the copied spec, or of the snapshot)")
 	flags.BoolVar(&r.apply, "apply", false, "Create the cluster instead of printing its manifest; with --in-place, replace the data")
@@ -97,6 +97,8 @@ const inPlaceHelp = `With --in-place, the command shows a plan to replace the da
 cluster keeps its name, Services, certificates and users, and is unavailable for some seconds. "--from previous" undoes
 the last restore. "--from present" keeps the current data, and resets etcd's root password to the one that the operator
 knows. Both need persistent volumes: for an in-memory cluster, only a snapshot can undo a restore.
+
+A file on this machine cannot be restored in place. Restore it into a new cluster, or copy it to a bucket or a PVC first.
 
 After Ctrl-C, the request stays active until --valid-for expires. --cancel cancels it, and fails if it is too late. A
 second restore replaces one that can still be cancelled. --cancel, --expect, --force, --node-off and --valid-for need

@@ -39,7 +39,7 @@ func (r *recoverOptions) drill(ctx context.Context) (err error) {
 		return err
 	}
 	if r.DryRun {
-		return r.PrintDryRun("copy %s to %s, destroy a majority of the copy, recover it, and delete it", original.Name, r.key.Name)
+		return r.previewDrill(ctx, original.Name)
 	}
 	restore := r.restoreOfCopy(original.Name)
 	defer func() {
@@ -73,6 +73,24 @@ func (r *recoverOptions) drill(ctx context.Context) (err error) {
 	}
 	return r.Fprintf(r.Out, "The drill has succeeded: a copy of %s lost its quorum permanently, served again after %s, and has all %s keys.\n",
 		original.Name, ui.Duration(took), ui.Number(after.Keys))
+}
+
+// previewDrill is the dry run of a drill. The API server can only check the creation of the copy: the other writes need that copy.
+func (r *recoverOptions) previewDrill(ctx context.Context, original string) error {
+	err := r.CheckOnServer(func() error {
+		restore := r.restoreOfCopy(original)
+		if err := restore.copySpec(ctx); err != nil {
+			return err
+		}
+		restore.cluster.Spec.Bootstrap = nil // no snapshot was taken
+		restore.cluster.Spec.Standby = false
+		restore.adjust(&restore.cluster.Spec)
+		return restore.createCluster(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	return r.PrintDryRun("copy %s to %s, destroy a majority of the copy, recover it, and delete it", original, r.key.Name)
 }
 
 // checkNoCopy returns an error unless the name of the copy is known to be free.

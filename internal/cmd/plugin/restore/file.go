@@ -39,7 +39,10 @@ func (r *restoreOptions) describeFile() (*v1alpha2.RestoreSpec, error) {
 		return nil, err
 	}
 	r.file = &file
-	if !r.apply && !r.DryRun {
+	switch {
+	case r.DryRun:
+		r.note("this manifest does not contain the snapshot: to send the file, use --apply instead of --dry-run")
+	case !r.apply:
 		r.note("this manifest does not contain the snapshot: to create the cluster and send the file, run the same command with --apply")
 	}
 	return &v1alpha2.RestoreSpec{Upload: &file.SnapshotUpload}, nil

@@ -70,18 +70,24 @@ func (r *restoreOptions) restoreInPlace(ctx context.Context) error {
 		return err
 	}
 	save := r.planSafetySnapshot(ctx, preview)
-	if err := recovery.show(preview); err != nil || !r.apply {
+	if err := recovery.show(preview); err != nil {
 		return err
+	}
+	submit := func() error {
+		if err := r.takeSafetySnapshot(ctx, save); err != nil {
+			return err
+		}
+		return recovery.submit(ctx, c, &preview.request)
+	}
+	if !r.apply {
+		return r.CheckOnServer(submit)
 	}
 	if replaces { // cancel first: during the safety snapshot, the older restore could pass its point of no return
 		if c, err = recovery.cancelReplaced(ctx, c); err != nil {
 			return err
 		}
 	}
-	if err := r.takeSafetySnapshot(ctx, save); err != nil {
-		return err
-	}
-	if err := recovery.submit(ctx, c, &preview.request); err != nil {
+	if err := submit(); err != nil {
 		return err
 	}
 	return recovery.follow(ctx, c, preview.request.Token, true)
@@ -314,6 +320,9 @@ func (r *restoreOptions) takeSafetySnapshot(ctx context.Context, o *v1alpha2.Etc
 	}
 	if err := r.kube.Create(ctx, o); err != nil {
 		return fmt.Errorf("save the current data: %w", err)
+	}
+	if r.DryRun {
+		return nil
 	}
 	if _, err := backup.AwaitSnapshot(ctx, r.Session, r.kube, o, time.Hour); err != nil {
 		return fmt.Errorf("the snapshot of the current data did not complete, so the restore was not started: %w", err)

@@ -11,13 +11,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/backup"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
@@ -115,21 +115,29 @@ func (r *restoreOptions) create(ctx context.Context) error {
 	if err := r.createCluster(ctx); err != nil {
 		return err
 	}
-	return r.createPasswords(ctx)
+	if err := r.createPasswords(ctx); err != nil {
+		return fmt.Errorf("EtcdCluster %s is created, but waits for its passwords: %w", r.cluster.Name, err)
+	}
+	return nil
 }
 
-// dryRunCreate prints the manifest if the API server would accept it.
+// dryRunCreate prints the manifest, unless the API server rejects the dry run.
 func (r *restoreOptions) dryRunCreate(ctx context.Context) error {
 	if err := r.createCluster(ctx); err != nil {
 		return err
 	}
-	r.note("the API server would accept this cluster. Nothing was changed")
+	if err := r.CheckOnServer(func() error { return r.createPasswords(ctx) }); err != nil {
+		return err
+	}
+	if r.DryRunMode != dryrun.Client {
+		r.note("the API server would accept this cluster. Nothing was changed")
+	}
 	return r.printManifest(ctx)
 }
 
 func (r *restoreOptions) createCluster(ctx context.Context) error {
 	created := r.cluster.DeepCopy()
-	err := r.Writer(r.kube).Create(ctx, created)
+	err := r.kube.Create(ctx, created)
 	r.mightHaveCreated = !apierrors.IsAlreadyExists(err) && !kube.IsBlocked(err) // the response to a successful request can get lost
 	switch {
 	case apierrors.IsAlreadyExists(err):
@@ -413,14 +421,7 @@ func (r *restoreOptions) printManifest(ctx context.Context) error {
 		r.note("EtcdCluster %s already exists: to replace its data, add --in-place instead; to keep it, use another name",
 			r.cluster.Name)
 	}
-	manifest, err := runtime.DefaultUnstructuredConverter.ToUnstructured(r.cluster)
-	if err != nil {
-		return fmt.Errorf("create the manifest: %w", err)
-	}
-	delete(manifest, "status")
-	if metadata, ok := manifest["metadata"].(map[string]any); ok {
-		delete(metadata, "creationTimestamp")
-	}
+	var err error
 	if r.output == "yaml" {
 		_, err = fmt.Fprint(r.Out, r.notesText("# ")+r.warningsText("# "))
 	} else {
@@ -429,5 +430,5 @@ func (r *restoreOptions) printManifest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.Print(cli.Result{Object: manifest}, r.output)
+	return r.PrintManifestAs(r.kube, r.cluster, r.output)
 }

@@ -109,10 +109,17 @@ func (r *promoteOptions) run(ctx context.Context) error {
 	if err := r.Print(cli.Result{Text: p.text}, "text"); err != nil {
 		return err
 	}
+	return r.execute(ctx, c, p)
+}
+
+func (r *promoteOptions) execute(ctx context.Context, c *v1alpha2.EtcdCluster, p promotion) error {
 	if err := r.refusal(p); err != nil {
 		return err
 	}
 	if r.DryRun {
+		if err := r.CheckOnServer(func() error { return r.submit(ctx, c) }); err != nil {
+			return err
+		}
 		return r.Fprintf(r.Out, "Nothing was changed. Without --dry-run, %s is promoted.\n", c.Name)
 	}
 	if err := r.submit(ctx, c); err != nil {

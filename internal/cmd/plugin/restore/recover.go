@@ -53,10 +53,16 @@ func (r *recoverOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.show(preview); err != nil || !r.yes {
+	if err := r.show(preview); err != nil {
 		return err
 	}
-	return r.execute(ctx, preview)
+	if !r.yes {
+		return r.CheckOnServer(func() error { return r.submitPreviewed(ctx, preview) })
+	}
+	if err := r.submitPreviewed(ctx, preview); err != nil {
+		return err
+	}
+	return r.follow(ctx, preview.cluster, preview.request.Token, !preview.alreadyRequested)
 }
 
 // getAfterCancellation returns the cluster. With --yes, it first waits until the operator has finished a request that was just canceled.
@@ -168,18 +174,17 @@ func (r *recoverOptions) show(preview *recoveryPreview) error {
 	return cmp.Or(r.Print(result, r.output), refusal)
 }
 
-func (r *recoverOptions) execute(ctx context.Context, preview *recoveryPreview) error {
-	if !preview.alreadyRequested || r.force || len(r.nodesOff) > 0 {
-		sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&preview.request) != ""
-		if warning := preview.newerDataWarning(); warning != "" && !sourceConfirmed {
-			return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s",
-				warning, preview.nextCommand)
-		}
-		if err := r.submit(ctx, preview.cluster, &preview.request); err != nil {
-			return err
-		}
+// submitPreviewed submits the request of the preview, unless the cluster has it already.
+func (r *recoverOptions) submitPreviewed(ctx context.Context, preview *recoveryPreview) error {
+	if preview.alreadyRequested && !r.force && len(r.nodesOff) == 0 {
+		return nil
 	}
-	return r.follow(ctx, preview.cluster, preview.request.Token, !preview.alreadyRequested)
+	sourceConfirmed := r.expect != "" || r.from != "" || namedSource(&preview.request) != ""
+	if warning := preview.newerDataWarning(); warning != "" && !sourceConfirmed {
+		return fmt.Errorf("%s, so nothing was changed. Repair the members, or confirm the backup as the source with: %s",
+			warning, preview.nextCommand)
+	}
+	return r.submit(ctx, preview.cluster, &preview.request)
 }
 
 func (r *recoverOptions) get(ctx context.Context) (*v1alpha2.EtcdCluster, error) {

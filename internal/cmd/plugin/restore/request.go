@@ -206,7 +206,7 @@ func (r *recoverOptions) cancelRequests(ctx context.Context) error {
 		return err
 	}
 	if r.DryRun && (unfinishedRequest(c) != nil || c.Spec.Recovery != nil) {
-		return r.previewCancel(c)
+		return r.previewCancel(ctx, c)
 	}
 	if unfinishedRequest(c) != nil {
 		_, err := r.cancelAll(ctx, c)
@@ -230,11 +230,20 @@ func (r *recoverOptions) cancelRequests(ctx context.Context) error {
 	return r.Fprintf(r.Out, "%s", text)
 }
 
-func (r *recoverOptions) previewCancel(c *v1alpha2.EtcdCluster) error {
+func (r *recoverOptions) previewCancel(ctx context.Context, c *v1alpha2.EtcdCluster) error {
 	last := c.Status.Recovery
 	targetsLast := last != nil && (resource.ActiveRecovery(c) != nil || isInSpec(c, last.Request.Token))
 	if targetsLast && resource.IsIrreversible(last) {
 		return tooLate(c)
+	}
+	err := r.CheckOnServer(func() error {
+		if request := unfinishedRequest(c); request != nil {
+			return r.patchRequest(ctx, func(c *v1alpha2.EtcdCluster) error { return setCancel(c, request.Token) })
+		}
+		return r.removeRequest(ctx, c.Spec.Recovery.Token)
+	})
+	if err != nil {
+		return err
 	}
 	return r.PrintDryRun("cancel the request of %s", c.Name)
 }

@@ -62,6 +62,9 @@ func (r *restoreOptions) bootstrapWaitingCluster(ctx context.Context, waiting *v
 	r.noteSecrets(waiting)
 	r.noteMissingProtection(waiting, waiting.Name)
 	if !r.apply {
+		if err := r.CheckOnServer(func() error { return r.setInitialData(ctx, waiting, restore) }); err != nil {
+			return err
+		}
 		return r.Fprintf(r.Out, "Nothing was changed. EtcdCluster %s waits for its data. With --apply, it starts from %s, with etcd %s.\n%s",
 			waiting.Name, r.from, r.cluster.Spec.Version, r.notesText("Note: "))
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/dryrun"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/status"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
@@ -104,7 +105,7 @@ func (r *rolloutOptions) dryRun(ctx context.Context, o *remote.Observation, p *P
 		p.Refused = strings.Join(ruleMessages(err), "; ")
 		p.First = nil
 		p.Notes = nil
-	case apierrors.IsForbidden(err):
+	case apierrors.IsForbidden(err) && r.DryRunMode != dryrun.Server:
 		p.Notes = append(p.Notes, "you lack permission to change this EtcdCluster: "+remote.ShortError(err))
 	case err != nil:
 		return err
