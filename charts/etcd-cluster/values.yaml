@@ -5,6 +5,7 @@ fullnameOverride: ""
 
 # Spec of the EtcdCluster. It can have every field of the API: see docs/reference/api.md of the project. Without a version, the operator
 # chooses the newest version of etcd that it supports, and keeps it. To remove a default, set it to null.
+# Another source of certificates in tls.client or tls.peer replaces the default auto.
 # With memberReplacement.spare: true, a learner on one more node takes the place of a lost member within seconds.
 # With deletionProtection: true, the cluster, its schedules and the Secrets with its passwords stay when the release is uninstalled.
 # With standby: true and bootstrap.restore, the cluster follows the archive of another one: see docs/operations/standby.md.
@@ -24,10 +25,20 @@ users: {}
 # are users, unless spec.auth.rootCredentialsSecretRef names a Secret with it.
 rootPassword: ""
 
+# Client certificates by name, each in the Secret CLUSTER-client-NAME. They need spec.tls.client.auto. The common name is the etcd user,
+# and defaults to the name. Clients of the HTTP/JSON API need an empty one. Example: {app: {}, gateway: {commonName: ""}}
+clientCertificates: {}
+
 # Scheduled snapshots by name. Each has the fields of an EtcdSnapshotSchedule, except clusterRef. Without a destination, snapshots are stored
 # on a volume that the operator creates. Example: {nightly: {schedule: "0 2 * * *", retention: {keepLast: 7}}}
 # With a bucket (s3, azure or gcs) as destination, continuous: {} also archives every change, and destination.encryptionSecretRef encrypts.
 schedules: {}
+
+defragPolicy:
+  # Creates an EtcdDefragPolicy. Without one, the operator defragments only when the database is full.
+  enabled: false
+  # Spec of the EtcdDefragPolicy, except clusterRef. Without a schedule, members are defragmented at any time. Example: {schedule: "0 3 * * *"}
+  spec: {}
 
 alerts:
   # Creates alerts for this cluster (a PrometheusRule). Not needed if the chart of the operator has alerts.enabled, which covers all clusters.
@@ -52,5 +63,5 @@ alerts:
 
 # Labels of all objects.
 commonLabels: {}
-# Annotations of the EtcdCluster and of the Secrets with passwords.
+# Annotations of the EtcdCluster and of the Secrets with passwords and client certificates.
 annotations: {}

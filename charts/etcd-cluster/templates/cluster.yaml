@@ -18,6 +18,15 @@ check: its release may have other clusters, whose names are not known here. */}}
 {{- fail "spec has no settings, which removes the defaults too, such as TLS: leave out spec, or write a setting below it" }}
 {{- end }}
 {{- $spec := deepCopy .Values.spec }}
+{{- if not (has (kindOf $spec.tls) (list "map" "invalid")) }}
+{{- fail "spec.tls takes the settings client and peer: leave it out for the default, or set it to null to turn TLS off" }}
+{{- end }}
+{{- /* Helm merges the default "auto: {}" into values that name another source of certificates, but the API allows only one. */}}
+{{- range list ($spec.tls).client ($spec.tls).peer }}
+{{- if and (kindIs "map" .) (or .certManager .serverSecretRef .secretRef) (eq (toJson .auto) "{}") }}
+{{- $_ := unset . "auto" }}
+{{- end }}
+{{- end }}
 {{- with include "etcd-cluster.auth" . | fromYaml }}
 {{- $_ := set $spec "auth" . }}
 {{- end }}
