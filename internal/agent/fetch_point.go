@@ -61,7 +61,7 @@ func (f pointFetch) run(ctx context.Context) (task.Report, error) {
 		err = f.publish(point.Point, timelines)
 	}
 	if err != nil {
-		return task.Report{}, pointError(err)
+		return task.Report{}, pointError(f.explainNotEmpty(err))
 	}
 	f.Log.Info("fetched", "uri", f.bucket.URI(), "point", point.String())
 	ancestors := apiPoints(archive.Ancestors(timelines, point.Timeline))
@@ -84,6 +84,17 @@ func (f pointFetch) mayStartEmpty(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	return archive.Archive{Folder: f.bucket}.IsEmpty(ctx)
+}
+
+// explainNotEmpty adds to the error for a missing archive why the cluster does not start empty either.
+func (f pointFetch) explainNotEmpty(err error) error {
+	if !f.task.Until.AllowEmptyArchive || !errors.Is(err, archive.ErrEmpty) {
+		return err
+	}
+	if pin, _ := f.pinned(); pin != nil { // an earlier attempt has found data, so an empty prefix would not help
+		return err
+	}
+	return fmt.Errorf("%w; orEmpty waits for a prefix without objects or deleted versions: remove them only if none is a backup", err)
 }
 
 // startEmpty writes an empty snapshot, so that a first installation takes the same code path as a restore.

@@ -64,12 +64,38 @@ func TestOnlyAnEmptyPrefixStartsAClusterEmpty(t *testing.T) {
 	g.Expect(database.Inspect(p.task.File)).To(HaveField("Revision", int64(1)))
 }
 
+func TestOnlyEmptyKeepFilesDoNotCountAsData(t *testing.T) {
+	type upload struct{ name, content string }
+	for name, c := range map[string]struct {
+		uploads []upload
+		isEmpty bool
+	}{
+		"empty":             {[]upload{{".keep", ""}, {".gitkeep", ""}}, true},
+		"with content":      {[]upload{{".keep", "data"}}, false},
+		"emptied":           {[]upload{{".keep", "data"}, {".keep", ""}}, false},
+		"beside a snapshot": {[]upload{{".keep", ""}, {"nightly.db", ""}}, false},
+	} {
+		g, p, bucket := NewWithT(t), newPointTest(t), &storetest.Memory{Locked: true}
+		for _, u := range c.uploads {
+			bucket.Overwrite(u.name, []byte(u.content))
+		}
+		p.task.Until.AllowEmptyArchive, p.bucket = true, bucket
+		_, err := p.run(t.Context())
+		if c.isEmpty {
+			g.Expect(err).To(Succeed(), name)
+			continue
+		}
+		g.Expect(err).To(MatchError(ContainSubstring("remove them only if none is a backup")), name)
+		g.Expect(p.task.File).NotTo(BeAnExistingFile(), name)
+	}
+}
+
 func TestAClusterThatHasFoundDataNeverStartsEmpty(t *testing.T) {
 	p := newPointTest(t)
 	p.task.Until.AllowEmptyArchive = true
 	p.fetches(4, "fourth")
 	p.bucket = &storetest.Memory{}
-	NewWithT(t).Expect(p.run(t.Context())).Error().To(MatchError(archive.ErrEmpty))
+	NewWithT(t).Expect(p.run(t.Context())).Error().To(And(MatchError(archive.ErrEmpty), Not(MatchError(ContainSubstring("orEmpty")))))
 }
 
 func TestARestoreReportsTheAncestorsOfItsPoint(t *testing.T) {

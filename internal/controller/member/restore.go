@@ -121,5 +121,5 @@ var fetchHints = map[task.Reason]string{
 	task.ChecksumMissing:  "; add the checksum as docs/operations/backup.md describes, and the fetch is retried",
 	task.SnapshotTooNew:   "; set spec.version to the minor version of the snapshot or a newer one",
 	task.ScratchFull:      "; free space on the node for a copy of the snapshot",
-	task.PointUnavailable: "; no data was written: create the cluster again with another restore target",
+	task.PointUnavailable: "; no data was written; for another restore target, create the cluster again",
 }

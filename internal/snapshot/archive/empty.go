@@ -13,11 +13,18 @@ import (
 // IsEmpty reports whether the store confirms that the prefix is empty: no archive, no snapshot, and no deleted version of either.
 func (a Archive) IsEmpty(ctx context.Context) (bool, error) {
 	for o, err := range a.Folder.List(ctx, store.Listing{Hidden: true, NeedsHidden: true}) {
-		if err != nil || !strings.HasSuffix(o.Name, "/") {
+		if err != nil || !isPlaceholder(o) {
 			return false, err
 		}
 	}
 	return true, nil
+}
+
+// isPlaceholder reports whether an object only makes a folder visible. Other empty objects may be what is left of a backup.
+func isPlaceholder(o store.Object) bool {
+	neverHadData := o.Bytes == 0 && !o.Overwritten
+	isKeepFile := o.Name == ".keep" || o.Name == ".gitkeep"
+	return strings.HasSuffix(o.Name, "/") || (isKeepFile && neverHadData)
 }
 
 // printableName matches the names that are safe in a message.
