@@ -113,6 +113,21 @@ func specNotMet(s *Subject) string {
 	if c := meta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha2.ConditionStalled); c != nil && c.Status == metav1.ConditionTrue {
 		return c.Message
 	}
+	return awaitsNode(s.PlannerInput)
+}
+
+// awaitsNode finds a Pod without a node that blocks a rollout or a new member. That need not set Stalled, because a node may still come.
+func awaitsNode(c plan.Cluster) string {
+	const patience = 30 * time.Second
+	if pod := c.StartupCheck.Pod; pod.Current && pod.SchedulerMessage != "" && pod.Age >= patience {
+		return "the rollout waits, because the startup check Pod is unschedulable: " + pod.SchedulerMessage
+	}
+	for _, m := range c.Members {
+		isJoining := m.Role != plan.Voter // memberDown reports voters
+		if isJoining && m.LacksCapacity && !m.Pending && m.UnreadyFor >= patience {
+			return fmt.Sprintf("the new member %s cannot start (%s)", m.Name, m.Problem)
+		}
+	}
 	return ""
 }
 

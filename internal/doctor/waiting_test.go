@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/etcd-operator/internal/plan"
+)
+
+func TestAChangeThatWaitsForANodeIsReported(t *testing.T) {
+	const cause = "3 node(s) didn't match Pod's node affinity/selector"
+	for age, want := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
+		rollout, growth := healthy(), healthy()
+		rollout.PlannerInput.StartupCheck.Pod = plan.StartupCheckPod{Exists: true, Current: true, SchedulerMessage: cause, Age: age}
+		m := &growth.PlannerInput.Members[2]
+		m.Role, m.LacksCapacity, m.Problem, m.UnreadyFor = plan.Learner, true, cause, age
+		for name, s := range map[string]*Subject{"rollout": rollout, "new member": growth} {
+			if got := specNotMet(s); strings.Contains(got, cause) != want {
+				t.Errorf("%s, after %s: got %q", name, age, got)
+			}
+		}
+	}
+}
+
+func TestAScheduleThatHasNotRunIsNoBackupYet(t *testing.T) {
+	g, s := NewWithT(t), healthy()
+	s.Schedules[0].Status.NextScheduleTime = &metav1.Time{Time: now.Add(20 * time.Hour)}
+	g.Expect(noSnapshotYet(s)).To(BeEmpty())
+	s.Cluster.Status.LastSnapshot = nil
+	g.Expect(noSnapshotYet(s)).To(Equal("there is no snapshot to restore yet; the schedule nightly runs in 20h"))
+	s.Cluster.Spec.Standby = true
+	g.Expect(noSnapshotYet(s)).To(BeEmpty())
+}
