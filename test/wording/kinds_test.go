@@ -22,6 +22,8 @@ var (
 	// besideOthers matches the files whose readers have another operator of etcd.
 	besideOthers = regexp.MustCompile(`/internal/cmd/migrate/|/(migrating|joining)\.md$`)
 	withCommands = regexp.MustCompile(`(\.(go|md|sh|txt|tpl|yaml|json|golden)|/Makefile)$`)
+	// continuation is between the two lines of a long string in Go.
+	continuation = regexp.MustCompile(`" ?\+\t+"`)
 )
 
 // kubectl prefers the name of another kind to our short name. OpenShift, Cozystack and etcd-druid have the kind etcd, or etcds.
@@ -44,7 +46,11 @@ func TestCommandsOfKubectlNameTheKindInFull(t *testing.T) {
 
 func checkKinds(t *testing.T, path string) {
 	t.Helper()
-	for i, line := range lines(t, path) {
+	all := lines(t, path)
+	for i, line := range all {
+		if strings.HasSuffix(line, "+") && i+1 < len(all) {
+			line = continuation.ReplaceAllString(line+all[i+1], "")
+		}
 		if !strings.Contains(line, "etcd") {
 			continue
 		}

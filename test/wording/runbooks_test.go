@@ -65,12 +65,13 @@ func TestManualKeepsItsWarnings(t *testing.T) {
 		manual = append(manual, text...)
 	}
 	for pattern, isWanted := range map[string]bool{
-		`velero restore create .*--include-namespaces`:       true,
-		`file system backup skips`:                           true,
-		`kube-apiserver .*panics .*compact_rev_key`:          true,
-		`copy is not renewed`:                                true,
-		`both Secrets are lost.*#set-roots-password-again`:   true,
-		`kubectl exec svc/\S+ -- etcdctl get --prefix /app/`: false, // fails with authentication
+		`velero restore create .*--include-namespaces`:         true,
+		`file system backup skips`:                             true,
+		`kube-apiserver .*panics .*compact_rev_key`:            true,
+		`(?s)To roll back.{0,300}unencrypted.{0,300}CHANGELOG`: true,
+		`copy is not renewed`:                                  true,
+		`both Secrets are lost.*#set-roots-password-again`:     true,
+		`kubectl exec svc/\S+ -- etcdctl get --prefix /app/`:   false, // fails with authentication
 	} {
 		if regexp.MustCompile(pattern).Match(manual) != isWanted {
 			t.Errorf("the manual matches %s: %t", pattern, !isWanted)
