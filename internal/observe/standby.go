@@ -90,7 +90,7 @@ func (s *State) comparePrimary(p *task.Primary) *v1alpha2.StandbyComparison {
 		found.Differences = append(found.Differences, OneLine(text))
 	}
 	for _, text := range p.OtherAccess {
-		found.Differences = append(found.Differences, OneLine("on the primary, "+text))
+		found.Differences = append(found.Differences, OneLine("on the primary as last archived, "+text))
 	}
 	return found
 }

@@ -15,7 +15,8 @@ var snapshots = []Reason{
 	{NameTaken, "The name of the Job is already used by a Job that does not belong to the snapshot.",
 		"Delete that Job, or give the snapshot another name."},
 	{SecretMissing, "A Secret that the destination names does not exist, or lacks a key.", "Create or correct it."},
-	{ClaimMissing, "The PersistentVolumeClaim that the destination names does not exist.", "Create it, or correct the name."},
+	{ClaimMissing, "The PersistentVolumeClaim that the destination names does not exist.",
+		"Create it, or correct the name. A schedule without a destination creates its own."},
 	{StoreUnreadable, "The Secret or PVC for the store cannot be read.", "See the message."},
 
 	// Causes of failed attempts. The operator retries until the deadline, unless the entry says otherwise.

@@ -82,6 +82,9 @@ func TestUnsupportedVersionChangeIsRefusedWithTheNextVersion(t *testing.T) {
 		if err := change(t, o, "version: 3.7.3"); err != nil {
 			t.Fatal(err)
 		}
-		expectRefusal(t, change(t, o, "version: 3.8.0"), "version must be of a supported minor")
+		expectRefusal(t, change(t, o.DeepCopy(), "version: 3.4.37"), "etcd-migrate from")
+		for _, newer := range []string{"3.8.0", "3.10.1", "4.0.0"} {
+			expectRefusal(t, change(t, o.DeepCopy(), "version: "+newer), "3.5, 3.6 or 3.7. A newer etcd needs a newer operator")
+		}
 	})
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/prerequisite"
@@ -56,6 +58,9 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 		at.EncryptionSecretRef = nil
 	}
 	s.prerequisites.storeObstacle = prerequisite.MissingFor(ctx, r.APIReader, s.snapshot.Namespace, at)
+	if obstacle := &s.prerequisites.storeObstacle; kind == task.Save && obstacle.Reason == v1alpha2.ReasonClaimMissing {
+		obstacle.Message = cmp.Or(r.explainPendingPVC(ctx, s.snapshot, at.PVC.ClaimName), obstacle.Message)
+	}
 	if task.InBucket(at) && len(task.KeyOf(at)) > task.MaxS3Key {
 		s.prerequisites.storeObstacle = backup.Obstacle{
 			Reason: string(task.BadTask), Permanent: true,
@@ -67,6 +72,26 @@ func (r *Reconciler) readPrerequisites(ctx context.Context, from client.Reader, 
 	s.input.Cluster = s.prerequisites.clusterObstacle
 	s.input.Store = s.prerequisites.storeObstacle
 	return err
+}
+
+// explainPendingPVC names the schedule that is about to create a missing PVC, so that users do not create it. It returns "" if none is
+// known to. The reason must stay ClaimMissing: it makes the schedule check its PVC.
+func (r *Reconciler) explainPendingPVC(ctx context.Context, snapshot *v1alpha2.EtcdSnapshot, pvc string) string {
+	var all v1alpha2.EtcdSnapshotScheduleList
+	if r.Client.List(ctx, &all, client.InNamespace(snapshot.Namespace), kube.OfCluster(snapshot.Spec.ClusterRef.Name)) != nil {
+		return ""
+	}
+	for i := range all.Items {
+		schedule := &all.Items[i]
+		at, operatorProvides := task.DestinationOf(schedule)
+		if !operatorProvides || at.PVC.ClaimName != pvc || schedule.Spec.Suspend {
+			continue
+		}
+		if exists, err := prerequisite.Exists(ctx, r.APIReader, &corev1.PersistentVolumeClaim{}, snapshot.Namespace, pvc); err == nil && !exists {
+			return fmt.Sprintf("waiting for EtcdSnapshotSchedule %s to create PersistentVolumeClaim %s", schedule.Name, pvc)
+		}
+	}
+	return ""
 }
 
 // clusterObstacle returns why no snapshot of a cluster can be taken now, empty if one can.

@@ -216,6 +216,13 @@ func TestMissingPrerequisites(t *testing.T) {
 		{"a CA", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination.S3.CASecretRef = &corev1.LocalObjectReference{Name: "creds"}
 		}, nil, "SecretMissing", "the CAs of the store has no value for the key ca.crt", nil},
+		{"the PersistentVolumeClaim of a new schedule", func(s *v1alpha2.EtcdSnapshot) {
+			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "daily-snapshots"}}
+		}, func(w *world) {
+			schedule := &v1alpha2.EtcdSnapshotSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "daily"}}
+			schedule.Spec.ClusterRef.Name = "demo"
+			kubetest.Must(w.t, w.store.Create(w.t.Context(), schedule))
+		}, "ClaimMissing", "waiting for EtcdSnapshotSchedule daily to create", nil},
 		{"a PersistentVolumeClaim", func(s *v1alpha2.EtcdSnapshot) {
 			s.Spec.Destination = v1alpha2.SnapshotLocation{PVC: &v1alpha2.PVCLocation{ClaimName: "disk"}}
 		}, nil, "ClaimMissing", "PersistentVolumeClaim disk does not exist", func(w *world) {

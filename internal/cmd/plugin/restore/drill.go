@@ -115,7 +115,7 @@ func (r *recoverOptions) checkOriginal(ctx context.Context, original types.Names
 
 func (r *recoverOptions) restoreOfCopy(original string) *restoreOptions {
 	return &restoreOptions{
-		Session: r.Session, kube: r.kube, likeCluster: original, apply: true,
+		Session: r.Session, kube: r.kube, likeCluster: original, isDrill: true, apply: true,
 		cluster: &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}},
 		adjust: func(spec *v1alpha2.EtcdClusterSpec) { // the copy has no clients, and leaves nothing behind
 			spec.ClientService = nil
@@ -130,6 +130,9 @@ func (r *recoverOptions) deleteCopy(ctx context.Context, failure error) error {
 	copied := &v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: r.key.Name}}
 	if err := client.IgnoreNotFound(r.kube.Delete(ctx, copied)); err != nil {
 		return errors.Join(failure, fmt.Errorf("the copy may still exist: delete EtcdCluster %s: %w", r.key.Name, err))
+	}
+	if unfinished, ok := errors.AsType[unfinishedError](failure); ok {
+		failure = unfinished.cause
 	}
 	if failure != nil {
 		return fmt.Errorf("the drill failed, and left no copy behind: %w", failure)

@@ -55,6 +55,7 @@ type restoreOptions struct {
 	passwords         []*corev1.Secret // to create with the cluster
 	mightHaveCreated  bool             // the EtcdCluster was submitted, and the API server has not clearly rejected it
 	isSpecFromArchive bool             // the spec comes from the archive, so it is untrusted
+	isDrill           bool             // the data and the spec come from the same running cluster
 
 	matchesArchive func(v1alpha2.SnapshotLocation) bool // matches an archive in status.quorumLoss; nil unless --from names one
 }

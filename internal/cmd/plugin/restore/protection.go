@@ -19,7 +19,7 @@ func (r *restoreOptions) requireCertificates(why string) {
 // noteMissingProtection adds a note that lists the security settings that c lacks. model names the cluster whose spec c has.
 // If the data comes from that same cluster, the restore exposes nothing new, and there is no note.
 func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model string) {
-	if r.isSpecFromArchive || r.isSource(model) { // warningsText covers a spec from an archive
+	if r.isSpecFromArchive || r.isDrill || r.isSource(model) { // warningsText covers a spec from an archive
 		return
 	}
 	hasTLS, needsCertificates := resource.WantsTLS(c, resource.ClientPlane)
@@ -31,7 +31,7 @@ func (r *restoreOptions) noteMissingProtection(c *v1alpha2.EtcdCluster, model st
 	lacks.add(resource.RootLoginOf(c) == "", "authentication")
 	lacks.add(c.Spec.NetworkPolicy == nil, "a NetworkPolicy")
 	if len(lacks) > 0 {
-		r.note("%s may be less protected than the source cluster. Its spec does not require: %s",
+		r.note("%s was not compared with the source cluster. Its spec does not require: %s",
 			c.Name, strings.Join(lacks, ", "))
 	}
 }

@@ -136,6 +136,15 @@ func (r *recoverOptions) removeRequest(ctx context.Context, token string) error 
 	return nil
 }
 
+// unfinishedError is a failure that leaves a request active. Its advice applies only while the cluster exists.
+type unfinishedError struct {
+	cause  error
+	advice string
+}
+
+func (e unfinishedError) Error() string { return e.cause.Error() + "\n" + e.advice }
+func (e unfinishedError) Unwrap() error { return e.cause }
+
 // follow prints the operator's progress until the cluster serves again. submittedHere is true if this command made the request.
 // If the operator refuses such a request, follow removes it: otherwise it could take effect later, when nobody expects it.
 func (r *recoverOptions) follow(ctx context.Context, c *v1alpha2.EtcdCluster, token string, submittedHere bool) error {
@@ -143,7 +152,7 @@ func (r *recoverOptions) follow(ctx context.Context, c *v1alpha2.EtcdCluster, to
 	c, refusal, err := r.awaitOutcome(ctx, c, token)
 	switch recovery := recoveryStatusFor(c, token); {
 	case err != nil:
-		return fmt.Errorf("%w\n%s", err, r.stillActiveText(c, token))
+		return unfinishedError{err, r.stillActiveText(c, token)}
 	case refusal != "" && submittedHere:
 		return errors.Join(fmt.Errorf("the operator refuses to recover %s: %s", c.Name, refusal), r.removeRequest(ctx, token))
 	case refusal != "":

@@ -107,6 +107,9 @@ func membersReady(s Cluster) string {
 	if s.MembersReady > s.MembersDesired {
 		return fmt.Sprintf("%s ready, %d desired", ui.Plural(s.MembersReady, "member"), s.MembersDesired)
 	}
+	if s.Join == nil && s.Quorum.Voters > s.MembersDesired { // in a join, the other voters are external
+		return fmt.Sprintf("%d/%d members ready, %d desired", s.MembersReady, s.Quorum.Voters, s.MembersDesired)
+	}
 	return fmt.Sprintf("%d/%d members ready", s.MembersReady, s.MembersDesired)
 }
 
