@@ -17,8 +17,16 @@ import (
 // archiveGrace covers the start of an archiver and its first snapshot.
 const archiveGrace = 2 * time.Minute
 
-// checkArchives returns the first finding about a continuous backup that the operator has reported on.
-func checkArchives(s *Subject, check func(*v1alpha2.EtcdSnapshotSchedule, *metav1.Condition) string) string {
+// archiveCheck describes what is wrong with the archive of a schedule, or returns "".
+type archiveCheck func(schedule *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string
+
+func checkArchives(s *Subject, check archiveCheck) string {
+	_, finding := findArchive(s, check)
+	return finding
+}
+
+// findArchive returns the first finding about a continuous backup that the operator has reported on, with its schedule.
+func findArchive(s *Subject, check archiveCheck) (*v1alpha2.EtcdSnapshotSchedule, string) {
 	for i := range s.Schedules {
 		schedule := &s.Schedules[i]
 		archiving := meta.FindStatusCondition(schedule.Status.Conditions, v1alpha2.ConditionArchiving)
@@ -26,10 +34,10 @@ func checkArchives(s *Subject, check func(*v1alpha2.EtcdSnapshotSchedule, *metav
 			continue
 		}
 		if finding := check(schedule, archiving); finding != "" {
-			return "the archive of the schedule " + schedule.Name + " " + finding
+			return schedule, "the archive of the schedule " + schedule.Name + " " + finding
 		}
 	}
-	return ""
+	return nil, ""
 }
 
 func archiveFailing(s *Subject) string {
@@ -53,16 +61,16 @@ func archiveGaps(s *Subject) string {
 	})
 }
 
-func archiveGrows(s *Subject) string {
-	return checkArchives(s, func(schedule *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string {
-		switch {
-		case schedule.Spec.Retention == nil:
-			return "keeps every change forever"
-		case archiving.Reason == reasons.PruningFailed:
-			return "is not pruned: " + archiving.Message
-		}
-		return ""
-	})
+func archiveGrows(s *Subject) string { return checkArchives(s, whyArchiveGrows) }
+
+func whyArchiveGrows(schedule *v1alpha2.EtcdSnapshotSchedule, archiving *metav1.Condition) string {
+	switch {
+	case schedule.Spec.Retention == nil:
+		return "keeps every change forever"
+	case archiving.Reason == reasons.PruningFailed:
+		return "is not pruned: " + archiving.Message
+	}
+	return ""
 }
 
 // sourceNotArchived finds a manifest that would recreate the cluster empty, or with old data, after a disaster.
