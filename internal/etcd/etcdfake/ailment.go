@@ -4,7 +4,8 @@ import "time"
 
 // Ailment is a gray failure: the member keeps running, and serves the calls that need no quorum. The zero value means healthy.
 type Ailment struct {
-	// These two only show in samples.
+	// These three only show in samples.
+	RoundTrip time.Duration // to each peer
 	SyncTime  time.Duration // WAL fsync latency
 	BusyCores float64       // clients use up all the CPU that it gets, which is this much
 

@@ -57,7 +57,8 @@ func (p *Process) count() {
 			s.Received[id] += n
 		}
 		s.Trips[id] += n
-		s.TripTime[id] += time.Duration(n) * (usualRoundTrip + p.cpuWait() + peer.process.cpuWait())
+		onNetwork := max(usualRoundTrip, p.ailment().RoundTrip, peer.process.ailment().RoundTrip)
+		s.TripTime[id] += time.Duration(n) * (onNetwork + p.cpuWait() + peer.process.cpuWait())
 	}
 }
 
