@@ -45,11 +45,13 @@ var Checks = []Check{
 	{"NoEtcdutl", Warning, "Use an image with `/usr/local/bin/etcdutl`. Without it, every restore and recovery fails.", noEtcdutl},
 	{"BackupOld", Warning, "Check the schedule, if there is one. Take a snapshot: `kubectl etcd snapshot create CLUSTER`", backupOld},
 	{"SourceNotArchived", Warning, "Set `spec.bootstrap.restore.source` to the destination of a continuous schedule.", sourceNotArchived},
-	{"ArchiveGaps", Warning, "Raise the compaction retention. See what can be restored: `kubectl etcd archive CLUSTER`", archiveGaps},
+	{"ArchiveGaps", Warning, "Raise the compaction retention, to prevent further gaps. " +
+		"See what can be restored: `kubectl etcd archive CLUSTER`", archiveGaps},
 	{"OperatorDisabled", Warning, "Remove the annotation `etcd-operator.cozystack.io/reconcile`.", operatorDisabled},
 	{"ManualReplacement", Warning, "Set `memberReplacement.mode` to `Automatic`, or watch the condition `Stalled`.", manualReplacement},
 	{"NoRoomToHeal", Warning, "Raise the ResourceQuota. The operator needs one more Pod and volume to replace a member.", noRoomToHeal},
-	{"DataUnclear", Warning, "Members may have different data. Compare them now: `kubectl etcd verify CLUSTER`", dataUnclear},
+	{"DataUnclear", Warning, "Members may have different data. Compare them now: `kubectl etcd verify CLUSTER`. " +
+		"The warning stays until the operator's next comparison.", dataUnclear},
 	{"QuotaNearVolume", Warning, "Lower `options.quotaBackendBytes`, or enlarge `storage.size`.", quotaNearVolume},
 	{"SmallVolume", Warning, "Enlarge `storage.size`.", smallVolume},
 	{"VolumeGrowthBlocked", Warning, "See the condition `VolumeGrowthBlocked`.", volumeGrowthBlocked},
@@ -81,7 +83,7 @@ var Checks = []Check{
 		protectionPending},
 	{"PlainClients", Warning, "Set `tls.client` without `acceptPlaintext`. Anyone on the network can read and change the data.", plainClients},
 	{"PlainPeers", Warning, "Set `tls.peer`. Anyone on the network can read and change the data.", plainPeers},
-	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`.", noAuthentication},
+	{"NoAuthentication", Warning, "Require client certificates, or turn on `auth`. Both need `tls.client`.", noAuthentication},
 
 	{"NoReadySpare", Advice, "A spare needs a node without a voter. Until it is ready, replacing a lost voter takes minutes.", noReadySpare},
 	{"InvisibleInPassword", Advice, "Write only the password into the Secret, as `--from-literal` does. This changes it in etcd, " +
@@ -90,7 +92,8 @@ var Checks = []Check{
 		"No client loses access. Members may restart, one at a time.", leftoverCAs},
 	{"EvenSize", Advice, "Set `replicas` to an odd number. A cluster with one member less tolerates as many failures.", evenSize},
 	{"NoSnapshotYet", Advice, "Take the first snapshot now: `kubectl etcd snapshot create CLUSTER`", noSnapshotYet},
-	{"BackupNotVerified", Advice, "Set `verify` in the schedule, or verify now: `kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
+	{"BackupNotVerified", Advice, "Set `verify` in the schedule that took it, or verify now: " +
+		"`kubectl etcd snapshot verify SNAPSHOT`", backupNotVerified},
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",
 		archiveGrows},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the memory limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},

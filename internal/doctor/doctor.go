@@ -63,6 +63,12 @@ type Check struct {
 
 // remediations has, by check name, the functions that choose a remediation from the facts. If one returns "", Check.Remediation applies.
 var remediations = map[string]func(*Subject) string{
+	"SharedNode":        spreadRemediation,
+	"SharedZone":        spreadRemediation,
+	"NoBackup":          noBackupRemediation,
+	"BackupOld":         snapshotRemediation,
+	"NoSnapshotYet":     snapshotRemediation,
+	"ArchiveGrows":      archiveGrowsRemediation,
 	"AlarmRaised":       alarmRemediation,
 	"DatabaseNearQuota": spaceRemediation,
 	"Fragmented":        spaceRemediation,

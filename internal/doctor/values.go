@@ -33,7 +33,7 @@ func suspiciousValue(s *Subject) string {
 	var found suspects
 	if o := resource.OptionsOf(s.Cluster); o != nil {
 		found.checkRetention(o)
-		found.checkCounts(o)
+		found.checkCounts(o, s.needsShortWAL())
 		found.checkKeepAlive(o)
 	}
 	found.checkResources("resources", s.Cluster.Spec.Resources)
@@ -70,11 +70,19 @@ func (f *suspects) checkRetention(o *v1alpha2.EtcdOptions) {
 	}
 }
 
-func (f *suspects) checkCounts(o *v1alpha2.EtcdOptions) {
+// needsShortWAL reports whether a volume is too small for a usual snapshotCount. LogNearVolume then advises a lower one.
+func (s *Subject) needsShortWAL() bool {
+	space := s.PlannerInput.Space
+	return space.Volume > 0 && s.membersWhosePod(func(pod *corev1.Pod) bool {
+		return minLikelySnapshotCount*resource.LogLimitsOf(pod).EntryBytes > resource.WALSpace(space.Volume, space.Quota)
+	}) != ""
+}
+
+func (f *suspects) checkCounts(o *v1alpha2.EtcdOptions, needsShortWAL bool) {
 	if n := ptr.Deref(o.QuotaBackendBytes, 0); n > 0 && n < minLikelyBytes {
 		f.addf("options.quotaBackendBytes %d means %s (for 1 GiB, write 1073741824)", n, bytesize.Format(n))
 	}
-	if n := o.SnapshotCount; n != nil && *n < minLikelySnapshotCount {
+	if n := o.SnapshotCount; n != nil && *n < minLikelySnapshotCount && !needsShortWAL {
 		f.addf("options.snapshotCount %d counts the writes between Raft snapshots, not backups (remove it)", *n)
 	}
 	if n := o.MaxWALs; n != nil && *n == 0 {

@@ -1,6 +1,8 @@
 package simulation
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"strings"
 	"time"
 
@@ -39,7 +41,7 @@ var (
 var adviceCases = []adviceCase{
 	{"OutsideMemberDown", inOrder(joinAsVoters, func(a *admin) { a.outsider(1).Stop() }), does("Start it again", (*admin).startOutside)},
 	{"AlarmRaised quota", given(smallQuota, keysTake(256), noSpace), sets("options.quotaBackendBytes", "536870912")},
-	{"AlarmRaised keys", given(smallQuota, keysTake(256), noSpace), does("elete keys", databaseHas(256, 10))},
+	{"AlarmRaised keys", given(smallQuota, keysTake(256), noSpace), does("keys or leases to remove", databaseHas(256, 10))},
 	{"StandbyUnfit", created("standby: true, bootstrap: {restore: {" + otherArchive + "}}, auth: " + rootLogin + ", " + serverTLS),
 		sets("auth.enabled", "false")},
 
@@ -76,23 +78,31 @@ var adviceCases = []adviceCase{
 	{"DataUnclear", given("", failedComparison), inOrder(runs("verify"), does("until the operator's next comparison", daysPass(1)))},
 	{"QuotaNearVolume quota", given(largeQuota), sets("options.quotaBackendBytes", "536870912")},
 	{"QuotaNearVolume size", given(largeQuota), sets("storage.size", "2Gi")},
-	{"SmallVolume", given("storage: {size: 256Mi}"), func(a *admin) { sets("storage.size", a.quote(`\d+Mi$`))(a) }},
+	{"SmallVolume", given("storage: {size: 256Mi}"), setsAsAdvised("storage.size", `\d+Mi$`)},
 	{"VolumeGrowthBlocked", given("storage: {maxSize: 1Gi}", keysTake(450)), sets("storage.maxSize", "4Gi")},
 	{"LogNearVolume count", given("options: {maxRequestBytes: 8388608}"), sets("options.snapshotCount", "20")},
 	{"LogNearVolume size", given("options: {maxRequestBytes: 8388608}"), sets("storage.size", "4Gi")},
 	{"LogNearMemory limit", given(memoryLimit("128Mi")), does("Raise the memory limit", edit("resources.limits.memory", "1Gi"))},
 	{"LogNearMemory entries", given(memoryLimit("128Mi")), sets("options.snapshotCatchUpEntries", "5000")},
 	{"DataNearMemory", given("storage: {medium: Memory}, " + memoryLimit("1Gi")), sets("resources.limits.memory", "2Gi")},
-	{"DatabaseNearQuota", given(smallQuota, keysTake(220)), sets("options.quotaBackendBytes", "536870912")},
+	{"DatabaseNearQuota free", given(smallQuota, databaseHas(220, 120)), runs("defrag")},
+	{"DatabaseNearQuota keys", given(smallQuota, keysTake(220)), sets("options.quotaBackendBytes", "536870912")},
 	{"NoCompaction", given("", func(a *admin) { a.overwrite(1000) }, daysPass(1)), sets("options.autoCompactionRetention", "1h")},
+	{"RetentionTooLong retention", given("options: {autoCompactionRetention: 1h}", clientsWrite(200)),
+		setsAsAdvised("options.autoCompactionRetention", `\d+[hms]$`)},
+	{"RetentionTooLong quota", given("options: {autoCompactionRetention: 30m}", clientsWrite(200)),
+		inOrder(sets("storage.size", "2Gi"), sets("options.quotaBackendBytes", "1073741824"))},
+	{"SuspiciousValue retention", given("options: {autoCompactionRetention: '1000'}"),
+		does("set autoCompactionMode to revision", edit("options.autoCompactionMode", "revision"))},
+	{"SuspiciousValue count", given("options: {snapshotCount: 7}"), sets("options.snapshotCount", "null")},
 	{"CPULimit", given("resources: {limits: {cpu: 100m}}", busyClientConnects), does("find the busy client", causeEnds)},
 	{"Overloaded", given("", busyClientConnects), does("find the busy client", causeEnds)},
 	{"SlowDisk", given("", nodesHave(slowFollower.Ailment)), does("Use faster storage", causeEnds)},
 	{"SlowDatabase", given("", nodesHave(slowFollower.Ailment)), does("Use faster storage", causeEnds)},
-	{"SlowNetwork", given("", nodesHave(etcdfake.Ailment{RoundTrip: 120 * time.Millisecond})),
-		inOrder(sets("options.electionTimeoutMilliseconds", "3600"), sets("options.heartbeatIntervalMilliseconds", "360"))},
-	{"FaultyVersion", given(""), runs("upgrade")},
-	{"FaultyVersion 3.5", given("version: 3.5.21"), runs("upgrade")},
+	{"SlowNetwork", given("", nodesHave(etcdfake.Ailment{RoundTrip: 300 * time.Millisecond})),
+		inOrder(sets("options.electionTimeoutMilliseconds", "9000"), sets("options.heartbeatIntervalMilliseconds", "900"))},
+	{"FaultyVersion", given(""), runs("upgrade", "--yes")},
+	{"FaultyVersion 3.5", given("version: 3.5.21"), runs("upgrade", "--yes")},
 	{"PlainClients", given(""), sets("tls.client", "{auto: {}}")},
 	{"PlainClients accepted", given("tls: {client: {auto: {}, acceptPlaintext: true}}"), sets("tls.client", "{acceptPlaintext: null}")},
 	{"PlainPeers", given(""), sets("tls.peer", "{auto: {}}")},
@@ -101,7 +111,14 @@ var adviceCases = []adviceCase{
 	{"NoAuthentication auth", given(""), inOrder(sets("tls.client", "{auto: {clientAuthentication: None}}"), sets("auth", rootLogin))},
 
 	{"NoReadySpare", given("memberReplacement: {spare: true}"), does("needs a node without a voter", nodeIn("zone-d"))},
+	{"LeftoverCA", inOrder(bundleWithExpiredCA, given(ownCertificates)), does("Remove the CA", func(a *admin) { a.trust() })},
+	{"InvisibleInPassword", given(serverTLS+", auth: {enabled: true, rootCredentialsSecretRef: {name: root}, "+
+		"users: [{name: app, passwordSecretRef: {name: app}}]}", func(a *admin) {
+		a.user.passwords["app"] += "\n"
+		a.user.writePassword("app")
+	}), does("Write only the password", func(a *admin) { a.user.setPassword("app") })},
 	{"EvenSize", given("replicas: 4"), sets("replicas", "3")},
+	{"NoSnapshotYet", given("", yearlySchedule), runs("snapshot create")},
 	{"BackupNotVerified now", given("", oneSnapshot), runs("snapshot verify")},
 	{"BackupNotVerified schedule", given("", yearlySchedule, editSchedule("schedule", "'@every 24h'"), daysPass(1)),
 		does("Set `verify` in the schedule", editSchedule("verify", "{period: 24h}"))},
@@ -110,6 +127,7 @@ var adviceCases = []adviceCase{
 	{"WriteSizeLimited limit", given(memoryLimit("1Gi") + ", options: {maxRequestBytes: 131072}"),
 		does("raise the memory limit", edit("resources.limits.memory", "2Gi"))},
 	{"WriteSizeLimited entries", given(memoryLimit("1Gi")), sets("options.snapshotCatchUpEntries", "200")},
+	{"FrequentRaftSnapshots", given("", clientsWrite(1500)), inOrder(setsAsAdvised("storage.size", `\d+Gi`), (*admin).wait, runs("restart"))},
 	{"Fragmented", given("", databaseHas(200, 20)), runs("defrag")},
 	{"AutoscalerWithoutEffect on", given("", autoscalerIn("Recreate")), sets("verticalAutoscaling", "true")},
 	{"AutoscalerWithoutEffect off", given("", autoscalerIn("Recreate")), does("`updateMode` Off", autoscalerIn("Off"))},
@@ -139,10 +157,11 @@ var adviceNotFollowed = map[string][]string{
 
 func memoryLimit(size string) string { return "resources: {limits: {memory: " + size + "}}" }
 
-func daysPass(n int) action           { return func(a *admin) { a.jump(days(n).Duration) } }
+func daysPass(n int) action           { return func(a *admin) { a.clock.Step(days(n).Duration) } }
 func nodeIn(zone string) action       { return func(a *admin) { a.addNode("new-in-"+zone, zone) } }
 func quotaOfPVCs(n int) action        { return func(a *admin) { a.storage.claimQuota = n } }
 func autoscalerIn(mode string) action { return func(a *admin) { a.sizes.recommend(mode, "1Gi") } }
+func clientsWrite(rate int64) action  { return func(a *admin) { a.writesPerSecond = rate } }
 func keysTake(mib int64) action       { return databaseHas(mib, mib) }
 
 func twoNodes(a *admin) { a.must(a.store.Delete(a.t.Context(), newNode("node-c"))) }
@@ -204,4 +223,21 @@ func failedComparison(a *admin) {
 	})
 	a.expectWithin(2*time.Hour, "a comparison", func() bool { return a.status().Consistency != nil })
 	a.etcd.Inject(a.faults.failCall)
+}
+
+func bundleWithExpiredCA(a *admin) {
+	expired := a.user.ca.Certificate()
+	a.clock.Step(expired.NotAfter.Sub(a.clock.Now()) + day)
+	a.replaceCA(nil)
+	a.trust(expired)
+}
+
+// trust writes ca.crt of the server's Secret: the present CA, and others.
+func (a *admin) trust(others ...*x509.Certificate) {
+	data := a.secret("theirs").Data
+	data["ca.crt"] = nil
+	for _, ca := range append(others, a.user.ca.Certificate()) {
+		data["ca.crt"] = append(data["ca.crt"], pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw})...)
+	}
+	a.user.writeSecret("theirs", data)
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -30,7 +31,7 @@ func TestAdviceEndsItsFinding(t *testing.T) {
 			a.wait()
 			before := a.diagnose()
 			if a.finding = before[c.check()]; a.finding.Check == "" {
-				t.Fatalf("doctor finds only %v: %s", before, a.summary())
+				t.Fatalf("doctor finds only %v: %s", slices.Sorted(maps.Keys(before)), a.summary())
 			}
 			if a.wait(); a.diagnose()[c.check()].Check == "" {
 				t.Fatal("the finding ends without its advice")
@@ -38,7 +39,8 @@ func TestAdviceEndsItsFinding(t *testing.T) {
 			c.follow(a)
 			a.wait()
 			for check, f := range a.diagnose() {
-				if isNew := before[check].Check == ""; check == c.check() || isNew && f.Severity == doctor.Problem {
+				isHarm := f.Severity == doctor.Problem || check == "SuspiciousValue"
+				if check == c.check() || isHarm && before[check].Check == "" {
 					t.Errorf("after %q, doctor finds %s: %s", a.finding.Remediation, check, f.Evidence)
 				}
 			}
@@ -84,6 +86,8 @@ type admin struct {
 	*mixed
 	finding  doctor.Finding
 	patience time.Duration // for a finding to begin or to end
+
+	writesPerSecond int64 // of 1 KiB each; they show only in the metrics that the plugin reads
 }
 
 // action is something that an admin does, or that happens to the cluster.
@@ -151,15 +155,21 @@ func (a *admin) quote(pattern string) string {
 // sets gives a value to a field of the cluster that the finding names.
 func sets(field, value string) action {
 	return func(a *admin) {
-		a.quote("(`|spec\\.)" + regexp.QuoteMeta(field) + `\b`)
+		a.quote(`\b` + regexp.QuoteMeta(field) + `\b`)
 		edit(field, value)(a)
 	}
 }
 
-// runs runs the command of the finding that begins with these words, exactly as it is printed.
-func runs(command string) action {
+// setsAsAdvised also takes the value from the finding.
+func setsAsAdvised(field, pattern string) action {
+	return func(a *admin) { sets(field, a.quote(pattern))(a) }
+}
+
+// runs runs the command of the finding that begins with these words, as it is printed. A flag may answer its question.
+func runs(command string, answer ...string) action {
 	return func(a *admin) {
-		kubectlEtcd(strings.TrimPrefix(a.quote("kubectl etcd "+command+"[^`]*"), "kubectl etcd "))(a)
+		printed := strings.TrimPrefix(a.quote("kubectl etcd "+command+"[^`]*"), "kubectl etcd ")
+		kubectlEtcd(printed + " " + strings.Join(answer, " "))(a)
 	}
 }
 

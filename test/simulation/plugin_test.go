@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/kubetest"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/store"
 )
 
@@ -34,19 +35,26 @@ func (a *admin) runPlugin(args string) ([]byte, error) {
 	}
 	s.OpenFolder = func(v1alpha2.SnapshotLocation, store.Access) (store.Folder, error) { return nil, store.ErrUnreachable }
 	s.Measure = a.measure
+	s.ReadMVCC = a.etcd.Peers().MVCC
 	cmd := plugin.Command(s)
 	cmd.SetArgs(append(strings.Fields(args), "--namespace="+namespace))
 	err := cmd.ExecuteContext(a.t.Context())
 	return out.Bytes(), err
 }
 
+// measure adds the counters that writesPerSecond would cause with the flags of the member.
 func (a *admin) measure(ctx context.Context, port etcd.Target) (etcd.Measurements, error) {
 	sample, err := a.etcd.Peers().Sample(ctx, port)
 	if err != nil {
 		return etcd.Measurements{}, err
 	}
 	mvcc, err := a.etcd.Peers().MVCC(ctx, port)
-	return etcd.Measurements{Started: sample.Started, Clock: a.clock.Now(), History: mvcc.Revision - mvcc.CompactRevision}, err
+	member, _, _ := strings.Cut(hostOf(port.Endpoint), ".")
+	puts := a.writesPerSecond * int64(a.clock.Since(sample.Started).Seconds())
+	return etcd.Measurements{
+		Started: sample.Started, Clock: a.clock.Now(), History: mvcc.Revision - mvcc.CompactRevision,
+		Puts: puts, PutBytes: puts << 10, RaftSnapshots: puts / resource.LogLimitsOf(a.podOf(member)).OnVolume,
+	}, err
 }
 
 // listUnstored lists what the world simulates without objects: the operator's Lease, the ResourceQuota and the autoscaler.

@@ -5,7 +5,7 @@ import "time"
 // Ailment is a gray failure: the member keeps running, and serves the calls that need no quorum. The zero value means healthy.
 type Ailment struct {
 	// These three only show in samples.
-	RoundTrip time.Duration // to each peer
+	RoundTrip time.Duration // to each peer, as etcd reports it: 1.5 real round trips without TLS
 	SyncTime  time.Duration // WAL fsync latency
 	BusyCores float64       // clients use up all the CPU that it gets, which is this much
 
