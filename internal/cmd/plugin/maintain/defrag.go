@@ -33,15 +33,14 @@ The command creates an EtcdDefrag, and waits for it. The operator blocks node dr
 and over 64 MiB of data, it first removes each member from the client Service, and restarts its container to disconnect clients.
 If no operator runs, or you lack permission to create an EtcdDefrag, the command warns, and defragments the members itself.
 
-It first prints what each member frees, and who restarts. If every member frees less than a tenth, it warns. On a terminal,
-it then asks before it restarts members.
+It first prints what each member frees, and who restarts. If every member frees less than a tenth, it warns.
 
 The command starts only if all members are healthy, no eviction or rollout is pending, and no snapshot or other
 defragmentation is running. Each volume needs free space for a copy of the data.`,
 		`  kubectl etcd defrag demo
   kubectl etcd defrag -p demo-x7k2b`, m.defragment)
 	cmd.Flags().BoolVarP(&m.yes, "yes", "y", false,
-		"Skip the confirmation for restarts that free little, and for clusters of one or two members, which are unavailable meanwhile")
+		"Skip the confirmation for clusters of one or two members, which are unavailable during the command")
 	cmd.Annotations = cli.RequiresPermissions(cli.ReadPermissions +
 		"; also `list` on `etcdsnapshots`, and `create`, `get` and `delete` on `etcddefrags`")
 	s.DryRunFlag(cmd)
@@ -63,7 +62,7 @@ func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) e
 		return fmt.Errorf("%w: without --output, the command defragments the members itself", obstacle)
 	}
 	m.ReadCounts(ctx, o)
-	isWasteful := m.preview(o, obstacle == nil)
+	m.preview(o, obstacle == nil)
 	stopsServing := o.PlannerInput.Voters() < 3
 	if stopsServing {
 		_, _ = fmt.Fprintln(m.ErrOut, "Warning: with fewer than three members, the cluster does not serve while a database is defragmented.")
@@ -71,8 +70,7 @@ func (m *defragOptions) defragment(ctx context.Context, o *remote.Observation) e
 	if m.DryRun {
 		return m.reportDryRun(kube, o, defrag, obstacle)
 	}
-	mustAsk := stopsServing || (isWasteful && m.IsInteractive())
-	if mustAsk && !m.yes {
+	if stopsServing && !m.yes {
 		if err := m.Confirm(ctx, "Defragment anyway?"); err != nil {
 			return err
 		}

@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
-// preview prints what the defragmentation frees, and whom it interrupts. It reports whether members would restart for little gain.
-func (m *defragOptions) preview(o *remote.Observation, byOperator bool) (isWasteful bool) {
+// preview prints what the defragmentation frees, and whom it interrupts.
+func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 	c := o.PlannerInput
-	var restarts, isWorthwhile bool
+	var isWorthwhile bool
 	for _, member := range m.SelectedVoters(o) {
 		name := member.Object.Name
 		d := c.DatabaseOf(name)
@@ -20,7 +20,6 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) (isWaste
 		isWorthwhile = isWorthwhile || free >= d.Size/10
 		effect := "its clients wait meanwhile"
 		if byOperator && plan.RestartsForDefrag(c, name) {
-			restarts = true
 			effect = "it restarts, so its clients and watches reconnect"
 		}
 		if remote.IsLeader(member) && c.Voters() > 1 {
@@ -31,7 +30,6 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) (isWaste
 	if !isWorthwhile {
 		_ = m.Fprintf(m.ErrOut, "Warning: this frees little; %s.\n", c.LargestDatabase().DefragAdvice())
 	}
-	return restarts && !isWorthwhile
 }
 
 // compactPreview says what a compaction that keeps some revisions frees, and whom it interrupts.
