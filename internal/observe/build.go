@@ -67,7 +67,6 @@ func (s *State) buildFacts(now time.Time) plan.Facts {
 	c.Consistency = s.buildConsistency(now)
 	c.FreeNodes = s.eligibleNodes
 	c.Versions = s.buildVersions(now)
-	c.ClusterName = s.Cluster.Name
 	c.Space = s.buildSpace()
 	c.History = s.buildHistory(now)
 	c.RolloutChoice, c.StartupCheck = s.rolloutChoice(c, now)

@@ -37,6 +37,7 @@ func (s *State) buildHistory(now time.Time) plan.History {
 	if options != nil {
 		h.HasRetention = options.AutoCompactionRetention != ""
 		retention, isSet := RetentionOf(options)
+		h.Retention = retention
 		h.KeepsAll = isSet && retention.IsZero()
 		h.BatchLimit = int64(ptr.Deref(options.CompactionBatchLimit, defaultCompactionBatch))
 	}

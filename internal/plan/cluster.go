@@ -38,7 +38,6 @@ type Cluster struct {
 	OwnerlessObjects []string             // a previous cluster's objects without an owner, which are never garbage-collected
 	Copies           []Copy               // objects that a backup tool or a user has created from an export of the operator's objects
 	CopiedVolumes    []string             // unused PVCs that a backup tool has restored; their data may be stale
-	ClusterName      string               // for the commands in messages
 	NameConflicts    []string             // objects outside this cluster that have a needed name, as "Kind name"
 	Origin           PreviousClusterSigns // signs of a previous cluster with data
 	LegacyAdoption   LegacyAdoption       // only if version 0.5 of the operator created the cluster

@@ -23,9 +23,9 @@ type Database struct {
 	Scanned  bool
 	KeyBytes int64
 
-	cluster      string
-	hasRetention bool
-	noSpace      bool // the operator compacts and defragments by itself
+	namespace, cluster string
+	retention          compaction.Retention
+	noSpace            bool // the operator compacts and defragments by itself
 }
 
 // DatabaseOf returns the database of a member. The space in use is the least that a voter reports: see dataSize.
@@ -33,9 +33,10 @@ func (c Cluster) DatabaseOf(name string) Database {
 	m, _ := c.findMember(name)
 	d := Database{
 		Size: m.DBSize, InUse: cmp.Or(m.DBInUse, m.DBSize), Counts: c.History.Counts,
-		cluster:      cmp.Or(c.ClusterName, "CLUSTER"),
-		hasRetention: c.History.HasRetention && !c.History.KeepsAll,
-		noSpace:      len(c.Alarms) > 0 && !isCorrupt(c),
+		namespace: cmp.Or(c.Origin.Namespace, "NAMESPACE"),
+		cluster:   cmp.Or(c.Origin.Name, "CLUSTER"),
+		retention: c.History.Retention,
+		noSpace:   len(c.Alarms) > 0 && !isCorrupt(c),
 	}
 	for _, voter := range c.membersThat(isVoter) {
 		d.InUse = min(d.InUse, cmp.Or(voter.DBInUse, d.InUse))
@@ -147,12 +148,12 @@ func (d Database) shrink() string {
 }
 
 func (d Database) limitHistory() string {
-	if d.hasRetention {
-		return "to keep it small, shorten options.autoCompactionRetention"
+	if !d.retention.IsZero() {
+		return "to keep it small, shorten options.autoCompactionRetention from " + d.retention.String()
 	}
 	return "to keep it small, set options.autoCompactionRetention above 0"
 }
 
 func (d Database) command(name string) string {
-	return fmt.Sprintf(`"kubectl etcd %s %s"`, name, d.cluster)
+	return fmt.Sprintf(`"kubectl etcd -n %s %s %s"`, d.namespace, name, d.cluster)
 }

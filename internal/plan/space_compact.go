@@ -38,6 +38,8 @@ type History struct {
 	HasRetention bool  // the spec sets a compaction retention
 	LargestQuota int64 // the quota on volumes of spec.storage.maxSize
 
+	Retention compaction.Retention // from the spec, for messages
+
 	KeepsAll   bool  // the spec turns compaction off
 	BatchLimit int64 // rows per compaction batch; writes are blocked during a batch
 	compaction.Findings

@@ -168,7 +168,7 @@ func setsAsAdvised(field, pattern string) action {
 // runs runs the command of the finding that begins with these words, as it is printed. A flag may answer its question.
 func runs(command string, answer ...string) action {
 	return func(a *admin) {
-		printed := strings.TrimPrefix(a.quote("kubectl etcd "+command+"[^`]*"), "kubectl etcd ")
+		printed := strings.TrimPrefix(a.quote(`kubectl etcd (?:-n \S+ )?`+command+"[^`]*"), "kubectl etcd ")
 		kubectlEtcd(printed + " " + strings.Join(answer, " "))(a)
 	}
 }
