@@ -67,7 +67,7 @@ var remediations = map[string]func(*Subject) string{
 	"SharedZone":        spreadRemediation,
 	"NoBackup":          noBackupRemediation,
 	"BackupOld":         snapshotRemediation,
-	"NoSnapshotYet":     snapshotRemediation,
+	"NoFirstSnapshot":   snapshotRemediation,
 	"ArchiveGrows":      archiveGrowsRemediation,
 	"AlarmRaised":       alarmRemediation,
 	"DatabaseNearQuota": spaceRemediation,

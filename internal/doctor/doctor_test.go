@@ -171,7 +171,7 @@ var risks = map[string]func(*Subject){
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{Message: launcher.MissingToolMessage + "\n"}
 		s.State.Members[0].Pod.Status.ContainerStatuses[0] = status
 	},
-	"NoSnapshotYet":     func(s *Subject) { s.Cluster.Status.LastSnapshot = nil },
+	"NoFirstSnapshot":   func(s *Subject) { s.Cluster.Status.LastSnapshot = nil },
 	"BackupOld":         func(s *Subject) { s.Cluster.Status.LastSnapshot.CompletedAt = metav1.NewTime(now.Add(-8 * day)) },
 	"BackupNotVerified": func(s *Subject) { s.Cluster.Status.LastSnapshot.Verified = false },
 	"OperatorDisabled": func(s *Subject) {

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// noSnapshotYet finds a cluster that has nothing to restore until its schedule first runs. It is no warning: each new cluster would alert.
-func noSnapshotYet(s *Subject) string {
+// noFirstSnapshot finds a cluster that has nothing to restore until its schedule first runs. It is no warning: each new cluster would alert.
+func noFirstSnapshot(s *Subject) string {
 	canSave := s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster) && !resource.IsJoining(s.Cluster)
 	if !canSave || s.Cluster.Status.LastSnapshot != nil || backupFailing(s) != "" {
 		return ""

@@ -29,9 +29,9 @@ func TestAChangeThatWaitsForANodeIsReported(t *testing.T) {
 func TestAScheduleThatHasNotRunIsNoBackupYet(t *testing.T) {
 	g, s := NewWithT(t), healthy()
 	s.Schedules[0].Status.NextScheduleTime = &metav1.Time{Time: now.Add(20 * time.Hour)}
-	g.Expect(noSnapshotYet(s)).To(BeEmpty())
+	g.Expect(noFirstSnapshot(s)).To(BeEmpty())
 	s.Cluster.Status.LastSnapshot = nil
-	g.Expect(noSnapshotYet(s)).To(Equal("there is no snapshot to restore yet; the schedule nightly runs in 20h"))
+	g.Expect(noFirstSnapshot(s)).To(Equal("there is no snapshot to restore yet; the schedule nightly runs in 20h"))
 	s.Cluster.Spec.Standby = true
-	g.Expect(noSnapshotYet(s)).To(BeEmpty())
+	g.Expect(noFirstSnapshot(s)).To(BeEmpty())
 }

@@ -118,7 +118,7 @@ var adviceCases = []adviceCase{
 		a.user.writePassword("app")
 	}), does("Write only the password", func(a *admin) { a.user.setPassword("app") })},
 	{"EvenSize", given("replicas: 4"), sets("replicas", "3")},
-	{"NoSnapshotYet", given("", yearlySchedule), runs("snapshot create")},
+	{"NoFirstSnapshot", given("", yearlySchedule), runs("snapshot create")},
 	{"BackupNotVerified now", given("", oneSnapshot), runs("snapshot verify")},
 	{"BackupNotVerified schedule", given("", yearlySchedule, editSchedule("schedule", "'@every 24h'"), daysPass(1)),
 		does("Set `verify` in the schedule", editSchedule("verify", "{period: 24h}"))},

@@ -227,7 +227,7 @@
         summary: "A certificate of {{ $cluster }} was not renewed and expires soon, or has expired"
         description: >-
           The certificate's kind is {{ "{{ $labels.kind }}" }}, and its plane is {{ "{{ $labels.plane }}" }}. The
-          condition TLSReady of the EtcdCluster has the reason.
+          condition TLSReady of the EtcdCluster has the reason. For a CA, expiringCA in status.tls names it.
       runbook:
         when: A certificate has fewer than `alerts.certificateHoursLeft` ({{ .Values.alerts.certificateHoursLeft }}) hours left.
         impact: After it expires, new connections of clients or peers fail.
@@ -279,7 +279,9 @@
 - name: etcd-operator.snapshots
   rules:
     - alert: EtcdSnapshotsFailing
-      expr: max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_consecutive_failures) >= 2
+      expr: |-
+        max by (namespace, schedule, etcd_cluster) (etcd_operator_snapshot_schedule_consecutive_failures
+          and etcd_operator_snapshot_schedule_success_due_timestamp_seconds) >= 2
       labels: {severity: warning}
       annotations:
         summary: "Snapshots of {{ $which }} have failed {{ $value }} times in a row"
@@ -490,15 +492,14 @@
       labels: {severity: critical}
       annotations:
         summary: "The database of member {{ $member }} has reached {{ $percentage }} of its quota"
-        description: "At 100 %, etcd rejects writes. Raise options.quotaBackendBytes of the EtcdCluster, or compact and defragment."
+        description: "At 100 %, etcd rejects writes. kubectl etcd usage shows what takes the space, and what to do."
       runbook:
         when: A database exceeds 90 % of its quota.
         impact: At 100 %, etcd rejects writes.
         confirm: kubectl etcd usage CLUSTER -n NAMESPACE
         fix: |-
-          The output shows the largest keys, the history and the free space. If much is free,
-          [defragment](../operations/defragmentation.md). Otherwise
-          [raise the quota, or delete unneeded keys](../operations/tuning.md#when-the-database-is-full).
+          The output shows whether keys, leases, history or free space fill the file. Follow the advice at its end, or
+          [raise the quota](../operations/tuning.md#when-the-database-is-full).
         warning: Do not raise the quota above [80 % of the volume](../operations/tuning.md#quota-and-volume). A full volume stops etcd.
     # The minimum over 30 minutes ignores the history that accumulates between compactions.
     - alert: EtcdDatabaseFillingUp
@@ -513,14 +514,14 @@
       labels: {severity: warning}
       annotations:
         summary: "The data of {{ $cluster }} fills its quota in {{ $duration }}"
-        description: "Then etcd rejects writes. Raise options.quotaBackendBytes, delete keys, or compact more often."
+        description: "Then etcd rejects writes. kubectl etcd usage shows what takes the space, and what to do."
       runbook:
         when: The data has used over 75 % of the quota for half an hour. At the pace of the last six hours, it fills the quota within a day.
         impact: Then etcd rejects writes.
         confirm: kubectl etcd usage CLUSTER -n NAMESPACE
         fix: |-
-          [Raise the quota, or delete unneeded keys](../operations/tuning.md#when-the-database-is-full). If the growth is unexpected,
-          [find the client](../operations/performance.md#who-causes-the-load).
+          Follow the advice at the end of the output, or [raise the quota](../operations/tuning.md#when-the-database-is-full).
+          If the growth is unexpected, [find the client](../operations/performance.md#who-causes-the-load).
         warning: Do not raise the quota above [80 % of the volume](../operations/tuning.md#quota-and-volume). A full volume stops etcd.
     # At this rate, 150 MB of WAL accumulate between two purges. That is what a volume of 1Gi can spare.
     - alert: EtcdLogGrowsFast
@@ -568,6 +569,7 @@
         impact: The free space takes up the volume, and counts towards the quota.
         confirm: kubectl etcd doctor CLUSTER -n NAMESPACE
         fix: |-
+          The finding `Fragmented` says whether to compact first.
           [Defragment](../operations/defragmentation.md) once with `kubectl etcd defrag CLUSTER -n NAMESPACE`, or regularly with an
           EtcdDefragPolicy.
         warning: A member does not respond while it is defragmented. Do not defragment a cluster of one or two members at a busy time.

@@ -1969,9 +1969,9 @@ spec:
                         && self == oldSelf.value()
                 type: object
                 x-kubernetes-validations:
-                - message: options.autoCompactionRetention must be an integer (revisions,
+                - message: 'options.autoCompactionRetention must be an integer (revisions,
                     or hours with mode periodic) or, with mode periodic, a duration
-                    such as 30m
+                    such as 30m, or 24h for a day: the units are h, m and s'
                   optionalOldSelf: true
                   rule: (!has(self.autoCompactionRetention) || self.autoCompactionRetention.matches('^[0-9]+$')
                     || (!(has(self.autoCompactionMode) && self.autoCompactionMode
@@ -2617,13 +2617,16 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: storage.size must be greater than zero, for example 1Gi
+                - message: storage.size must be greater than zero, for example 1Gi;
+                    units such as Mi and Gi have no B
                   optionalOldSelf: true
-                  rule: (quantity(string(self.size)).isGreaterThan(quantity('0')))
+                  rule: (isQuantity(string(self.size)) && quantity(string(self.size)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: storage.maxSize must not be less than storage.size
+                - message: storage.maxSize must not be less than storage.size; units
+                    such as Mi and Gi have no B
                   optionalOldSelf: true
-                  rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
+                  rule: (!has(self.maxSize) || !isQuantity(string(self.size)) || isQuantity(string(self.maxSize))
+                    && !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
@@ -6705,6 +6708,16 @@ spec:
                         x-kubernetes-list-map-keys:
                         - fingerprint
                         x-kubernetes-list-type: map
+                      expiringCA:
+                        description: ExpiringCA describes the CA that expires at rootsNotAfter.
+                        type: string
+                      leftoverCAs:
+                        description: LeftoverCAs describes up to five expired or renewed
+                          CAs that no certificate needs. They can be removed.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       message:
                         description: Message describes the state.
                         type: string
@@ -6723,8 +6736,8 @@ spec:
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
-                        description: RootsNotAfter is when the first CA in the bundle
-                          expires.
+                        description: RootsNotAfter is when the first CA expires that
+                          a certificate in use may need.
                         format: date-time
                         type: string
                       stage:
@@ -6786,6 +6799,16 @@ spec:
                         x-kubernetes-list-map-keys:
                         - fingerprint
                         x-kubernetes-list-type: map
+                      expiringCA:
+                        description: ExpiringCA describes the CA that expires at rootsNotAfter.
+                        type: string
+                      leftoverCAs:
+                        description: LeftoverCAs describes up to five expired or renewed
+                          CAs that no certificate needs. They can be removed.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       message:
                         description: Message describes the state.
                         type: string
@@ -6804,8 +6827,8 @@ spec:
                             - Expired: all certificates of the members have expired.
                         type: string
                       rootsNotAfter:
-                        description: RootsNotAfter is when the first CA in the bundle
-                          expires.
+                        description: RootsNotAfter is when the first CA expires that
+                          a certificate in use may need.
                         format: date-time
                         type: string
                       stage:
@@ -6893,17 +6916,21 @@ spec:
           message: 'storage.size is less than 1Mi: is the unit missing? For example
             8Gi'
           optionalOldSelf: true
-          rule: '!quantity(string(self.spec.storage.size)).isLessThan(quantity(''1Mi''))
+          rule: '!isQuantity(string(self.spec.storage.size)) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(''1Mi''))
             || oldSelf.hasValue()'
         - message: 'spec.storage.size cannot be less than status.volumeSize, the size
             of the largest volume: volumes cannot shrink. Create a new cluster with
             smaller volumes and move the data instead'
-          rule: '!quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
+          rule: '!isQuantity(string(self.spec.storage.size)) || !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))
             || !has(self.status) || (has(self.status.volumeSize) ? !quantity(string(self.spec.storage.size)).isLessThan(quantity(string(self.status.volumeSize)))
             : !has(self.status.clusterID))'
         - fieldPath: .spec.version
-          message: 'version must be of a supported minor: 3.5, 3.6 or 3.7. To bring
-            in the data of an older etcd, use the command `etcd-migrate from`'
+          message: 'version must be of a supported minor: 3.5, 3.6 or 3.7'
+          messageExpression: 'self.spec.version.matches(''^([0-2]|3[.][0-4])[.]'')
+            ? ''version must be of a supported minor: 3.5, 3.6 or 3.7. To bring in
+            the data of an older etcd, use the command `etcd-migrate from`'' : ''version
+            must be of a supported minor: 3.5, 3.6 or 3.7. A newer etcd needs a newer
+            operator'''
           optionalOldSelf: true
           rule: '!has(self.spec.version) || !self.spec.version.matches(''^[0-9]+[.][0-9]+[.][0-9]+$'')
             || self.spec.version.matches(''^3[.](5|6|7)[.]'') || oldSelf.hasValue()

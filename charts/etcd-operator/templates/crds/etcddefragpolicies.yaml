@@ -138,13 +138,17 @@ spec:
                   rule: (!(has(self.all) && self.all) || !(has(self.freeSpaceAbove)
                     || has(self.freeShareAbove) || has(self.quotaUsageAbove) || has(self.minReclaim)))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: freeSpaceAbove must be greater than 0
+                - message: freeSpaceAbove must be greater than 0; units such as Mi
+                    and Gi have no B
                   optionalOldSelf: true
-                  rule: (!has(self.freeSpaceAbove) || quantity(string(self.freeSpaceAbove)).isGreaterThan(quantity('0')))
+                  rule: (!has(self.freeSpaceAbove) || isQuantity(string(self.freeSpaceAbove))
+                    && quantity(string(self.freeSpaceAbove)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: minReclaim must be greater than 0
+                - message: minReclaim must be greater than 0; units such as Mi and
+                    Gi have no B
                   optionalOldSelf: true
-                  rule: (!has(self.minReclaim) || quantity(string(self.minReclaim)).isGreaterThan(quantity('0')))
+                  rule: (!has(self.minReclaim) || isQuantity(string(self.minReclaim))
+                    && quantity(string(self.minReclaim)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: minReclaim needs quotaUsageAbove or freeShareAbove
                   optionalOldSelf: true

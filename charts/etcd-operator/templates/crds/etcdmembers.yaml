@@ -2257,13 +2257,16 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: storage.size must be greater than zero, for example 1Gi
+                - message: storage.size must be greater than zero, for example 1Gi;
+                    units such as Mi and Gi have no B
                   optionalOldSelf: true
-                  rule: (quantity(string(self.size)).isGreaterThan(quantity('0')))
+                  rule: (isQuantity(string(self.size)) && quantity(string(self.size)).isGreaterThan(quantity('0')))
                     || oldSelf.hasValue() && self == oldSelf.value()
-                - message: storage.maxSize must not be less than storage.size
+                - message: storage.maxSize must not be less than storage.size; units
+                    such as Mi and Gi have no B
                   optionalOldSelf: true
-                  rule: (!has(self.maxSize) || !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
+                  rule: (!has(self.maxSize) || !isQuantity(string(self.size)) || isQuantity(string(self.maxSize))
+                    && !quantity(string(self.maxSize)).isLessThan(quantity(string(self.size))))
                     || oldSelf.hasValue() && self == oldSelf.value()
                 - message: 'storage.maxSize needs volumes: in-memory storage cannot
                     grow'
