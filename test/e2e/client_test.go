@@ -88,6 +88,20 @@ func (c *cluster) tryPlugin(args ...string) (string, error) {
 	return out.String(), err
 }
 
+// followAdvice waits for a finding of "kubectl etcd doctor", calls follow, and waits until the finding has ended.
+func (c *cluster) followAdvice(check string, follow func()) {
+	c.t.Helper()
+	report := func() string {
+		out, _ := c.tryPlugin("doctor", c.name, "-o", "json") // findings set the exit code
+		c.Expect(out).To(gomega.ContainSubstring(`"findings"`))
+		return out
+	}
+	finding := gomega.ContainSubstring(`"check": %q`, check)
+	c.await("doctor finds "+check, func() { c.Expect(report()).To(finding) })
+	follow()
+	c.await(check+" has ended", func() { c.Expect(report()).NotTo(finding) })
+}
+
 func (c *cluster) connectionMap() *corev1.ConfigMap {
 	c.t.Helper()
 	m := &corev1.ConfigMap{}

@@ -118,4 +118,7 @@ func TestImageWithoutEtcdutlIsReported(t *testing.T) {
 	c.await("the image blocks no rollout", func() {
 		c.Expect(fmt.Sprint(c.pods())).To(gomega.ContainSubstring("--log-level=warn"))
 	})
+
+	c.followAdvice("NoEtcdutl", func() { c.change(func(o *v1alpha2.EtcdCluster) { o.Spec.ImageTagSuffix = "" }) })
+	c.Expect(c.awaitReady(1).Status.Risks).NotTo(gomega.ContainElement("NoEtcdutl"))
 }

@@ -18,26 +18,52 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
 
-// The testbed's operator selects all clusters, and other tests need it as it is. So this test names the first new owner itself.
 func TestShardScalesAClusterAndHandsItBackUnderLoad(t *testing.T) {
 	parallel(t, 3)
 	c := newCluster(t)
 	c.awaitReady(3)
 	load := c.startLoad()
 	shard := c.startShard()
-	merge := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
-	c.Expect(testbed.Patch(c.ctx, c.get(), merge(`{"metadata":{"labels":{"shard":"e2e"}}}`))).To(gomega.Succeed())
-	c.Expect(testbed.Status().Patch(c.ctx, c.get(), merge(`{"status":{"shard":{"owner":"`+shard+`"}}}`))).To(gomega.Succeed())
+	c.handTo(shard)
 
 	c.scale(2)
 	c.Expect(c.awaitReady(2).Status.Shard).To(gomega.Equal(&v1alpha2.ShardStatus{Owner: shard}))
 
 	c.scale(3)
 	c.awaitFor(2*time.Minute, "a member joins", func() { c.Expect(c.members()).To(gomega.HaveLen(3)) })
-	c.Expect(testbed.Patch(c.ctx, c.get(), merge(`{"metadata":{"labels":{"shard":null}}}`))).To(gomega.Succeed())
+	c.label("shard-")
 	c.awaitFor(2*time.Minute, "the default shard has the cluster", func() { c.Expect(c.get().Status.Shard).To(gomega.BeNil()) })
 	c.Expect(c.awaitReady(3).Status.Replacements).To(gomega.BeEmpty())
 	c.stopAndVerify(load)
+}
+
+// This test is not parallel, because it stops the operator.
+func TestAdviceForAClusterWithoutAnOperatorEndsItsFindings(t *testing.T) {
+	c := newCluster(t, replicas(1))
+	c.awaitReady(1)
+	c.stopOperator()
+	c.followAdvice("OperatorAbsent", func() { c.scaleOperator(2) })
+
+	c.handTo(c.startShard())
+	c.stopOperator()
+	c.label("shard=misspelled")
+	c.followAdvice("NotSelected", func() { c.label("shard=e2e") })
+
+	c.scaleOperator(2)
+	c.label("shard-")
+	c.await("the default shard has the cluster", func() { c.Expect(c.get().Status.Shard).To(gomega.BeNil()) })
+}
+
+func (c *cluster) label(change string) {
+	out, err := testbed.Kubectl(c.t, "-n", c.namespace, "label", "--overwrite", "etcdcluster", c.name, change)
+	c.Expect(err).NotTo(gomega.HaveOccurred(), out)
+}
+
+// handTo names the new owner itself, because the testbed's operator selects all clusters.
+func (c *cluster) handTo(shard string) {
+	c.label("shard=e2e")
+	owner := client.RawPatch(types.MergePatchType, []byte(`{"status":{"shard":{"owner":"`+shard+`"}}}`))
+	c.Expect(testbed.Status().Patch(c.ctx, c.get(), owner)).To(gomega.Succeed())
 }
 
 // startShard starts a shard for this namespace with the ServiceAccount of the testbed's operator, and returns its name once it leads.

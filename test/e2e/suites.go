@@ -20,6 +20,7 @@ var suites = map[string][]string{
 		"TestScaleAndPauseLoseNoWrite",
 	},
 	"life": {
+		"TestAdviceForAClusterWithoutAnOperatorEndsItsFindings",
 		"TestClusterStartsAfterItsSpecIsCorrected",
 		"TestForegroundDeletionLeavesNothingBehind",
 		"TestHangingClusterDoesNotDelayOthers",

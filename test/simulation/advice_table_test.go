@@ -95,7 +95,8 @@ var adviceCases = []adviceCase{
 	{"SuspiciousValue retention", given("options: {autoCompactionRetention: '1000'}"),
 		does("set autoCompactionMode to revision", edit("options.autoCompactionMode", "revision"))},
 	{"SuspiciousValue count", given("options: {snapshotCount: 7}"), sets("options.snapshotCount", "null")},
-	{"CPULimit", given("resources: {limits: {cpu: 100m}}", busyClientConnects), does("find the busy client", causeEnds)},
+	{"CPULimit limit", given("resources: {limits: {cpu: 100m}}", busyClientConnects), sets("resources.limits.cpu", "4")},
+	{"CPULimit client", given("resources: {limits: {cpu: 100m}}", busyClientConnects), does("find the busy client", causeEnds)},
 	{"Overloaded", given("", busyClientConnects), does("find the busy client", causeEnds)},
 	{"SlowDisk", given("", nodesHave(slowFollower.Ailment)), does("Use faster storage", causeEnds)},
 	{"SlowDatabase", given("", nodesHave(slowFollower.Ailment)), does("Use faster storage", causeEnds)},
@@ -137,6 +138,9 @@ var adviceCases = []adviceCase{
 
 // adviceFollowedEndToEnd names the functions in test/e2e that follow the advice, and wait until the status no longer has the finding.
 var adviceFollowedEndToEnd = map[string]struct{ file, function string }{
+	"OperatorAbsent":   {"shard_test.go", "TestAdviceForAClusterWithoutAnOperatorEndsItsFindings"},
+	"NotSelected":      {"shard_test.go", "TestAdviceForAClusterWithoutAnOperatorEndsItsFindings"},
+	"NoEtcdutl":        {"restore_volumes_test.go", "TestImageWithoutEtcdutlIsReported"},
 	"OldServiceAstray": {"join_helm_test.go", "repairService"},
 	"AccessKept":       {"standby_gitops_test.go", "TestStandbySwitchesThereAndBackUnderGitOps"},
 	"TwoPrimaries":     {"standby_gitops_test.go", "TestStandbyTakesEverySettingAndKnowsOfOtherPrimaries"},
@@ -150,8 +154,6 @@ var adviceNotFollowed = map[string][]string{
 	},
 	"the advice only says what the operator does":                    {"Recovering", "RemedyFailed"},
 	"the advice prevents the next gap, and nothing fills a past one": {"ArchiveGaps"},
-	"the simulated operator has neither a Lease nor shards":          {"OperatorAbsent", "NotSelected"},
-	"the simulated kubelets have no images":                          {"NoEtcdutl"},
 	"all nodes share one clock":                                      {"ClocksApart"},
 }
 
