@@ -27,7 +27,7 @@ func (a *Agent) storeAccess() (store.Access, error) {
 func (a *Agent) logSkippedCAs() {
 	access, _ := a.storeAccess() // the task reports errors
 	if _, warning, _ := pki.ParseRoots(access.CAs); warning != "" {
-		a.Log.Info("the store's CA bundle " + warning)
+		a.Log.Info("skipped parts of the store's CA bundle", "warning", warning)
 	}
 }
 

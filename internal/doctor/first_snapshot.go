@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
-// noFirstSnapshot finds a cluster that has nothing to restore until its schedule first runs. It is no warning: each new cluster would alert.
+// noFirstSnapshot finds a cluster that has nothing to restore until its schedule first runs. As a warning, it would alert too often.
 func noFirstSnapshot(s *Subject) string {
 	canSave := s.PlannerInput.Want > 0 && !resource.IsStandby(s.Cluster) && !resource.IsJoining(s.Cluster)
 	if !canSave || s.Cluster.Status.LastSnapshot != nil || backupFailing(s) != "" {

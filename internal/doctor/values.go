@@ -53,7 +53,7 @@ func suspiciousValue(s *Subject) string {
 	return strings.Join(found, "; ")
 }
 
-// suspects has a text for each suspicious value: what it means, and what to write instead.
+// suspects has a text for each suspicious value, with its meaning and a correction.
 type suspects []string
 
 func (f *suspects) addf(format string, args ...any) { *f = append(*f, fmt.Sprintf(format, args...)) }

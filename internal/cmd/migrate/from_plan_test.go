@@ -34,7 +34,7 @@ func planCopy(t *testing.T, changes ...func(*scene)) (string, error) {
 func TestCopyKeepsQuotaCompactionAndPasswords(t *testing.T) {
 	out, err := planCopy(t)
 	kubetest.Must(t, err)
-	expectText(t, out, "900 MiB", "quota of 2 GiB", "compaction: 1h", "acceptPlaintext: true", "clientAuthentication: None",
+	expectText(t, out, "900 MiB", "quota of 2 GiB", "compaction: 1 hour", "acceptPlaintext: true", "clientAuthentication: None",
 		"New Secrets: main-root-credentials")
 }
 

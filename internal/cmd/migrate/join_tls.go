@@ -102,7 +102,7 @@ func (p *oldPlane) readMember(ctx context.Context, s *settings, prefix string) e
 	trusted, trustedErr := s.readFile(ctx, s.flags[prefix+"trusted-ca-file"])
 	// Each file may be missing. The checks then ask for a flag such as --cacert.
 	issuers, _ := pki.ParseBundle(beside)
-	accepted, _ := pki.ParseBundle(pki.PlainBundle(trusted)) // what the old members trust
+	accepted, _ := pki.ParseBundle(pki.PlainBundle(trusted)) // as the old members read it
 	p.trusted = p.trusted.With(accepted)
 	p.roots = p.roots.With(issuers).With(accepted)
 	if m, _ := pki.Parse(map[string][]byte{pki.ChainEntry: pki.PlainPEM(chain)}); len(m.Chain) > 0 {

@@ -24,10 +24,11 @@ const (
 
 // neededCAs returns the CAs that the known certificates need, and those that only others may need.
 func (p *plane) neededCAs() (known, possible pki.Bundle) {
-	accepted, usages := p.memberChains(), pki.PeerUsages() // what members have to accept
+	accepted, usages := p.memberChains(), pki.PeerUsages() // members have to accept these
 	if p.kind == resource.ClientPlane {
 		known = p.serverCAs()
-		accepted, usages = p.clientChains(), pki.ClientUsages()
+		accepted = p.clientChains()
+		usages = pki.ClientUsages()
 	}
 	for _, trusted := range p.bundlesInUse() {
 		known = known.With(p.casOf(accepted, trusted, usages))

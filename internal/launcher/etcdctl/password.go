@@ -14,7 +14,7 @@ const userVariable = "ETCDCTL_USER"
 
 // quotedPasswordFlag, as the first argument, says that the password on stdin is a Go string literal. So it can have line breaks.
 // "kubectl etcd exec" uses it.
-const quotedPasswordFlag = "--quoted-password" //nolint:gosec // the name of a flag
+const quotedPasswordFlag = "--quoted-password"
 
 // readLogin returns the value for userVariable, and the remaining arguments. The value is empty if no password has to be read.
 func readLogin(given []string, env func(string) string, from *os.File) (login string, rest []string, err error) {

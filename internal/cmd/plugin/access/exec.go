@@ -85,7 +85,7 @@ func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 
 // quotedPasswordFlag tells the launcher, which wraps etcdctl, that the password is a Go string literal. Older launchers pass the flag
 // on, and etcdctl refuses it. So it is used only for passwords that need it.
-const quotedPasswordFlag = "--quoted-password" //nolint:gosec // the name of a flag
+const quotedPasswordFlag = "--quoted-password"
 
 // login adds --user to the arguments of etcdctl, and returns the password, which etcdctl reads as the first line of its input. It changes
 // nothing if authentication is off, if the arguments name a user, or if no password is known.
