@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"go.etcd.io/etcd/api/v3/authpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -103,6 +104,9 @@ func (p Permission) Check() error {
 func CheckPassword(password Secret) error {
 	if n := len(password.Reveal()); n == 0 || n > MaxPasswordLength {
 		return fmt.Errorf("%w: it has %d bytes instead of 1 to %d", ErrBadPassword, n, MaxPasswordLength)
+	}
+	if !utf8.ValidString(password.Reveal()) { // protobuf does not encode it
+		return fmt.Errorf("%w: it is not valid UTF-8", ErrBadPassword)
 	}
 	return nil
 }

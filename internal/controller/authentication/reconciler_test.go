@@ -131,6 +131,18 @@ func TestLineBreakIsNamedIfItMakesASecretUnusable(t *testing.T) {
 	w.expectReady(v1alpha2.ReasonCredentialsMissing, "username; that value ends with a line break", "Secret app ends with a line break")
 }
 
+func TestPasswordInAnotherEncodingIsNamedAndReplacesNothing(t *testing.T) {
+	w := settledWorld(t)
+	w.putSecret("app", "second")
+	w.settle()
+	for password, want := range map[string]string{"\xff\xfea\x00": "is in UTF-16", "caf\xe9": "needs a password in UTF-8"} {
+		w.putSecret("app", password)
+		w.settle()
+		w.expectReady(v1alpha2.ReasonCredentialsMissing, "Secret app", want)
+		w.expectLogin("app", "second", nil)
+	}
+}
+
 // TestNoFailedWriteLocksOutTheOperator enables authentication, changes root's password, and disables it again. It repeats that twice for
 // each write to the API server or etcd: the write fails once before and once after it takes effect.
 func TestNoFailedWriteLocksOutTheOperator(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -143,6 +144,8 @@ func (r *Reconciler) readPassword(ctx context.Context, s *authState, name, key, 
 	case username != "" && cmp.Or(string(secret.Data[corev1.BasicAuthUsernameKey]), username) != username:
 		problem = "has a value other than " + username + " for the key " + corev1.BasicAuthUsernameKey +
 			textfile.Hint("that value", string(secret.Data[corev1.BasicAuthUsernameKey]))
+	case !utf8.Valid(secret.Data[key]):
+		problem = "needs a password in UTF-8" + textfile.Hint("this one", string(secret.Data[key]))
 	default:
 		password := etcd.NewSecret(string(secret.Data[key]))
 		s.remarkOnPassword(name, key, password)
