@@ -206,6 +206,12 @@ func TestShellReadsFilesAsEditorsSaveThem(t *testing.T) {
 	contains(t, out, "UTF-16 without a byte order mark")
 }
 
+func TestShellRefusesACommentInPlaceOfAValue(t *testing.T) {
+	if out, calls := runShell(t, "put a # note"); len(calls) > 0 || !strings.Contains(out, "no value") {
+		t.Errorf("the calls are %q: %s", calls, out)
+	}
+}
+
 func TestShellKeepsDataThatLooksLikeACommentOrALineEnd(t *testing.T) {
 	for _, line := range []string{
 		"put a #fff", "put a b#c", "put a #", "put # 1", "put a 'b # c'", `put a b\ # c`, "put a # --lease=1", "put a 'b\rc'",

@@ -135,6 +135,7 @@ func TestHarmfulOrMalformedMaintenanceCommandsAreRefused(t *testing.T) {
 		"another cluster's member":       {demoState(3), nil, "defrag demo -p other-1", "is not a member of demo, whose members are"},
 		"neither cluster nor --pod":      {demoState(3), nil, "compact", "name a cluster, or a member with --pod"},
 		"a negative --keep":              {demoState(3), nil, "compact demo --keep -1", "must not be negative"},
+		"a dry run of etcdctl":           {demoState(3), nil, "exec demo --dry-run=client -- del a", "exec has no --dry-run"},
 		"flags of etcdctl without --":    {demoState(3), nil, "exec demo get --prefix /", "put -- before the arguments of etcdctl"},
 		"exec without arguments":         {demoState(3), nil, "exec demo", "add the arguments of etcdctl"},
 		"an unknown flag":                {demoState(3), nil, "top demo --intervall 3", "usage: kubectl etcd top"},

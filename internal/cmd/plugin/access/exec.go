@@ -65,6 +65,9 @@ Stdin is forwarded only if etcdctl reads it: for txn, put without a value, passw
 	}
 	cmd.Flags().StringVarP(&r.Pod, "pod", "p", "", "Use this member, by the name of its Pod")
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		if strings.HasSuffix(err.Error(), "--dry-run") {
+			return errors.New("exec has no --dry-run, because etcdctl has none")
+		}
 		return fmt.Errorf("%w: put -- before the arguments of etcdctl", err)
 	})
 	return cmd

@@ -34,8 +34,12 @@ func splitLine(line string) ([]string, error) {
 		if c != '#' || !trailingComment.MatchString(line[i-1:]) {
 			continue
 		}
-		if words, err := splitWords(line[:i-1]); err == nil && !lacksKeyOrValue(words) { // it fails if the # is quoted
+		switch words, err := splitWords(line[:i-1]); {
+		case err != nil: // the # is quoted
+		case !lacksKeyOrValue(words):
 			return words, nil
+		case len(words) == 2 && words[0] == "put" && !trailingComment.MatchString(line[i+1:]): // etcdctl would ignore the words after it
+			return nil, errors.New("put has a comment, but no value: quote a value that begins with #")
 		}
 	}
 	return splitWords(line)
