@@ -97,8 +97,8 @@ var Checks = []Check{
 	{"ArchiveGrows", Advice, "Set a retention: `kubectl etcd schedule set CLUSTER --keep-for 168h`. The credentials must allow deletes.",
 		archiveGrows},
 	{"WriteSizeLimited", Advice, "For larger writes, raise the memory limit or lower `options.snapshotCatchUpEntries`.", writeSizeLimited},
-	{"FrequentRaftSnapshots", Advice, "Raise `storage.size` as the finding says. When the volumes have grown: `kubectl etcd restart CLUSTER`",
-		frequentRaftSnapshots},
+	{"FrequentRaftSnapshots", Advice, "Set `storage.size` to at least that size. Once the volumes have it, members need a restart: " +
+		"`kubectl etcd restart CLUSTER`", frequentRaftSnapshots},
 	{"Fragmented", Advice, "Return the free space to the volumes: `kubectl etcd defrag CLUSTER`", fragmented},
 	{"AutoscalerWithoutEffect", Advice, "Set `verticalAutoscaling: true`, or give the autoscaler the `updateMode` Off.",
 		autoscalerWithoutEffect},

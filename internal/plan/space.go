@@ -96,14 +96,17 @@ func spaceAdvice(c Cluster, m Member) string {
 		most = min(most, spaceForDefrag(c, m))
 	}
 	d := c.DatabaseOf(m.Name)
-	goal := fmt.Sprintf("; the operator frees the space once at most %d MiB are in use", most>>20)
+	goal := ""
+	if most >= 1<<20 {
+		goal = fmt.Sprintf("; the operator frees the space once at most %d MiB are in use", most>>20)
+	}
 	free := fmt.Sprintf(", of which %d MiB are free", (m.DBSize-usedSpace(c, m))>>20)
 	switch {
 	case c.lastAttempt(defragRemediation).HasFailed():
 		return free + c.failureNote(defragRemediation)
 	case canDefragment(c, m):
 		return free + "; the operator defragments it as soon as all members are healthy"
-	case most < 1<<20:
+	case c.Space.Volume > 0 && spaceForDefrag(c, m) < 1<<20:
 		return "; its volume has no space for a defragmentation, so removing data is not enough: raise spec.storage.size, " +
 			"and options.quotaBackendBytes if it is set"
 	case !hasFreeSpace(c, m):

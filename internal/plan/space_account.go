@@ -16,12 +16,14 @@ const (
 
 // Database is what is known about the contents of a member's database. All advice about space comes from it, but no step depends on it.
 type Database struct {
-	Size, InUse int64 // bytes
+	Size, InUse, Quota int64 // bytes
 	compaction.Counts
 
-	// Scanned means that all keys were read, which only "kubectl etcd usage" does. KeyBytes is then the size of the keys and values.
+	// Scanned means that all keys were read, which only the plugin does. KeyBytes is then the size of the keys and values.
 	Scanned  bool
 	KeyBytes int64
+	// OnlyCreations means that each revision since the last compaction has created a key that is still unchanged.
+	OnlyCreations bool
 
 	namespace, cluster string
 	retention          compaction.Retention
@@ -32,7 +34,7 @@ type Database struct {
 func (c Cluster) DatabaseOf(name string) Database {
 	m, _ := c.findMember(name)
 	d := Database{
-		Size: m.DBSize, InUse: cmp.Or(m.DBInUse, m.DBSize), Counts: c.History.Counts,
+		Size: m.DBSize, InUse: cmp.Or(m.DBInUse, m.DBSize), Quota: m.Quota, Counts: c.History.Counts,
 		namespace: cmp.Or(c.Origin.Namespace, "NAMESPACE"),
 		cluster:   cmp.Or(c.Origin.Name, "CLUSTER"),
 		retention: c.History.Retention,
@@ -78,8 +80,8 @@ func (d Database) Parts() DatabaseParts {
 	p.Leases = min(d.Leases*leaseBytes, d.InUse-p.Keys)
 	rest := d.InUse - p.Keys - p.Leases
 	switch {
-	case d.IsCompacted():
-	case d.Scanned:
+	case d.IsCompacted(), d.OnlyCreations:
+	case d.Scanned: // an upper bound: the unused part of a page is unknown
 		p.History = max(rest-d.Keys*keyOverhead, 0)
 	case d.Revisions > d.Keys: // each key is current in one revision at most; this assumes that all revisions have the same size
 		p.History = int64(float64(rest) * float64(d.Revisions-d.Keys) / float64(d.Revisions))
@@ -99,17 +101,27 @@ func (d Database) hasLeakedLeases() bool {
 
 func (d Database) isMostlyHistory() bool { return d.Parts().History > max(d.Size/4, d.InUse/2) }
 
+// NeedsAdvice reports whether d takes half of its quota, or could shrink noticeably.
+func (d Database) NeedsAdvice() bool {
+	const noticeable = 16 << 20
+	p := d.Parts()
+	return d.noSpace || d.Size > d.Quota/2 || p.Leases+p.History+p.Free > max(noticeable, d.Size/2)
+}
+
 // Advice says what takes the space, and how to get more. It has no figures, so that a status does not change with each write.
 func (d Database) Advice() string {
 	const history = "the history seems to take most of the space in use: "
+	const leases = "leases without keys take much of the space: stop the client that leaks them, and "
 	const raise = "raise options.quotaBackendBytes, or "
 	thenDefragment := ", then " + d.command("defrag")
 	if d.noSpace {
 		thenDefragment = ""
 	}
 	switch {
+	case d.hasLeakedLeases() && d.noSpace: // etcd revokes only some hundred leases a second
+		return leases + d.shrink() + "; to allow writes sooner, also raise options.quotaBackendBytes"
 	case d.hasLeakedLeases():
-		return "leases without keys take much of the space: stop the client that leaks them, and " + d.shrink() + thenDefragment
+		return leases + d.shrink() + thenDefragment
 	case d.isMostlyHistory() && d.noSpace:
 		return history + "the operator compacts it; " + d.limitHistory()
 	case d.isMostlyHistory() && !d.Scanned: // a few large keys beside a small, busy one have the same metrics

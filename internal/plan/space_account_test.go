@@ -43,6 +43,14 @@ func TestAdviceForAFullDatabaseFollowsItsContents(t *testing.T) {
 	}
 }
 
+func TestATinyQuotaIsNotBlamedOnTheVolume(t *testing.T) {
+	m := Member{Name: "a", Storage: Storage{DBSize: 1 << 20, DBInUse: 1 << 20, Quota: 1 << 20}}
+	c := Cluster{Alarms: []Alarm{{ID: 1}}, Members: []Member{m}, Space: Space{Volume: 1 << 30}}
+	if got := spaceAdvice(c, m); strings.Contains(got, "volume") || strings.Contains(got, "0 MiB") {
+		t.Error(got)
+	}
+}
+
 func TestTheOverheadOfSmallKeysIsNoHistory(t *testing.T) {
 	d := Database{Size: 8_000_000, InUse: 8_000_000}.WithKeys(100_000, 1_000_000)
 	if got := d.Advice(); !strings.Contains(got, "delete keys") {

@@ -119,8 +119,7 @@ func TestPreviewsSayWhatIsFreedAndWhoIsInterrupted(t *testing.T) {
 		container.Args = slices.Insert(container.Args, 0, "--restart-request=/run/peer-addresses/restart-before")
 	}
 	contains(t, env.transcript(t, "defrag demo --dry-run"), "about 4 MiB of 100 MiB; it restarts", "leadership moves", "compact demo")
-	contains(t, env.transcript(t, "compact demo --dry-run"), "about 96 MiB of", "Watchers (12 now)", "defrag demo")
-	contains(t, env.transcript(t, "compact demo --dry-run --keep 300"), "about 48 MiB of")
+	contains(t, env.transcript(t, "compact demo --dry-run"), "part of the 96 MiB", "Watchers (12 now)", "defrag demo")
 	contains(t, env.transcript(t, "compact demo --dry-run --keep 600"), "frees nothing")
 	if out, changes := changesOf(t, env, "defrag demo"); len(changes) == 0 || !strings.Contains(out, "this frees little") {
 		t.Errorf("a script must be warned, and not stopped:\n%s", out)
@@ -128,10 +127,22 @@ func TestPreviewsSayWhatIsFreedAndWhoIsInterrupted(t *testing.T) {
 
 	env = testEnv{state: env.state, forbidden: noEtcdDefrag}
 	env.state.Members[0].Probe.Status.DBSize = 200 * mib
-	contains(t, env.transcript(t, "compact demo --dry-run"), "do not show how much")
 	if out := env.transcript(t, "defrag demo --dry-run"); strings.Count(out, "its clients wait") != 3 || strings.Contains(out, "Warning") {
 		t.Errorf("without the operator, nothing restarts:\n%s", out)
 	}
+}
+
+func TestCurrentKeysAndTheirPagesAreNoHistory(t *testing.T) {
+	s := stateWithDatabases(24*mib, 24*mib, 512*mib)
+	for _, m := range s.Members {
+		m.Probe.Status.Revision = 60_000
+	}
+	large := etcd.KeyValue{Key: []byte("large"), Value: make([]byte, 20*mib), Version: 1, ModRevision: 60_000}
+	env := (&busyClient{present: []etcd.KeyValue{large}}).in(s)
+	env.mvcc = etcd.MVCC{Revision: 60_000, Keys: 1}
+	contains(t, env.transcript(t, "compact demo --dry-run"), "up to 4 MiB of the 24 MiB")
+	env.mvcc.CompactRevision = 59_999
+	contains(t, env.transcript(t, "usage demo"), " 0%  history", "the quota is 512 MiB", "there is enough space")
 }
 
 func TestDoctorAdvisesByWhatTakesTheSpace(t *testing.T) {

@@ -23,7 +23,8 @@ func compactCommand(s *cli.Session) *cobra.Command {
 		`Compact the key history: discard all overwritten and deleted values. Current values are kept. Clients that watch or
 read a compacted revision get an error. Afterwards, "kubectl etcd defrag" returns the space to the volumes.
 
-The command first estimates what it frees. If a continuous backup may still need this history, it warns. On a terminal, it then asks.
+--dry-run reads all keys from a follower, to estimate how much is freed.
+If a continuous backup may still need this history, the command warns. On a terminal, it also asks first.
 
 To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 		`  kubectl etcd compact demo
@@ -44,8 +45,7 @@ To let etcd do this regularly, set spec.options.autoCompactionRetention.`,
 				_, err := fmt.Fprintf(m.Out, "There are only %s revisions: nothing to compact.\n", ui.Number(status.Revision))
 				return err
 			}
-			m.ReadCounts(ctx, o)
-			_ = m.Fprintf(m.ErrOut, "%s", compactPreview(o.PlannerInput.LargestDatabase(), keep, o.Cluster.Name))
+			_ = m.Fprintf(m.ErrOut, "%s", compactPreview(databaseToCompact(ctx, m, o), keep, o.Cluster.Name))
 			risksGap := warnOfGaps(ctx, m, o.Cluster, revision)
 			if m.DryRun {
 				return m.PrintDryRun("compact the history before revision %s", ui.Number(revision))

@@ -1,11 +1,14 @@
 package maintain
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
 	"github.com/cozystack/etcd-operator/internal/cmd/remote"
+	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
@@ -32,17 +35,26 @@ func (m *defragOptions) preview(o *remote.Observation, byOperator bool) {
 	}
 }
 
+// databaseToCompact reads all keys for a dry run, if it can: metrics cannot tell a long history from a few large keys.
+func databaseToCompact(ctx context.Context, m *cli.Target, o *remote.Observation) plan.Database {
+	if from, err := memberToRead(m, o); m.DryRun && err == nil {
+		if keys, err := scanKeys(ctx, from, "", func(etcd.KeyValue) {}); err == nil {
+			d, _ := keys.database(ctx, m.Session, o)
+			return d
+		}
+	}
+	m.ReadCounts(ctx, o)
+	return o.PlannerInput.LargestDatabase()
+}
+
 // compactPreview says what a compaction that keeps some revisions frees, and whom it interrupts.
 func compactPreview(d plan.Database, keep int64, cluster string) string {
-	dropped := d.Revisions - keep
-	if d.Known && dropped <= 0 {
+	if d.Known && d.Revisions <= keep {
 		return fmt.Sprintf("This frees nothing: these revisions are compacted already. See \"kubectl etcd usage %s\".\n", cluster)
 	}
-	gain := fmt.Sprintf("Metrics do not show how much this frees: \"kubectl etcd usage %s\" estimates it", cluster)
-	if history := d.Parts().History; history > 0 {
-		freed := int64(float64(history) * float64(dropped) / float64(d.Revisions))
-		gain = fmt.Sprintf("This frees about %s of the %s in use, or more, if the %s revisions are of similar size",
-			bytesize.Format(freed), bytesize.Format(d.InUse), ui.Number(d.Revisions))
+	gain := fmt.Sprintf("This frees the history, which is part of the %s in use", bytesize.Format(d.InUse))
+	if d.Scanned {
+		gain = fmt.Sprintf("This frees up to %s of the %s in use", bytesize.Format(d.Parts().History), bytesize.Format(d.InUse))
 	}
 	watchers := "Watchers"
 	if d.Known {

@@ -19,9 +19,6 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 )
 
-// maxListedLeases is the number from which the count in the metrics has to do. A list of all leases costs the member memory.
-const maxListedLeases = 500_000
-
 // usageOptions holds the flags of "usage".
 type usageOptions struct {
 	cli.Target
@@ -60,11 +57,12 @@ func (m *usageOptions) run(ctx context.Context, o *remote.Observation) error {
 		TypeMeta: metav1.TypeMeta{APIVersion: cli.Schema, Kind: "Usage"}, Name: o.Cluster.Name, Member: from.Object.Name,
 		Prefix: escapeKey(m.prefix), Directories: []KeyGroup{}, Largest: []KeySize{}, MostRewritten: []KeySize{},
 	}
-	if err := m.readKeys(ctx, from.Probe.Client, u); err != nil {
+	keys, err := m.readKeys(ctx, from, u)
+	if err != nil {
 		return fmt.Errorf("read the keys of %s: %w", from.Object.Name, err)
 	}
 	if m.prefix == "" {
-		u.Database = m.readDatabase(ctx, o, from, u.Total)
+		u.Database = newDatabaseUsage(keys.database(ctx, m.Session, o))
 	}
 	return m.Print(cli.Result{Text: u.Text, Object: u}, m.output)
 }
@@ -99,19 +97,13 @@ func memberToRead(m *cli.Target, o *remote.Observation) (*observe.Member, error)
 	return nil, fmt.Errorf("no member responds: see kubectl etcd status %s", o.Cluster.Name)
 }
 
-func (m *usageOptions) readKeys(ctx context.Context, from etcd.Client, u *Usage) error {
-	reader, able := etcd.KeyCopierOf(from)
-	if !able {
-		return errors.New("this connection to etcd does not support reading all keys")
-	}
+func (m *usageOptions) readKeys(ctx context.Context, from *observe.Member, u *Usage) (*keyScan, error) {
 	groups := map[string]KeyGroup{}
-	err := reader.ReadPrefix(ctx, m.prefix, func(kv etcd.KeyValue) {
+	keys, err := scanKeys(ctx, from, m.prefix, func(kv etcd.KeyValue) {
 		key := KeySize{Name: escapeKey(string(kv.Key)), Bytes: int64(len(kv.Key) + len(kv.Value)), Writes: kv.Version}
 		directory := directoryOf(key.Name, m.depth)
 		group := groups[directory]
 		groups[directory] = KeyGroup{directory, group.Keys + 1, group.Bytes + key.Bytes}
-		u.Total.Keys++
-		u.Total.Bytes += key.Bytes
 		u.Largest = m.rank(u.Largest, key, func(k KeySize) int64 { return k.Bytes })
 		if key.Writes > 1 {
 			u.MostRewritten = m.rank(u.MostRewritten, key, func(k KeySize) int64 { return k.Writes })
@@ -121,7 +113,8 @@ func (m *usageOptions) readKeys(ctx context.Context, from etcd.Client, u *Usage)
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name))
 	})
 	u.Directories = append(u.Directories, firstOf(sorted, m.limit)...)
-	return err
+	u.Total = keys.total
+	return keys, err
 }
 
 // rank adds a key to top if it is among those with the highest figure.
@@ -130,25 +123,6 @@ func (m *usageOptions) rank(top []KeySize, key KeySize, figure func(KeySize) int
 		return cmp.Or(cmp.Compare(figure(b), figure(a)), cmp.Compare(a.Name, b.Name))
 	})
 	return firstOf(slices.Insert(top, at, key), m.limit)
-}
-
-func (m *usageOptions) readDatabase(ctx context.Context, o *remote.Observation, from *observe.Member, all KeyGroup) *DatabaseUsage {
-	m.ReadCounts(ctx, o)
-	d := o.PlannerInput.DatabaseOf(from.Object.Name).WithKeys(all.Keys, all.Bytes)
-	listed := false
-	if d.Leases < maxListedLeases {
-		if _, ids, err := listLeases(ctx, from); err != nil {
-			_, _ = fmt.Fprintf(m.ErrOut, "Warning: cannot list the leases, so they may count as history or overhead: %s\n", remote.ShortError(err))
-		} else {
-			d.Leases = int64(len(ids))
-			listed = true
-		}
-	}
-	p := d.Parts()
-	return &DatabaseUsage{
-		Bytes: d.Size, KeyBytes: p.Keys, LeaseBytes: p.Leases, HistoryBytes: p.History, OverheadBytes: p.Other, FreeBytes: p.Free,
-		Leases: d.Leases, LeasesListed: listed, Advice: d.Advice(),
-	}
 }
 
 func firstOf[T any](all []T, limit int) []T { return all[:min(len(all), limit)] }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/ui"
+	"github.com/cozystack/etcd-operator/internal/plan"
 )
 
 // Usage is the output of "usage". Names of keys are escaped as in Go.
@@ -42,6 +43,7 @@ type KeySize struct {
 // DatabaseUsage breaks down the size of a member's database.
 type DatabaseUsage struct {
 	Bytes         int64 `json:"bytes"`
+	QuotaBytes    int64 `json:"quotaBytes"`
 	KeyBytes      int64 `json:"keyBytes"`
 	LeaseBytes    int64 `json:"estimatedLeaseBytes"`
 	HistoryBytes  int64 `json:"estimatedHistoryBytes"`
@@ -50,7 +52,19 @@ type DatabaseUsage struct {
 	Leases        int64 `json:"leases"`
 	// LeasesListed is false if Leases comes from metrics, which miss the leases from before a restart.
 	LeasesListed bool   `json:"leasesListed"`
-	Advice       string `json:"advice"`
+	Advice       string `json:"advice,omitempty"`
+}
+
+func newDatabaseUsage(d plan.Database, leasesListed bool) *DatabaseUsage {
+	p := d.Parts()
+	u := &DatabaseUsage{
+		Bytes: d.Size, QuotaBytes: d.Quota, Leases: d.Leases, LeasesListed: leasesListed,
+		KeyBytes: p.Keys, LeaseBytes: p.Leases, HistoryBytes: p.History, OverheadBytes: p.Other, FreeBytes: p.Free,
+	}
+	if d.NeedsAdvice() {
+		u.Advice = d.Advice()
+	}
+	return u
 }
 
 // Text renders the tables, and the advice.
@@ -65,7 +79,7 @@ func (u *Usage) Text(p ui.Page) string {
 		parts = append(parts, "No current key was written more than once.\n")
 	}
 	if d := u.Database; d != nil {
-		parts = append(parts, d.text(u.Member, p), p.Field("For space", d.Advice, ui.Plain))
+		parts = append(parts, d.text(u.Member, p), p.Field("Advice", cmp.Or(d.Advice, "none: there is enough space"), ui.Plain))
 	}
 	return strings.Join(parts, "\n")
 }
@@ -111,9 +125,9 @@ func (d *DatabaseUsage) text(member string, p ui.Page) string {
 	}
 	add(d.KeyBytes, "current keys and values")
 	add(d.LeaseBytes, "leases (estimate): "+leases)
-	add(d.HistoryBytes, "history (estimate): a compaction frees it")
+	add(d.HistoryBytes, "history (at most): a compaction frees it")
 	add(d.OverheadBytes, "overhead (estimate)")
 	add(d.FreeBytes, "free: new writes use it, a defragmentation returns it")
-	add(d.Bytes, "(whole file)")
+	add(d.Bytes, "(whole file; the quota is "+bytesize.Format(d.QuotaBytes)+")")
 	return t.Render(p)
 }
