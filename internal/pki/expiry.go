@@ -6,6 +6,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -22,6 +23,9 @@ func NeededCA(chain []*x509.Certificate, trust Bundle, usages []x509.ExtKeyUsage
 	return ca
 }
 
+// maxAttempts is how many end dates lastingPath tries one by one. It bisects more, because each can cost 100 checks of a signature.
+const maxAttempts = 10
+
 // lastingPath returns the last time at which a chain verifies, and with which CA.
 func lastingPath(chain []*x509.Certificate, trust Bundle, usages []x509.ExtKeyUsage) (time.Time, *x509.Certificate) {
 	leaf := chain[0]
@@ -34,7 +38,15 @@ func lastingPath(chain []*x509.Certificate, trust Bundle, usages []x509.ExtKeyUs
 		ends = append(ends, earlierOf(c.NotAfter, leaf.NotAfter))
 	}
 	slices.SortFunc(ends, time.Time.Compare)
-	for _, end := range slices.Backward(slices.CompactFunc(ends, time.Time.Equal)) {
+	ends = slices.CompactFunc(ends, time.Time.Equal)
+	if len(ends) > maxAttempts {
+		tooLate := sort.Search(len(ends), func(i int) bool {
+			at := ends[i]
+			return at.After(leaf.NotBefore) && !verifiesForAll(unexpired(chain, at), NewBundle(unexpired(issuers, at)...), usages, at)
+		})
+		ends = ends[max(tooLate-1, 0):tooLate]
+	}
+	for _, end := range slices.Backward(ends) {
 		// Without the expired certificates, most failures cost no check of a signature. Only successes are cached.
 		path, cas := unexpired(chain, end), NewBundle(unexpired(issuers, end)...)
 		if !verifiesForAll(path, cas, usages, end) {

@@ -67,3 +67,19 @@ func TestARenewalVerifiesAllThatTheOldCADoes(t *testing.T) {
 		}
 	}
 }
+
+func TestManyCAsOfOneNameCostLinearWork(t *testing.T) {
+	root := certificateForm{name: "root", ca: true, after: inDays(5)}.make(t, nil)
+	leaf := certificateForm{name: "leaf", after: inDays(900)}.make(t, &root)
+	cas := []*x509.Certificate{root.Certificate}
+	for i := range 200 {
+		cas = append(cas, certificateForm{name: "root", ca: true, after: inDays(i - 20)}.make(t, nil).Certificate)
+	}
+	chain, trust := []*x509.Certificate{leaf.Certificate}, NewBundle(cas...)
+	var end time.Time
+	linear := testing.AllocsPerRun(1, func() { TrustedBy(chain, trust, nil, noon) })
+	got := testing.AllocsPerRun(1, func() { end = UsableUntil(chain, trust) })
+	if got > 15*linear || !end.Equal(root.NotAfter) {
+		t.Errorf("usable until %s, for %.0f times the work of trying each CA", end, got/linear)
+	}
+}
