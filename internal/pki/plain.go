@@ -3,7 +3,7 @@ package pki
 import (
 	"bytes"
 	"encoding/pem"
-	"slices"
+	"strings"
 )
 
 // This file is about programs that read a Secret themselves, such as etcd. They need plain PEM, with the leaf first.
@@ -32,19 +32,29 @@ func (m Material) Converted(data map[string][]byte) (entries []string) {
 	if !bytes.Equal(plainBlocks(data[ChainEntry], isCertificate), encode(m.Chain)) {
 		entries = append(entries, ChainEntry)
 	}
-	if m.key != nil && len(plainBlocks(data[PrivateKeyEntry], block.isKey)) == 0 {
+	if m.key != nil && !startsWithUsableKey(data[PrivateKeyEntry]) {
 		entries = append(entries, PrivateKeyEntry)
 	}
 	if bytes.Equal(data[BundleEntry], m.Bundle.PEM()) {
 		return entries
 	}
-	plain := plainBlocks(data[BundleEntry], isCertificate)
-	for ca := range slices.Chunk(m.Bundle.certificates, 1) {
-		if !bytes.Contains(plain, encode(ca)) {
+	plain := readFile(plainBlocks(data[BundleEntry], isCertificate))
+	for _, ca := range m.Bundle.certificates {
+		if !plain.has(block{der: ca.Raw}) {
 			return append(entries, BundleEntry)
 		}
 	}
 	return entries
+}
+
+// startsWithUsableKey reports whether etcd can read the first key of a file. It tries no other.
+func startsWithUsableKey(text []byte) bool {
+	for p, rest := pem.Decode(text); p != nil; p, rest = pem.Decode(rest) {
+		if strings.HasSuffix(p.Type, keyBlock) {
+			return block{kind: p.Type}.isKey() && !strings.Contains(p.Headers["Proc-Type"], "ENCRYPTED")
+		}
+	}
+	return false
 }
 
 func plainBlocks(text []byte, keep func(block) bool) (plain []byte) {
