@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,6 +20,16 @@ type LeaseRevoker interface {
 	LeaseUse(ctx context.Context, id int64) (LeaseUse, error)
 	// RevokeLease revokes a lease, and deletes its keys. It succeeds if the lease is gone.
 	RevokeLease(ctx context.Context, id int64) error
+	// MarkHistory reads the revision linearizably. LeaseUse alone is not linearizable, but sees all writes before an earlier mark.
+	MarkHistory(ctx context.Context) (HistoryMark, error)
+	// AttachedSince returns the last put of each key since a mark, if that put has one of the leases. The values are left out.
+	AttachedSince(ctx context.Context, since HistoryMark, leases []int64) ([]Event, error)
+}
+
+// HistoryMark is a revision of a cluster.
+type HistoryMark struct {
+	clusterID uint64
+	revision  int64
 }
 
 // LeaseUse says whether clients use a lease.
@@ -82,4 +93,45 @@ func (c *client) RevokeLease(ctx context.Context, id int64) error {
 		}
 		return err
 	})
+}
+
+// MarkHistory implements LeaseRevoker.
+func (c *client) MarkHistory(ctx context.Context) (mark HistoryMark, err error) {
+	err = c.read(ctx, func(ctx context.Context, _ *services) error {
+		response, err := etcdserverpb.NewKVClient(c.conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true})
+		mark = HistoryMark{response.GetHeader().GetClusterId(), response.GetHeader().GetRevision()}
+		return err
+	})
+	return mark, err
+}
+
+var errCaughtUp = errors.New("the watch has reached its last revision")
+
+// AttachedSince implements LeaseRevoker.
+func (c *client) AttachedSince(ctx context.Context, since HistoryMark, leases []int64) ([]Event, error) {
+	history := feed{c, since.clusterID}
+	last, err := history.Revision(ctx)
+	if err != nil || last == since.revision {
+		return nil, err
+	}
+	puts := map[string]Event{}
+	err = history.Watch(ctx, since.revision+1, 256<<20, func(events []Event) error {
+		for _, e := range events {
+			switch {
+			case slices.Contains(leases, e.Lease):
+				e.Value = nil
+				puts[string(e.Key)] = e
+			case !e.Deleted:
+				delete(puts, string(e.Key))
+			}
+		}
+		if events[0].ModRevision >= last {
+			return errCaughtUp
+		}
+		return nil
+	})
+	if errors.Is(err, errCaughtUp) {
+		err = nil
+	}
+	return slices.Collect(maps.Values(puts)), err
 }

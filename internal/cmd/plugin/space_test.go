@@ -22,9 +22,19 @@ import (
 
 // leaseStore has the leases of a fake cluster.
 type leaseStore struct {
-	mu       sync.Mutex
-	uses     map[int64]etcd.LeaseUse
-	onRevoke func(id int64) error
+	mu         sync.Mutex
+	uses       map[int64]etcd.LeaseUse
+	onRevoke   func(id int64) error
+	puts       []etcd.Event
+	historyErr error
+}
+
+func (*leaseStore) MarkHistory(context.Context) (etcd.HistoryMark, error) {
+	return etcd.HistoryMark{}, nil
+}
+
+func (s *leaseStore) AttachedSince(_ context.Context, _ etcd.HistoryMark, ids []int64) ([]etcd.Event, error) {
+	return slices.DeleteFunc(slices.Clone(s.puts), func(e etcd.Event) bool { return !slices.Contains(ids, e.Lease) }), s.historyErr
 }
 
 func (s *leaseStore) AllLeases(context.Context) ([]int64, error) {
@@ -71,6 +81,20 @@ func TestRevokeLeasesKeepsThoseInUse(t *testing.T) {
 		if left, _ := leases.AllLeases(t.Context()); !slices.Equal(left, tc.left) {
 			t.Errorf("%q leaves %v", flags, left)
 		}
+	}
+}
+
+func TestRevokeLeasesStopsIfItMayHaveDeletedAKey(t *testing.T) {
+	late := []etcd.Event{{Key: []byte("kept"), Lease: 1}, {Key: []byte("late"), Lease: 300, ModRevision: 7}}
+	for leases, says := range map[*leaseStore][]string{
+		{puts: late}:                    {"Checked 256 of 1,000", `"late" was probably deleted`, "--rev 7", "stopped after 511"},
+		{historyErr: etcd.ErrCompacted}: {"unknown whether the last 255", "stopped after 255"},
+	} {
+		leases.uses = map[int64]etcd.LeaseUse{}
+		for i := range int64(1000) {
+			leases.uses[i+1] = etcd.LeaseUse{Idle: time.Hour, HasKeys: i == 0}
+		}
+		contains(t, (&busyClient{leaseStore: leases}).in(demoState(3)).transcript(t, "revoke-leases demo -y"), says...)
 	}
 }
 

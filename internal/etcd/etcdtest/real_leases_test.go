@@ -51,6 +51,8 @@ func TestRealLeasesAreCountedAndRevokedDuringNoSpace(t *testing.T) {
 		revoker, _ := etcd.LeaseRevokerOf(member)
 		ids, err := revoker.AllLeases(ctx)
 		must(t, err)
+		mark, err := revoker.MarkHistory(ctx)
+		must(t, err)
 		for _, id := range ids {
 			use, err := revoker.LeaseUse(ctx, id)
 			must(t, err)
@@ -58,12 +60,48 @@ func TestRealLeasesAreCountedAndRevokedDuringNoSpace(t *testing.T) {
 				must(t, revoker.RevokeLease(ctx, id))
 			}
 		}
+		if puts, err := revoker.AttachedSince(ctx, mark, ids); err != nil || len(puts) > 0 {
+			t.Errorf("without writes: %v, %v", puts, err)
+		}
 		if each := (before - inUse(2)) / leaked; each < 60 || each > 100 {
 			t.Errorf("a lease took %d bytes", each)
 		}
 		must(t, revoker.RevokeLease(ctx, ids[leaked]))
 		if _, err := revoker.LeaseUse(ctx, ids[leaked]); !errors.Is(err, etcd.ErrLeaseNotFound) {
 			t.Errorf("a revoked lease: %v", err)
+		}
+	})
+}
+
+func TestRealHistoryShowsAKeyThatARevocationDeleted(t *testing.T) {
+	onEachVersion(t, func(t *testing.T, version string) {
+		c := &signingCluster{processes: newProcesses(t, version), t: t}
+		c.start("a", "")
+		member, client, ctx := c.dial("a"), c.direct(t, "a"), within(t, time.Minute)
+		c.await(nil, func() error { return member.Read(ctx) })
+		lease, err := client.Grant(ctx, 86400)
+		must(t, err)
+		revoker, _ := etcd.LeaseRevokerOf(member)
+		mark, err := revoker.MarkHistory(ctx)
+		must(t, err)
+		attach, ids := clientv3.WithLease(lease.ID), []int64{int64(lease.ID)}
+		for _, op := range []clientv3.Op{clientv3.OpPut("lost", "v", attach), clientv3.OpPut("moved", "", attach), clientv3.OpPut("moved", "")} {
+			_, err = client.Do(ctx, op)
+			must(t, err)
+		}
+		must(t, revoker.RevokeLease(ctx, ids[0]))
+		puts, err := revoker.AttachedSince(ctx, mark, ids)
+		if err != nil || len(puts) != 1 {
+			t.Fatalf("got %v, %v", puts, err)
+		}
+		old, err := client.Get(ctx, string(puts[0].Key), clientv3.WithRev(puts[0].ModRevision))
+		if err != nil || old.Count != 1 || string(old.Kvs[0].Value) != "v" {
+			t.Fatalf("got %v, %v", old, err)
+		}
+		_, err = client.Compact(ctx, old.Header.Revision)
+		must(t, err)
+		if _, err := revoker.AttachedSince(ctx, mark, ids); !errors.Is(err, etcd.ErrCompacted) {
+			t.Errorf("after a compaction: %v", err)
 		}
 	})
 }

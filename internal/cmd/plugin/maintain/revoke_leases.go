@@ -1,11 +1,11 @@
 package maintain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,11 +24,14 @@ const (
 	// parallelRevokes is low because etcd commits its database for each revocation, and the writes of clients queue behind them.
 	parallelRevokes = 16
 	// leaseTimeout outlasts the defragmentation or restart with which the operator clears NOSPACE while the command runs.
-	leaseTimeout      = 5 * time.Minute
-	leasesPerProgress = 20_000
+	leaseTimeout = 5 * time.Minute
+	// leasesPerBatch takes about a second. After each batch, the command looks for keys that it has deleted.
+	leasesPerBatch        = 256
+	leaseProgressInterval = 5 * time.Second
 
 	revokeRisk = `Each lease is checked just before it is revoked, but etcd cannot do both in one step. If a client attaches a key in
-between, that key is deleted. A client that uses a revoked lease later gets an error. Writes are slower meanwhile.`
+between, that key is deleted: the command then stops, and names the key and the revision that has its value.
+A client that uses a revoked lease later gets an error. Writes are slower meanwhile.`
 )
 
 // revokeOptions holds the flags of "revoke-leases", and its results.
@@ -102,25 +105,95 @@ func listLeases(ctx context.Context, from *observe.Member) (etcd.LeaseRevoker, [
 
 // revokeAll goes through the leases in the order of their IDs, so that whole pages of the database become free early.
 func (m *revokeOptions) revokeAll(ctx context.Context, member etcd.LeaseRevoker, ids []int64) error {
-	group, running := errgroup.WithContext(ctx)
-	group.SetLimit(parallelRevokes)
-	for i, id := range ids {
-		if running.Err() != nil {
-			break
+	var checked int64
+	var printed time.Time
+	for batch := range slices.Chunk(ids, leasesPerBatch) {
+		if now := m.Clock.Now(); checked > 0 && now.Sub(printed) >= leaseProgressInterval {
+			_, _ = fmt.Fprintf(m.ErrOut, "Checked %s of %s leases.\n", ui.Number(checked), ui.Number(int64(len(ids))))
+			printed = now
 		}
-		if i > 0 && i%leasesPerProgress == 0 {
-			_, _ = fmt.Fprintf(m.ErrOut, "Checked %s leases.\n", ui.Number(int64(i)))
+		if err := m.revokeBatch(ctx, member, batch); err != nil {
+			return err
 		}
-		group.Go(func() error { return m.revokeWithRetries(running, member, id) })
+		checked += int64(len(batch))
 	}
-	return cmp.Or(group.Wait(), ctx.Err())
+	return nil
 }
 
-func (m *revokeOptions) revokeWithRetries(ctx context.Context, member etcd.LeaseRevoker, id int64) error {
+func (m *revokeOptions) revokeBatch(ctx context.Context, member etcd.LeaseRevoker, ids []int64) error {
+	var start etcd.HistoryMark
+	err := retryLeaseStep(ctx, func(ctx context.Context) (err error) {
+		start, err = member.MarkHistory(ctx)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read the revision: %w", err)
+	}
+	recorder := &revokeRecorder{LeaseRevoker: member}
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(parallelRevokes)
+	for _, id := range ids {
+		group.Go(func() error {
+			if err := running.Err(); err != nil {
+				return err
+			}
+			return retryLeaseStep(running, func(ctx context.Context) error { return m.revokeIfIdle(ctx, recorder, id) })
+		})
+	}
+	return errors.Join(group.Wait(), m.reportLostKeys(ctx, recorder, start))
+}
+
+// revokeRecorder remembers the leases whose revocation was sent and not denied. One that has timed out may take effect too.
+type revokeRecorder struct {
+	etcd.LeaseRevoker
+	mu   sync.Mutex
+	sent []int64
+}
+
+func (r *revokeRecorder) RevokeLease(ctx context.Context, id int64) error {
+	err := r.LeaseRevoker.RevokeLease(ctx, id)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !errors.Is(err, etcd.ErrPermission) {
+		r.sent = append(r.sent, id)
+	}
+	return err
+}
+
+// reportLostKeys returns an error unless the history shows that the revocations have deleted no key.
+func (m *revokeOptions) reportLostKeys(ctx context.Context, member *revokeRecorder, start etcd.HistoryMark) error {
+	if len(member.sent) == 0 {
+		return nil
+	}
+	var lost []etcd.Event
+	err := retryLeaseStep(ctx, func(ctx context.Context) (err error) {
+		lost, err = member.AttachedSince(ctx, start, member.sent)
+		return err
+	})
+	// Not in the error, whose text Ctrl-C or --timeout may replace.
+	for _, e := range lost {
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: the key %q was probably deleted with lease %x. Until the next compaction, "+
+			"etcdctl get --rev %d reads its value.\n", e.Key, e.Lease, e.ModRevision)
+	}
+	switch {
+	case err != nil:
+		_, _ = fmt.Fprintf(m.ErrOut, "Warning: it is unknown whether the last %d revocations have deleted keys.\n", len(member.sent))
+		return fmt.Errorf("read the history: %w", err)
+	case len(lost) > 0:
+		return errors.New("a client still attaches keys to idle leases: stop it, or raise --idle")
+	}
+	return nil
+}
+
+// retryLeaseStep repeats a step while the member is unavailable. It makes at least one attempt, and Ctrl-C interrupts none: otherwise a
+// deleted key could go unnoticed.
+func retryLeaseStep(ctx context.Context, step func(context.Context) error) error {
 	transient := []error{etcd.ErrUnreachable, etcd.ErrNoLeader, etcd.ErrAmbiguous, context.DeadlineExceeded}
 	var failed error
 	err := wait.PollUntilContextTimeout(ctx, time.Second, leaseTimeout, true, func(ctx context.Context) (bool, error) {
-		failed = m.revokeIfIdle(ctx, member, id)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 15*time.Second)
+		defer cancel()
+		failed = step(ctx)
 		return !slices.ContainsFunc(transient, func(e error) bool { return errors.Is(failed, e) }), nil
 	})
 	return errors.Join(err, failed)
