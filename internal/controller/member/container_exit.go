@@ -210,6 +210,8 @@ var logPatterns = []struct {
 		"Was the raft log corrupted", "cannot use none as id",
 	}},
 	{v1alpha2.FailureDiskFull, []string{"failed to create WAL"}}, // the launcher has checked that the volume is writable
+	// The apply loop logs a panic a second time, without its error. That pushes the first line out of the 2 KiB that the kubelet keeps.
+	{v1alpha2.FailureDiskFull, []string{`"panic":"failed to save snapshot"`}},
 	{v1alpha2.FailureCorruptDatabase, []string{"failed to open database"}},
 	{v1alpha2.FailureRemovedFromEtcd, []string{"server is stopping", "the member has been permanently removed"}},
 }

@@ -55,6 +55,7 @@ var recordedExits = map[string]struct {
 	"disk-full":         {v1alpha2.FailureDiskFull, "the volume is full"},
 	"disk-full-restart": {v1alpha2.FailureDiskFull, "the volume is full"},
 	"disk-full-torn":    {v1alpha2.FailureDiskFull, "the volume is full: failed to repair WAL"},
+	"disk-full-snap":    {v1alpha2.FailureDiskFull, "the volume is full: failed to save snapshot"},
 
 	"join-not-added": {v1alpha2.FailureMembershipMoved, "member count is unequal"},
 	"join-moved":     {v1alpha2.FailureMembershipMoved, "member count is unequal"},
