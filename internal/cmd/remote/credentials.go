@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -72,10 +73,14 @@ func (obs *Observer) memberDialer(ctx context.Context, c *v1alpha2.EtcdCluster) 
 }
 
 // checkUser returns an error if etcd rejects the user in --credentials-secret. The cluster would seem to be down otherwise.
-func checkUser(dialer etcd.Dialer, o *Observation) error {
+func (obs *Observer) checkUser(dialer etcd.Dialer, o *Observation) error {
 	user, isNamed := dialer.(userDialer)
 	for _, m := range o.State.Members {
-		if isNamed && m.Probe.AccessDenied() && !m.Probe.IsLoginUnanswered() {
+		switch isLoggedIn := errors.Is(m.Probe.Err, etcd.ErrPermission); {
+		case !isNamed, isLoggedIn && obs.AnyUser:
+		case isLoggedIn:
+			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w; this command needs the role root", m.Probe.Err)
+		case m.Probe.AccessDenied() && !m.Probe.IsLoginUnanswered():
 			return fmt.Errorf("etcd rejects the user in --credentials-secret: %w%s%s", m.Probe.Err,
 				textfile.Hint("the username", user.name), textfile.Hint("the password", user.password.Reveal()))
 		}

@@ -25,7 +25,7 @@ func TestCredentialsComeFromTheKeyThatTheSpecNames(t *testing.T) {
 func TestAUserIsNotRejectedForLackOfAQuorum(t *testing.T) {
 	for answer, rejected := range map[error]bool{etcd.ErrAuthFailed: true, etcd.ErrLoginUnanswered: false} {
 		s := &observe.State{Members: []*observe.Member{{Probe: observe.ProbeResult{Err: answer}}}}
-		if err := checkUser(userDialer{name: "jane"}, &Observation{State: s}); (err != nil) != rejected {
+		if err := new(Observer).checkUser(userDialer{name: "jane"}, &Observation{State: s}); (err != nil) != rejected {
 			t.Errorf("%v: got %v", answer, err)
 		}
 	}

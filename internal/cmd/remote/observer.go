@@ -29,8 +29,10 @@ type Observer struct {
 	Dialer etcd.Dialer
 	// Credentials is the name of a Secret with an etcd user; empty means the operator's own credentials.
 	Credentials string
-	Failure     func(pod string) error // why a Pod could not be reached through the API server; nil if it was reached
-	Now         func() time.Time
+	// AnyUser accepts a user who may log in, but not read the status of members.
+	AnyUser bool
+	Failure func(pod string) error // why a Pod could not be reached through the API server; nil if it was reached
+	Now     func() time.Time
 
 	last *observe.State // its connections are closed after the next observation
 
@@ -76,7 +78,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	assumeStillStuck(observed.Members)
 	observed.NoSlot = queuedSlots(c)
 	o.State = state
-	if err := checkUser(dialer, o); err != nil {
+	if err := obs.checkUser(dialer, o); err != nil {
 		return nil, err
 	}
 	o.Cluster = state.Cluster

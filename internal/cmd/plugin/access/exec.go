@@ -26,7 +26,7 @@ import (
 type runner struct{ cli.Target }
 
 func execCommand(s *cli.Session) *cobra.Command {
-	r := &runner{cli.Target{Session: s}}
+	r := &runner{cli.Target{Session: s, AnyUser: true}}
 	cmd := &cobra.Command{
 		Use:   "exec CLUSTER -- ARGUMENTS...",
 		Short: "Run etcdctl in a healthy member, for example to read keys",
@@ -76,7 +76,11 @@ Stdin is forwarded only if etcdctl reads it: for txn, put without a value, passw
 // healthyPod returns the Pod of the member in --pod, or of any healthy one.
 func (r *runner) healthyPod(o *remote.Observation) (*corev1.Pod, error) {
 	for i, member := range o.State.Members {
-		if o.PlannerInput.Members[i].Healthy() && member.Pod != nil && (r.Pod == "" || r.Pod == member.Object.Name) {
+		serves := o.PlannerInput.Members[i].Healthy()
+		if errors.Is(member.Probe.Err, etcd.ErrPermission) { // the user has logged in, but may not read the status
+			serves = o.PlannerInput.Members[i].Ready
+		}
+		if serves && member.Pod != nil && (r.Pod == "" || r.Pod == member.Object.Name) {
 			return member.Pod, nil
 		}
 	}

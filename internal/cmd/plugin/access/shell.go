@@ -20,7 +20,7 @@ import (
 )
 
 func shellCommand(s *cli.Session) *cobra.Command {
-	r := &runner{cli.Target{Session: s}}
+	r := &runner{cli.Target{Session: s, AnyUser: true}}
 	return &cobra.Command{
 		Use:   "shell CLUSTER",
 		Short: "Run etcdctl commands interactively",

@@ -19,7 +19,8 @@ import (
 // Target is the cluster or the member for a command that sends requests to etcd directly, such as defrag.
 type Target struct {
 	*Session
-	Pod string // --pod: the member to work on; the name of the cluster may then be left out
+	AnyUser bool   // the command works without the role root
+	Pod     string // --pod: the member to work on; the name of the cluster may then be left out
 
 	// Observer is created by the first call of Find, and then reused to keep its connections.
 	Observer *remote.Observer
@@ -79,6 +80,7 @@ func (m *Target) findKey(ctx context.Context, args []string) (key types.Namespac
 		if m.Observer, err = m.NewObserver(); err != nil {
 			return key, err
 		}
+		m.Observer.AnyUser = m.AnyUser
 	}
 	switch {
 	case len(args) > 0:
