@@ -72,7 +72,8 @@ var Checks = []Check{
 	{"SlowDisk", Warning, "Use faster storage, or nodes whose disks are less busy. Each write waits for the disks of a majority.", slowDisk},
 	{"SlowDatabase", Warning, "Use faster storage, or write less at a time.", slowDatabase},
 	{"SlowNetwork", Warning, "Keep members in one region, or raise `options.heartbeatIntervalMilliseconds`, " +
-		"and `options.electionTimeoutMilliseconds` with it. etcd advises about one round trip; three avoid this warning.", slowNetwork},
+		"and `options.electionTimeoutMilliseconds` with it, at most threefold at a time. " +
+		"etcd advises about one round trip; three avoid this warning.", slowNetwork},
 	{"LeaderChanges", Warning, "Check for slow disks, a slow network, or too little CPU. Writes stall during each election.", leaderChanges},
 	{"ClocksApart", Warning, "Synchronize the clocks of the nodes. Certificates may count as expired, or as not valid yet.", clocksApart},
 	{"RemedyFailed", Warning, "The operator tries again after a change of limits, quota, members or data.", remedyFailed},
