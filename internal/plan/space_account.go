@@ -110,24 +110,16 @@ func (d Database) NeedsAdvice() bool {
 
 // Advice says what takes the space, and how to get more. It has no figures, so that a status does not change with each write.
 func (d Database) Advice() string {
-	const history = "the history seems to take most of the space in use: "
 	const leases = "leases without keys take much of the space: stop the client that leaks them, and "
 	const raise = "raise options.quotaBackendBytes, or "
 	thenDefragment := ", then " + d.command("defrag")
-	if d.noSpace {
-		thenDefragment = ""
-	}
 	switch {
 	case d.hasLeakedLeases() && d.noSpace: // etcd revokes only some hundred leases a second
 		return leases + d.shrink() + "; to allow writes sooner, also raise options.quotaBackendBytes"
 	case d.hasLeakedLeases():
 		return leases + d.shrink() + thenDefragment
-	case d.isMostlyHistory() && d.noSpace:
-		return history + "the operator compacts it; " + d.limitHistory()
-	case d.isMostlyHistory() && !d.Scanned: // a few large keys beside a small, busy one have the same metrics
-		return history + "run " + d.command("compact") + thenDefragment + "; " + d.limitHistory() + "; if that frees little, " + d.shrink()
 	case d.isMostlyHistory():
-		return history + "run " + d.command("compact") + thenDefragment + "; " + d.limitHistory()
+		return "the history seems to take most of the space in use: " + d.dropHistory()
 	case d.Parts().Free > d.Size/5:
 		return "much of the file is free: run " + d.command("defrag")
 	case d.Scanned && d.noSpace:
@@ -157,6 +149,17 @@ func (d Database) shrink() string {
 		return "run " + d.command("revoke-leases")
 	}
 	return "find keys or leases to remove with " + d.command("usage")
+}
+
+func (d Database) dropHistory() string {
+	if d.noSpace {
+		return "the operator compacts it; " + d.limitHistory()
+	}
+	advice := "run " + d.command("compact") + ", then " + d.command("defrag") + "; " + d.limitHistory()
+	if !d.Scanned { // a few large keys beside a small, busy one have the same metrics
+		advice += "; if that frees little, " + d.shrink()
+	}
+	return advice
 }
 
 func (d Database) limitHistory() string {
