@@ -44,8 +44,14 @@ func TestAdviceForAClusterWithoutAnOperatorEndsItsFindings(t *testing.T) {
 	c.stopOperator()
 	c.followAdvice("OperatorAbsent", func() { c.scaleOperator(2) })
 
-	c.handTo(c.startShard())
+	shard := c.startShard()
 	c.stopOperator()
+	c.await("only the shard runs", func() { // a terminating operator could still take the cluster
+		var pods corev1.PodList
+		c.Expect(testbed.List(c.ctx, &pods, client.InNamespace(operatorNamespace))).To(gomega.Succeed())
+		c.Expect(pods.Items).To(gomega.HaveLen(1))
+	})
+	c.handTo(shard)
 	c.label("shard=misspelled")
 	c.followAdvice("NotSelected", func() { c.label("shard=e2e") })
 
