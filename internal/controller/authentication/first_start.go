@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/observe"
@@ -38,7 +37,7 @@ func chooseWork(observed *observe.State, denied bool) (connects, prepares bool) 
 
 // prepareFirstStart takes the next step towards a first start with authentication.
 func (r *Reconciler) prepareFirstStart(ctx context.Context, s *authState, observed *observe.State) (time.Duration, error) {
-	if password := s.passwords[s.auth.Want.Root].Reveal(); !utf8.ValidString(password) || strings.ContainsRune(password, 0) {
+	if password := s.passwords[s.auth.Want.Root].Reveal(); strings.ContainsRune(password, 0) {
 		s.auth.Want.Root = "" // an environment variable cannot hold this password
 		s.problems = append(s.problems, "the root password must be valid UTF-8 without NUL bytes")
 	}
