@@ -37,6 +37,8 @@ if [ -z "${KUBECONFIG:-}" ] || [ "$config" -ef "$testbed_config" ]; then
 	# needed to start new Pods for a new image.
 	settings+=(--set etcdImageRepository=localhost/etcd
 		--set-string "podAnnotations.image-digest=$(sha256sum <bin/etcd-operator.tar | cut -c1-16)")
+	domain=$(sed -n 's/.*"domain":"\([^"]*\)".*/\1/p' .testbed/run/network.json 2>/dev/null || true)
+	[ -z "$domain" ] || settings+=(--set "clusterDomain=$domain")
 	# End-to-end tests need these values, which the charts of earlier releases lack.
 	[ -n "${RELEASE:-}" ] || settings+=(--set networkPolicy.forClusters=true --set allowCustomization=true)
 elif [ -z "$image" ]; then

@@ -13,6 +13,9 @@ import (
 
 // StartAddOn builds an add-on if necessary, and starts it on a running testbed.
 func (c *Cluster) StartAddOn(ctx context.Context, name string) error {
+	if _, err := controlplane.FindAddOn(c.Layout, name); err != nil {
+		return err
+	}
 	if err := c.Build(ctx, []string{name}); err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (c *Cluster) saveSettings(nodes int, addOns []string, speed profile.Profile
 // node returns a node of the cluster.
 func (c *Cluster) node(number int) node.Node {
 	tools, _ := machine.FindTools()
-	return node.Node{Number: number, Layout: c.Layout, Tools: tools, Profile: c.profile()}
+	return node.Node{Number: number, Layout: c.Layout, Tools: tools, Profile: c.profile(), Network: c.network()}
 }
 
 // isOwner reports whether the testbed that was last started on this machine is the one of this folder. A machine runs only one testbed.

@@ -92,7 +92,7 @@ func (c *Cluster) Partition(ctx context.Context, name string, fromHost bool) err
 		return err
 	}
 	return c.locked(ctx, func() error {
-		return errors.Join(network.Partition(ctx, id.PID, fromHost), c.routeServices(ctx))
+		return errors.Join(c.network().Partition(ctx, id.PID, fromHost), c.routeServices(ctx))
 	})
 }
 
@@ -149,7 +149,7 @@ func (c *Cluster) routeServices(ctx context.Context) error {
 	for n := 1; n <= c.nodes(); n++ {
 		id, ok := c.table().Get(node.Name(n))
 		if ok && id.Alive() && !network.Partitioned(ctx, id.PID) {
-			return network.RouteServices(ctx, n)
+			return c.network().RouteServices(ctx, n)
 		}
 	}
 	return nil

@@ -97,7 +97,7 @@ func (c *Cluster) askAPIServer(ctx context.Context, owned bool) (version string,
 }
 
 func (c *Cluster) nodeStatus(ctx context.Context, n int, owned bool, states map[string]controlplane.NodeState) NodeStatus {
-	p := NodeStatus{Name: node.Name(n), IP: network.NodeIP(n)}
+	p := NodeStatus{Name: node.Name(n), IP: c.network().NodeIP(n)}
 	if id, ok := c.table().Get(p.Name); ok && owned && id.Alive() {
 		p.Running, p.PID = true, id.PID
 		p.Partitioned = network.Partitioned(ctx, id.PID)

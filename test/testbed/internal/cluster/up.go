@@ -29,12 +29,17 @@ type UpOptions struct {
 	Profile profile.Profile
 	// Kubernetes is a folder with ready-made programs, or empty for the same Kubernetes as at the last start.
 	Kubernetes string
+	// Network is the zero value for the same network as at the last start.
+	Network network.Config
 }
 
 // Up builds missing programs and starts everything that is not running.
 func (c *Cluster) Up(ctx context.Context, o UpOptions) error {
 	o.Nodes, o.Profile = cmp.Or(o.Nodes, c.nodes(), DefaultNodes), cmp.Or(o.Profile, c.profile())
 	if err := c.useKubernetes(ctx, o.Kubernetes); err != nil {
+		return err
+	}
+	if err := c.useNetwork(o.Network); err != nil {
 		return err
 	}
 	if err := c.buildNeeded(ctx, o); err != nil {
@@ -159,7 +164,7 @@ func (c *Cluster) InstallTools(ctx context.Context) error {
 // startControlPlane sets up the network and starts the control plane. It starts the nodes too, so that they boot and import images while
 // the API server starts.
 func (c *Cluster) startControlPlane(ctx context.Context, o UpOptions) error {
-	if err := network.Up(ctx); err != nil {
+	if err := c.network().Up(ctx); err != nil {
 		return err
 	}
 	if err := controlplane.Configure(c.Layout, o.Nodes); err != nil {
@@ -176,7 +181,7 @@ func (c *Cluster) startControlPlane(ctx context.Context, o UpOptions) error {
 			return err
 		}
 	}
-	if err := network.RouteServices(ctx, 1); err != nil {
+	if err := c.network().RouteServices(ctx, 1); err != nil {
 		return err
 	}
 	client, err := controlplane.NewClient(c.Layout)

@@ -53,6 +53,8 @@ func newUp(o *options) *cobra.Command {
 		"fast, or production for Kubernetes' default timers and slow volumes (default: the same as last time, or fast)")
 	cmd.Flags().StringVar(&want.Kubernetes, "kubernetes", "",
 		"folder with ready-made programs of Kubernetes (default: the same as last time, or compile "+build.KubeVersion+")")
+	cmd.Flags().BoolVar(&want.Network.IPv6, "ipv6", false, `give nodes, Pods and Services only IPv6 addresses (until "down --wipe")`)
+	cmd.Flags().StringVar(&want.Network.Domain, "cluster-domain", "", "DNS domain (default: the same as last time, or cluster.local)")
 	cmd.Flags().StringSliceVar(&want.Etcd, "etcd", []string{build.DefaultEtcd},
 		"etcd versions for which nodes get images, named localhost/etcd:vVERSION; supported: "+strings.Join(build.EtcdVersions(), ", "))
 	cmd.Flags().StringSliceVar(&want.With, "with", nil,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/test/testbed/internal/build"
 	"github.com/cozystack/etcd-operator/test/testbed/internal/layout"
+	"github.com/cozystack/etcd-operator/test/testbed/internal/network"
 )
 
 // ErrNoAddOn means that an add-on with this name does not exist.
@@ -37,6 +38,8 @@ type AddOn struct {
 	Ready []string
 	// APIService names the API that it adds to the API server, if any. The object is one of Manifests.
 	APIService string
+	// IPv6 is true if it also works in a cluster with IPv6.
+	IPv6 bool
 }
 
 // addOns returns all add-ons.
@@ -44,10 +47,10 @@ func addOns(l layout.Layout) []AddOn {
 	return []AddOn{
 		{
 			Name: "cert-manager", Programs: []string{"cert-manager"}, Manifests: certManagerManifests,
-			CRDs: l.Bin(build.CRDFolder), Ready: []string{"http://" + certManagerReady + "/readyz"},
+			CRDs: l.Bin(build.CRDFolder), Ready: []string{"http://" + certManagerReady + "/readyz"}, IPv6: true,
 		},
 		{Name: registry, Programs: []string{registry}, Data: l.Run(registry), Ready: []string{registryURL + "/v2/"}},
-		{Name: "s3", Programs: []string{s3Plain, s3TLS}, Data: l.Buckets(), Ready: []string{S3URL, S3TLSURL}},
+		{Name: "s3", Programs: []string{s3Plain, s3TLS}, Data: l.Buckets(), Ready: []string{s3URL(l), s3TLSURL(l)}, IPv6: true},
 		{Name: azure, Programs: []string{azure}, Ready: []string{azureURL}},
 		{Name: gcs, Programs: []string{gcs}, Ready: []string{gcsURL}},
 		vpaAddOn(l),
@@ -80,9 +83,13 @@ func IsAddOn(name string) bool { return slices.Contains(AddOns(), name) }
 // FindAddOn returns the add-on with this name.
 func FindAddOn(l layout.Layout, name string) (AddOn, error) {
 	for _, a := range addOns(l) {
-		if a.Name == name {
-			return a, nil
+		if a.Name != name {
+			continue
 		}
+		if network.Of(l).IPv6 && !a.IPv6 {
+			return AddOn{}, fmt.Errorf("the add-on %s needs IPv4, but the testbed has IPv6", name)
+		}
+		return a, nil
 	}
 	return AddOn{}, fmt.Errorf("%w %q: use one of %s", ErrNoAddOn, name, strings.Join(AddOns(), ", "))
 }

@@ -18,7 +18,8 @@ import (
 
 // Client sends the few requests to the API server that the testbed command needs.
 type Client struct {
-	http *http.Client
+	http   *http.Client
+	server string
 }
 
 // NodeState is the state of a node according to its Node object.
@@ -46,11 +47,11 @@ func NewClient(l layout.Layout) (*Client, error) {
 	}
 	config := &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: pool, MinVersion: tls.VersionTLS12}
 	transport := &http.Transport{TLSClientConfig: config}
-	return &Client{http: &http.Client{Transport: transport, Timeout: 5 * time.Second}}, nil
+	return &Client{http: &http.Client{Transport: transport, Timeout: 5 * time.Second}, server: network.Of(l).APIServer()}, nil
 }
 
 func (c *Client) request(ctx context.Context, method, path string) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, network.APIServer+path, nil)
+	req, err := http.NewRequestWithContext(ctx, method, c.server+path, nil)
 	if err != nil {
 		return nil, fmt.Errorf("make request: %w", err)
 	}

@@ -1,7 +1,6 @@
 package controlplane
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 
@@ -71,17 +70,18 @@ func etcdArgs(l layout.Layout) []string {
 }
 
 func apiserverArgs(l layout.Layout) []string {
+	net := network.Of(l)
 	return []string{
 		"--etcd-servers=" + etcdClient,
-		"--bind-address=" + network.HostIP, "--advertise-address=" + network.HostIP,
-		fmt.Sprintf("--secure-port=%d", network.APIPort),
+		"--bind-address=" + net.HostIP(), "--advertise-address=" + net.HostIP(),
+		"--secure-port=" + network.APIPort,
 		"--client-ca-file=" + l.PKI("ca.crt"),
 		"--tls-cert-file=" + l.PKI("apiserver.crt"), "--tls-private-key-file=" + l.PKI("apiserver.key"),
 		"--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true", "--anonymous-auth=true",
-		"--service-account-issuer=https://kubernetes.default.svc." + network.ClusterDomain,
+		"--service-account-issuer=https://kubernetes.default.svc." + net.ClusterDomain(),
 		"--service-account-key-file=" + l.PKI("sa.pub"), "--service-account-signing-key-file=" + l.PKI("sa.key"),
-		"--service-cluster-ip-range=" + network.ServiceNet,
+		"--service-cluster-ip-range=" + net.ServiceNet(),
 		"--kubelet-client-certificate=" + l.PKI("apiserver-kubelet-client.crt"),
 		"--kubelet-client-key=" + l.PKI("apiserver-kubelet-client.key"),
 		"--kubelet-certificate-authority=" + l.PKI("ca.crt"), "--kubelet-preferred-address-types=InternalIP",

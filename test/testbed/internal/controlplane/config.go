@@ -26,7 +26,8 @@ var Manifests []byte
 
 // Configure writes keys, kubeconfigs and the DNS configuration for a cluster with this many nodes.
 func Configure(l layout.Layout, nodes int) error {
-	if err := certificates(l, nodes); err != nil {
+	net := network.Of(l)
+	if err := certificates(l, net, nodes); err != nil {
 		return fmt.Errorf("make certificates: %w", err)
 	}
 	t, err := template.New("Corefile").Parse(corefile)
@@ -35,7 +36,7 @@ func Configure(l layout.Layout, nodes int) error {
 	}
 	var b bytes.Buffer
 	values := map[string]string{
-		"HostIP": network.HostIP, "Domain": network.ClusterDomain,
+		"HostIP": net.HostIP(), "Domain": net.ClusterDomain(),
 		"Kubeconfig": l.PKI("coredns.conf"), "RootZone": l.Run("root.zone"),
 	}
 	if err := t.Execute(&b, values); err != nil {
@@ -50,7 +51,7 @@ func Configure(l layout.Layout, nodes int) error {
 	return nil
 }
 
-func certificates(l layout.Layout, nodes int) error {
+func certificates(l layout.Layout, net network.Config, nodes int) error {
 	ca, err := pki.Open(l.PKI(), "ca")
 	if err != nil {
 		return err
@@ -65,38 +66,38 @@ func certificates(l layout.Layout, nodes int) error {
 	if err := front.Issue(pki.Request{Name: "front-proxy-client", CommonName: "front-proxy-client"}); err != nil {
 		return err
 	}
-	for _, r := range serverCertificates(nodes) {
+	for _, r := range serverCertificates(net, nodes) {
 		if err := ca.Issue(r); err != nil {
 			return err
 		}
 	}
 	for _, r := range clientCertificates(nodes) {
-		if err := ca.Kubeconfig(r, network.APIServer, l.PKI(r.Name+".conf")); err != nil {
+		if err := ca.Kubeconfig(r, net.APIServer(), l.PKI(r.Name+".conf")); err != nil {
 			return err
 		}
 	}
 	admin := pki.Request{Name: "admin", CommonName: "admin", Organization: "system:masters"}
-	return ca.Kubeconfig(admin, network.APIServer, l.Kubeconfig())
+	return ca.Kubeconfig(admin, net.APIServer(), l.Kubeconfig())
 }
 
 // serverCertificates returns the certificates for servers, and for the one client that does not use a kubeconfig.
-func serverCertificates(nodes int) []pki.Request {
+func serverCertificates(net network.Config, nodes int) []pki.Request {
 	requests := []pki.Request{
 		{
 			Name: "apiserver", CommonName: "kube-apiserver", Server: true,
 			DNS: []string{
 				"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
-				"kubernetes.default.svc." + network.ClusterDomain,
+				"kubernetes.default.svc." + net.ClusterDomain(),
 			},
-			IPs: []string{"127.0.0.1", network.APIServiceIP, network.HostIP},
+			IPs: []string{"127.0.0.1", net.APIServiceIP(), net.HostIP()},
 		},
-		{Name: "s3", CommonName: "s3", Server: true, DNS: []string{"localhost"}, IPs: []string{network.HostIP}},
+		{Name: "s3", CommonName: "s3", Server: true, DNS: []string{"localhost"}, IPs: []string{net.HostIP()}},
 		{Name: "apiserver-kubelet-client", CommonName: "kube-apiserver-kubelet-client", Organization: "system:masters"},
 	}
 	for n := 1; n <= nodes; n++ {
 		requests = append(requests, pki.Request{
 			Name: node.Name(n) + "-server", CommonName: "system:node:" + node.Name(n), Organization: "system:nodes",
-			DNS: []string{node.Name(n)}, IPs: []string{network.NodeIP(n)}, Server: true,
+			DNS: []string{node.Name(n)}, IPs: []string{net.NodeIP(n)}, Server: true,
 		})
 	}
 	return requests

@@ -50,7 +50,7 @@ func TestConfigure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{network.HostIP, network.APIServiceIP, "kubernetes.default.svc"} {
+	for _, name := range []string{network.HostIP, network.Of(l).APIServiceIP(), "kubernetes.default.svc"} {
 		if err := cert.VerifyHostname(name); err != nil {
 			t.Error(err)
 		}

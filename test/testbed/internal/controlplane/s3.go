@@ -16,33 +16,31 @@ import (
 const (
 	s3Plain   = "s3"
 	s3TLS     = "s3-tls"
-	s3Address = network.HostIP + ":9000"
-	s3TLSAddr = network.HostIP + ":9443"
+	s3Port    = "9000"
+	s3TLSPort = "9443"
 	s3Region  = "us-east-1"
 )
 
-// S3URL and S3TLSURL are the addresses of the S3 server for Pods and for this machine.
-const (
-	S3URL    = "http://" + s3Address
-	S3TLSURL = "https://" + s3TLSAddr
-)
+func s3URL(l layout.Layout) string    { return "http://" + network.Of(l).HostPort(s3Port) }
+func s3TLSURL(l layout.Layout) string { return "https://" + network.Of(l).HostPort(s3TLSPort) }
 
 // s3Credentials is the template of the file s3.env. S3 clients know its variables, except the last one, which is specific to the testbed.
 const s3Credentials = `AWS_ACCESS_KEY_ID=testbed
 AWS_SECRET_ACCESS_KEY=%s
 AWS_REGION=` + s3Region + `
-AWS_ENDPOINT_URL=` + S3URL + `
+AWS_ENDPOINT_URL=%s
 AWS_CA_BUNDLE=%s
-TESTBED_S3_TLS_URL=` + S3TLSURL + `
+TESTBED_S3_TLS_URL=%s
 `
 
 func s3Args(l layout.Layout) []string {
-	return []string{"--port", s3Address, "--region", s3Region, "posix", l.Buckets()}
+	return []string{"--port", network.Of(l).HostPort(s3Port), "--region", s3Region, "posix", l.Buckets()}
 }
 
 func s3TLSArgs(l layout.Layout) []string {
 	return []string{
-		"--port", s3TLSAddr, "--cert", l.PKI("s3.crt"), "--key", l.PKI("s3.key"), "--region", s3Region, "posix", l.Buckets(),
+		"--port", network.Of(l).HostPort(s3TLSPort), "--cert", l.PKI("s3.crt"), "--key", l.PKI("s3.key"),
+		"--region", s3Region, "posix", l.Buckets(),
 	}
 }
 
@@ -54,7 +52,7 @@ func s3Env(l layout.Layout) ([]string, error) {
 	}
 	raw, err := os.ReadFile(l.S3Credentials())
 	if errors.Is(err, os.ErrNotExist) {
-		raw = fmt.Appendf(nil, s3Credentials, rand.Text(), l.PKI("ca.crt"))
+		raw = fmt.Appendf(nil, s3Credentials, rand.Text(), s3URL(l), l.PKI("ca.crt"), s3TLSURL(l))
 		err = os.WriteFile(l.S3Credentials(), raw, 0o600)
 	}
 	if err != nil {

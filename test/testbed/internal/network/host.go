@@ -24,14 +24,23 @@ func linkExists(name string) bool {
 	return err == nil
 }
 
+// setAddress returns the arguments of ip that give the bridge or a node its address.
+func (c Config) setAddress(device, address string) []string {
+	args := []string{"addr", "replace", address + c.nodeMask(), "dev", device}
+	if c.IPv6 {
+		args = append(args, "nodad") // nothing can listen on an address during duplicate address detection
+	}
+	return args
+}
+
 // Up creates the bridge on the host if it is missing.
-func Up(ctx context.Context) error {
+func (c Config) Up(ctx context.Context) error {
 	if !linkExists(Bridge) {
 		if err := ip(ctx, "link", "add", Bridge, "type", "bridge"); err != nil {
 			return fmt.Errorf("create bridge: %w", err)
 		}
 	}
-	if err := ip(ctx, "addr", "replace", HostIP+"/24", "dev", Bridge); err != nil {
+	if err := ip(ctx, c.setAddress(Bridge, c.HostIP())...); err != nil {
 		return fmt.Errorf("set the address of the bridge: %w", err)
 	}
 	if err := ip(ctx, "link", "set", Bridge, "up"); err != nil {
@@ -64,14 +73,14 @@ func Down(ctx context.Context) error {
 }
 
 // Connect connects a node to the bridge. pid is PID 1 of the node, which waits for eth0 and configures it.
-func Connect(ctx context.Context, n, pid int) error {
+func (c Config) Connect(ctx context.Context, n, pid int) error {
 	if err := Disconnect(ctx, n); err != nil {
 		return err
 	}
 	steps := [][]string{
 		{"link", "add", vethName(n), "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(pid)},
 		{"link", "set", vethName(n), "master", Bridge, "up"},
-		{"route", "replace", NodePodNet(n), "via", NodeIP(n)},
+		{"route", "replace", c.NodePodNet(n), "via", c.NodeIP(n)},
 	}
 	for _, s := range steps {
 		if err := ip(ctx, s...); err != nil {
@@ -93,8 +102,8 @@ func Disconnect(ctx context.Context, n int) error {
 }
 
 // RouteServices routes the host's traffic to Services through a node, where kube-proxy translates the addresses.
-func RouteServices(ctx context.Context, n int) error {
-	if err := ip(ctx, "route", "replace", ServiceNet, "via", NodeIP(n)); err != nil {
+func (c Config) RouteServices(ctx context.Context, n int) error {
+	if err := ip(ctx, "route", "replace", c.ServiceNet(), "via", c.NodeIP(n)); err != nil {
 		return fmt.Errorf("route Services through node %d: %w", n, err)
 	}
 	return nil

@@ -7,17 +7,24 @@ import (
 )
 
 func TestAddressesFitTogether(t *testing.T) {
-	nodes, pods := netip.MustParsePrefix(NodeNet), netip.MustParsePrefix(PodNet)
-	services := netip.MustParsePrefix(ServiceNet)
-	if !nodes.Contains(netip.MustParseAddr(HostIP)) || !services.Contains(netip.MustParseAddr(APIServiceIP)) {
-		t.Error("the host or the API service is outside of its network")
+	checkAddresses(t, Config{})
+	checkAddresses(t, Config{IPv6: true})
+}
+
+func checkAddresses(t *testing.T, c Config) {
+	t.Helper()
+	nodes := netip.MustParsePrefix(c.HostIP() + c.nodeMask())
+	pods := netip.MustParsePrefix(c.PodNet())
+	services := netip.MustParsePrefix(c.ServiceNet())
+	if !services.Contains(netip.MustParseAddr(c.APIServiceIP())) {
+		t.Error("the API service is outside of its network")
 	}
 	if nodes.Overlaps(pods) || pods.Overlaps(services) || nodes.Overlaps(services) {
 		t.Error("two networks overlap")
 	}
-	seen := map[string]bool{HostIP: true}
+	seen := map[string]bool{c.HostIP(): true}
 	for n := 1; n <= MaxNodes; n++ {
-		ip, own := NodeIP(n), netip.MustParsePrefix(NodePodNet(n))
+		ip, own := c.NodeIP(n), netip.MustParsePrefix(c.NodePodNet(n))
 		if seen[ip] || !nodes.Contains(netip.MustParseAddr(ip)) {
 			t.Errorf("node %d has the address %s", n, ip)
 		}
@@ -35,7 +42,7 @@ func TestAddressesFitTogether(t *testing.T) {
 
 func TestPartitionRules(t *testing.T) {
 	for fromHost, want := range map[bool]string{false: `oifname "eth0" drop`, true: "ip daddr " + HostIP + " drop"} {
-		rules := partitionRules(fromHost)
+		rules := Config{}.partitionRules(fromHost)
 		if !strings.Contains(rules, want) || strings.Contains(rules, "%!") || strings.Count(rules, partitionTable) != 3 {
 			t.Errorf("rules are\n%s", rules)
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // ConfigureNode runs inside a node. It waits for eth0, and sets addresses, routes and forwarding.
-func ConfigureNode(ctx context.Context, n int) error {
+func (c Config) ConfigureNode(ctx context.Context, n int) error {
 	for !linkExists("eth0") {
 		select {
 		case <-ctx.Done():
@@ -18,13 +18,14 @@ func ConfigureNode(ctx context.Context, n int) error {
 	}
 	steps := [][]string{
 		{"link", "set", "lo", "up"},
-		{"addr", "replace", NodeIP(n) + "/24", "dev", "eth0"},
+		c.setAddress("eth0", c.NodeIP(n)),
 		{"link", "set", "eth0", "up"},
-		{"route", "replace", "default", "via", HostIP},
+		// The host cannot turn off IPv6 forwarding for the bridge alone. Without a default route, nodes send it nothing for other machines.
+		{"route", "replace", c.byFamily("default", c.ServiceNet()), "via", c.HostIP()},
 	}
 	for m := 1; m <= MaxNodes; m++ {
 		if m != n {
-			steps = append(steps, []string{"route", "replace", NodePodNet(m), "via", NodeIP(m)})
+			steps = append(steps, []string{"route", "replace", c.NodePodNet(m), "via", c.NodeIP(m)})
 		}
 	}
 	for _, s := range steps {
@@ -32,11 +33,12 @@ func ConfigureNode(ctx context.Context, n int) error {
 			return fmt.Errorf("configure network: %w", err)
 		}
 	}
-	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
+	forwarding := c.byFamily("/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv6/conf/all/forwarding")
+	if err := os.WriteFile(forwarding, []byte("1"), 0o644); err != nil {
 		return fmt.Errorf("enable forwarding: %w", err)
 	}
 	// Without this setting, Pods on the same node cannot reach each other through Services. The file is missing if the kernel has no
 	// br_netfilter, and then the setting has no effect.
-	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("1"), 0o644)
+	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-"+c.byFamily("iptables", "ip6tables"), []byte("1"), 0o644)
 	return nil
 }

@@ -24,23 +24,23 @@ table inet %[1]s {
 	cutHost = `add table inet %[1]s
 delete table inet %[1]s
 table inet %[1]s {
-	chain in { type filter hook prerouting priority -400; ip saddr %[2]s drop; }
-	chain out { type filter hook postrouting priority 400; ip daddr %[2]s drop; }
+	chain in { type filter hook prerouting priority -400; %[3]s saddr %[2]s drop; }
+	chain out { type filter hook postrouting priority 400; %[3]s daddr %[2]s drop; }
 }
 `
 )
 
 // Partition disconnects a node from everything, or only from the host and its control plane. pid is PID 1 of the node.
-func Partition(ctx context.Context, pid int, fromHost bool) error {
-	if err := nft(ctx, pid, partitionRules(fromHost)); err != nil {
+func (c Config) Partition(ctx context.Context, pid int, fromHost bool) error {
+	if err := nft(ctx, pid, c.partitionRules(fromHost)); err != nil {
 		return fmt.Errorf("disconnect the node: %w", err)
 	}
 	return nil
 }
 
-func partitionRules(fromHost bool) string {
+func (c Config) partitionRules(fromHost bool) string {
 	if fromHost {
-		return fmt.Sprintf(cutHost, partitionTable, HostIP)
+		return fmt.Sprintf(cutHost, partitionTable, c.HostIP(), c.byFamily("ip", "ip6"))
 	}
 	return fmt.Sprintf(cutAll, partitionTable)
 }

@@ -18,8 +18,8 @@ var configTemplates = template.Must(template.ParseFS(configFiles, "config/*"))
 // configs returns the contents of the node's configuration files by file name.
 func (n Node) configs() map[string]string {
 	values := map[string]any{
-		"HostIP": network.HostIP, "Domain": network.ClusterDomain, "PodNet": network.PodNet,
-		"NodePodNet": network.NodePodNet(n.Number), "CgroupRoot": cgroup.Path(n.Name()),
+		"HostIP": n.Network.HostIP(), "Domain": n.Network.ClusterDomain(), "PodNet": n.Network.PodNet(), "AnyIP": n.Network.AnyIP(),
+		"NodePodNet": n.Network.NodePodNet(n.Number), "CgroupRoot": cgroup.Path(n.Name()),
 		"PKI": n.Layout.PKI(), "Name": n.Name(), "Runc": n.Tools.Runc, "CNI": n.Tools.CNI, "Minor": n.Minor,
 		"Registry": network.RegistryAddress, "Registries": n.Dir("registries"), "Tuned": n.Profile != profile.Production,
 	}

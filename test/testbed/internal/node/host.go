@@ -43,7 +43,7 @@ func (n Node) Start(ctx context.Context, table process.Table) (started bool, err
 		return false, err
 	}
 	id, _ := table.Get(n.Name())
-	if err := network.Connect(ctx, n.Number, id.PID); err != nil {
+	if err := n.Network.Connect(ctx, n.Number, id.PID); err != nil {
 		return true, err
 	}
 	return true, nil

@@ -27,7 +27,7 @@ func (n Node) Init() error {
 		return fmt.Errorf("set host name: %w", err)
 	}
 	// This must come before the supervisor's wait loop starts, because it uses os/exec.
-	if err := network.ConfigureNode(ctx, n.Number); err != nil {
+	if err := n.Network.ConfigureNode(ctx, n.Number); err != nil {
 		return err
 	}
 	failed := make(chan error, 1)
@@ -82,7 +82,7 @@ func (n Node) boot(s *supervisor) error {
 	if err := n.importImages(s); err != nil {
 		return err
 	}
-	address := fmt.Sprintf("%s:%d", network.HostIP, network.APIPort)
+	address := n.Network.HostPort(network.APIPort)
 	if err := await("tcp", address, 10*time.Minute); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ type Node struct {
 	Layout  layout.Layout
 	Tools   machine.Tools
 	Profile profile.Profile
+	Network network.Config
 	// Minor is the minor version of the kubelet. Start sets it.
 	Minor int
 }
@@ -44,7 +45,7 @@ func Name(number int) string { return "node" + strconv.Itoa(number) }
 func (n Node) Name() string { return Name(n.Number) }
 
 // IP returns the node's address.
-func (n Node) IP() string { return network.NodeIP(n.Number) }
+func (n Node) IP() string { return n.Network.NodeIP(n.Number) }
 
 // Dir returns the folder of the node's state, or a path in it.
 func (n Node) Dir(name ...string) string {

@@ -5,6 +5,7 @@ mode: nftables
 {{- if eq .Minor 30}}
 featureGates: {NFTablesProxyMode: true}
 {{- end}}
+bindAddress: "{{.AnyIP}}"
 clusterCIDR: {{.PodNet}}
 conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
 oomScoreAdj: 0

@@ -6,7 +6,7 @@ cgroupRoot: {{.CgroupRoot}}
 failCgroupV1: false
 failSwapOn: false
 oomScoreAdj: 0
-clusterDNS: [{{.HostIP}}]
+clusterDNS: ["{{.HostIP}}"]
 clusterDomain: {{.Domain}}
 resolvConf: ""
 authentication: {anonymous: {enabled: false}, webhook: {enabled: true}, x509: {clientCAFile: {{.PKI}}/ca.crt}}
