@@ -211,7 +211,7 @@ func (j *joiner) draftClientTLS() {
 	if flags["cert-file"] != "" && flags["trusted-ca-file"] == "" { // whether or not the user has a certificate
 		clients.Auto.ClientAuthentication = v1alpha2.ClientAuthenticationNone
 	}
-	clients.AcceptPlaintext = strings.Contains(flags["listen-client-urls"], "http://0.0.0.0:")
+	clients.AcceptPlaintext = j.old.first().offersPlaintext()
 	if others := p.trusted.Without(p.roots.Fingerprints()); others.Len() > 0 {
 		clients.AdditionalCASecretRef = &v1alpha2.CASecretReference{Name: j.cluster.Name + "-client-cas"}
 		j.addSecret(clients.AdditionalCASecretRef.Name, map[string][]byte{pki.BundleEntry: others.PEM()})

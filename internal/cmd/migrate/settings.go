@@ -230,6 +230,15 @@ func (s *settings) port(flag string, otherwise int32) int32 {
 	return otherwise
 }
 
+// offersPlaintext reports whether clients outside the Pod can connect without TLS.
+func (s *settings) offersPlaintext() bool {
+	return slices.ContainsFunc(strings.Split(s.flags["listen-client-urls"], ","), func(listener string) bool {
+		host, _ := splitURL(listener)
+		ip := net.ParseIP(host)
+		return strings.HasPrefix(listener, "http://") && ip != nil && !ip.IsLoopback()
+	})
+}
+
 // endpoint returns a URL that reaches this member only. It prefers the advertised one, which the certificate covers.
 func (s *settings) endpoint() string {
 	spec, host := s.pod.Spec, s.pod.Status.PodIP
