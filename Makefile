@@ -45,7 +45,7 @@ comma := ,
 .PHONY: help
 help: ## List the targets
 	@awk 'BEGIN {FS = ":.*## "} /^##@ / {printf "\n%s\n", substr($$0, 5)} \
-		/^[a-zA-Z0-9_-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+		/^[a-zA-Z0-9_.-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: quickstart
 quickstart: ## Demonstrate the operator in the cluster of KUBECONFIG, else in kind, else in a local testbed
@@ -270,16 +270,17 @@ testbed-addons: $(TESTBED) ## Build the testbed's add-ons, which only some end-t
 
 # TESTBED_KUBERNETES is conda-forge, or a folder with ready-made programs. By default, the testbed compiles Kubernetes.
 CONDA_KUBERNETES := $(if $(filter conda-forge,$(TESTBED_KUBERNETES)),bin/kubernetes/bin/kubelet)
+KUBERNETES_FOLDER := $(or $(dir $(CONDA_KUBERNETES)),$(TESTBED_KUBERNETES))
 
-bin/kubernetes/bin/kubelet:
+bin/kubernetes/bin/kubelet bin/kubernetes-1.30/bin/kubelet bin/kubernetes-1.34/bin/kubelet: bin/%/bin/kubelet:
 	@type -P micromamba >/dev/null || { echo 'install micromamba, or set TESTBED_KUBERNETES to a folder' >&2; exit 1; }
-	micromamba create --quiet --yes --prefix "$(CURDIR)/bin/kubernetes" --override-channels --channel conda-forge \
-		kubernetes-{server,node,client}=1.34
+	micromamba create --quiet --yes --prefix "$(CURDIR)/bin/$*" --override-channels --channel conda-forge \
+		kubernetes-{server,node,client}=$(or $(word 2,$(subst -, ,$*)),1.34)
 
 .PHONY: testbed-up
 testbed-up: $(TESTBED) $(CONDA_KUBERNETES) ## Start a three-node Kubernetes on this machine (kubeconfig in .testbed/kubeconfig); TESTBED_PROFILE=production or fast
 	$(TESTBED) up $(addprefix --profile=,$(TESTBED_PROFILE)) $(addprefix --etcd=,$(TESTBED_ETCD)) \
-		--kubernetes="$(or $(dir $(CONDA_KUBERNETES)),$(TESTBED_KUBERNETES))"
+		--kubernetes="$(KUBERNETES_FOLDER)"
 
 .PHONY: testbed-down
 testbed-down: $(TESTBED) ## Stop the testbed and clean up after it
@@ -303,8 +304,18 @@ e2e: $(GOTESTSUM) $(TESTBED) ## Run end-to-end tests on the testbed (make testbe
 	$(TEST) -tags=$(TAGS),e2e -count=1 -parallel 32 -timeout 6h ./test/e2e/ $(ARGS) -args -suite=$(or $(SUITE),quick) $(MORE)
 
 .PHONY: e2e-full
-e2e-full: ## Run all end-to-end tests, which takes hours
+e2e-full: ## Run all end-to-end tests but that of IPv6, which takes hours
 	$(MAKE) --no-print-directory e2e SUITE=all
+
+.PHONY: test-kube-1.30 test-kube-1.34
+test-kube-1.30: ## Run the quick end-to-end tests on Kubernetes 1.30 from conda-forge, on an emptied testbed
+test-kube-1.34: ## The same on Kubernetes 1.34
+test-kube-1.30 test-kube-1.34: test-kube-%: bin/kubernetes-%/bin/kubelet
+	hack/test-platform.sh quick --kubernetes=$(<D)
+
+.PHONY: test-ipv6
+test-ipv6: $(CONDA_KUBERNETES) ## Create, heal, save and recover a cluster with IPv6 and another cluster domain, on an emptied testbed
+	hack/test-platform.sh ipv6 --ipv6 --cluster-domain=kube.example --kubernetes="$(KUBERNETES_FOLDER)"
 
 .PHONY: test-release
 test-release: $(TESTBED) $(TOOLS)/helm ## Install, upgrade and remove the operator from the files of releases, on an emptied testbed

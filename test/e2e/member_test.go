@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"net"
 	"strconv"
 	"time"
 
@@ -107,7 +108,7 @@ func (c *cluster) clientService() *corev1.Service {
 // put writes a key through the client Service, as applications do.
 func (c *cluster) put(key, value string) {
 	c.t.Helper()
-	client := c.dial(c.clientService().Spec.ClusterIP + ":2379")
+	client := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
 	c.await("the client Service accepts a write", func() {
 		_, err := client.Put(c.callContext(), key, value)
 		c.Expect(err).NotTo(gomega.HaveOccurred())
@@ -117,7 +118,7 @@ func (c *cluster) put(key, value string) {
 // value reads a key through the client Service. It returns an empty string if the key does not exist.
 func (c *cluster) value(key string) (value string) {
 	c.t.Helper()
-	client := c.dial(c.clientService().Spec.ClusterIP + ":2379")
+	client := c.dial(net.JoinHostPort(c.clientService().Spec.ClusterIP, "2379"))
 	c.await("the client Service answers a read", func() {
 		got, err := client.Get(c.callContext(), key)
 		c.Expect(err).NotTo(gomega.HaveOccurred())

@@ -62,6 +62,7 @@ func selectSuites(names string) error {
 	}
 	var tests []string
 	if names == "all" {
+		delete(suites, "ipv6") // it needs a testbed on which the others cannot run
 		names = strings.Join(slices.Sorted(maps.Keys(suites)), ",")
 	}
 	for name := range strings.SplitSeq(names, ",") {

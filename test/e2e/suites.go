@@ -260,6 +260,7 @@ var suites = map[string][]string{
 		"TestDefaultClusterIsCreatedHealedAndRolled",
 		"TestDefaultClusterIsRestoredInPlace",
 	},
+	"ipv6": {"TestClusterLivesWithIPv6AndAnotherDomain"},
 	"applications": {
 		"TestApplicationInAnotherNamespaceFollowsANewCA",
 		"TestClientsOfTheManualOutlastARenewalAndARestart",
