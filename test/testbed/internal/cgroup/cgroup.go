@@ -17,6 +17,9 @@ const Mount = "/sys/fs/cgroup"
 // parent holds the cgroups of all nodes.
 const parent = "etcd-operator-testbed"
 
+// kubeletControllers are those that a kubelet requires in its v2 cgroup, if the root has them.
+var kubeletControllers = []string{"cpu", "cpuset", "hugetlb", "memory", "pids"}
+
 // Tree is the machine's cgroup file system.
 type Tree struct {
 	// Root is the mount point. Tests use another folder.
@@ -99,10 +102,9 @@ func (t Tree) delegate(dir string) error {
 		if slices.Contains(have, c) {
 			continue
 		}
-		// Enable one at a time, because the kernel may refuse some, such as cpu while real-time processes run. Only memory and pids are
-		// required.
+		// Enable one at a time, because the kernel may refuse one that no kubelet uses.
 		err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+c), 0o644)
-		if err != nil && (c == "memory" || c == "pids") {
+		if err != nil && slices.Contains(kubeletControllers, c) {
 			return fmt.Errorf("enable %s for the children of %s: %w", c, dir, err)
 		}
 	}

@@ -100,3 +100,17 @@ func TestRemove(t *testing.T) {
 		t.Errorf("cgroups remain: %v", left)
 	}
 }
+
+func TestARefusedControllerIsAnErrorIfTheKubeletRequiresIt(t *testing.T) {
+	for controller, required := range map[string]bool{"cpu": true, "cpuset": true, "hugetlb": true, "memory": true, "rdma": false} {
+		tree := Tree{Root: t.TempDir()}
+		put(t, controller, tree.Root, "cgroup.controllers")
+		// Even root can only read this file.
+		if err := os.Symlink("/proc/self/statm", filepath.Join(tree.Root, "cgroup.subtree_control")); err != nil {
+			t.Fatal(err)
+		}
+		if err := tree.delegate(tree.Root); (err != nil) != required {
+			t.Errorf("%s: got %v", controller, err)
+		}
+	}
+}
