@@ -30,7 +30,7 @@ func (c *Cluster) Required(etcd ...string) []string {
 	return wanted
 }
 
-// buildNeeded builds the control plane with its etcd, and the requested etcd images and add-ons.
+// buildNeeded checks the machine. Then it builds the control plane with its etcd, and the requested etcd images and add-ons.
 func (c *Cluster) buildNeeded(ctx context.Context, o UpOptions) error {
 	wanted := c.Required(o.Etcd...)
 	for _, name := range c.addOns(o.With...) {
@@ -40,6 +40,9 @@ func (c *Cluster) buildNeeded(ctx context.Context, o UpOptions) error {
 		wanted = append(wanted, name)
 	}
 	if err := c.Layout.Make(); err != nil {
+		return err
+	}
+	if err := c.checkMachine(ctx, wanted); err != nil {
 		return err
 	}
 	return c.Build(ctx, wanted)
