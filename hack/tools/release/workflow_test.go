@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -12,9 +13,13 @@ import (
 
 type workflowJob struct {
 	Uses, Needs string
-	Container   struct{ Image string }
+	With        struct{ Command string }
+	Container   any
 	Steps       []workflowStep
 }
+
+// setUp returns the container and the steps as text, without comments.
+func (j workflowJob) setUp() string { return fmt.Sprint(j.Container, j.Steps) }
 
 type workflowStep struct {
 	Uses, Run string
@@ -45,14 +50,14 @@ func TestAReleaseWaitsForTheTests(t *testing.T) {
 	if before := jobs[jobs["release"].Needs].Uses; before != "./.github/workflows/check.yaml" {
 		t.Errorf("the release waits for %q, want check.yaml", before)
 	}
-	if !slices.ContainsFunc(jobsOf(t, "check.yaml")["test"].Steps, func(s workflowStep) bool { return s.Run == "make test" }) {
+	if jobsOf(t, "check.yaml")["test"].With.Command != "make test" {
 		t.Error(`check.yaml does not run "make test"`)
 	}
 }
 
 // With the version of go.mod, setup-go would install exactly that patch, without the later security fixes.
 func TestAReleaseIsBuiltWithTheNewestPatchOfTheTestedGo(t *testing.T) {
-	tested := regexp.MustCompile(`\d+\.\d+`).FindString(jobsOf(t, "check.yaml")["test"].Container.Image)
+	tested := regexp.MustCompile(`\d+\.\d+`).FindString(fmt.Sprint(testJobs(t)["check.yaml"].Container))
 	if !slices.ContainsFunc(jobsOf(t, "release.yaml")["release"].Steps, func(s workflowStep) bool {
 		latest, _ := s.With["check-latest"].(bool)
 		return strings.HasPrefix(s.Uses, "actions/setup-go@") && s.With["go-version"] == tested && latest
