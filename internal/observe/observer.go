@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/egress"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -43,6 +44,8 @@ type Observer struct {
 	Certificates etcd.CertificateReader
 	// AllowCustomization lets clusters have custom images, flags and variables.
 	AllowCustomization bool
+	// Images is the administrator's list of etcd images. It may be empty.
+	Images etcdversion.Images
 }
 
 // Observe reads the cluster through the cache. If the cluster does not exist, apierrors.IsNotFound recognizes the

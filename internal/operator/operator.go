@@ -72,6 +72,7 @@ func newObserver(s Settings, d Dependencies) *observe.Observer {
 		Cached: d.Client, APIReader: d.APIReader, Recent: utilcache.NewExpiringWithClock(d.Clock), Now: d.Clock.Now,
 		Dialer: d.Dialer, Peers: d.Peers, Certificates: d.Certificates, Locator: d.Locator, ReadFetch: d.ReadFetch,
 		Histories: observe.NewHistories(d.Clock), ClientURL: observe.ClientURL, AllowCustomization: s.AllowCustomization,
+		Images: s.EtcdImages,
 	}
 	if s.CanWatchNodes() {
 		observer.Global = d.Client

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // Settings are what an administrator chooses for the controllers.
@@ -14,6 +15,8 @@ type Settings struct {
 	OperatorImage string
 	// EtcdImageRepository is the etcd image without its tag. The tag comes from a cluster's version, for example v3.6.16.
 	EtcdImageRepository string
+	// EtcdImages take precedence over EtcdImageRepository for the versions that they list.
+	EtcdImages etcdversion.Images
 	// ClusterDomain is the DNS domain of the Kubernetes cluster.
 	ClusterDomain string
 	// Proxy holds the proxy variables of the operator's own environment. The Pods that save and fetch snapshots get them too.
