@@ -181,8 +181,17 @@ func parseArgs(args []string) (options, error) {
 	if *address != "" {
 		o.hosts.Own = *address + " " + o.awaitedHost
 	}
-	o.command = flags.Args()
+	o.command = commandOf(flags)
 	return o, requireComplete(*l, o.command)
+}
+
+// commandOf returns the command after the flags, with the path that its program has in this image.
+func commandOf(flags *flag.FlagSet) []string {
+	command := flags.Args()
+	if len(command) > 0 {
+		command[0] = launcher.FindProgram(command[0])
+	}
+	return command
 }
 
 // startMember prepares a first start, if this is one, and then runs the command. With --peers, the command runs as a child, because the

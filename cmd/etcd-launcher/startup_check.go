@@ -20,7 +20,7 @@ func runStartupCheck(ctx context.Context, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("parse the flags: %w", err)
 	}
-	r.Command = flags.Args()
+	r.Command = commandOf(flags)
 	if len(r.Command) == 0 || r.URL == "" || r.Version == "" {
 		return errors.New("rehearse needs --url, --version and a command after --")
 	}

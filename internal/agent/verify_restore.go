@@ -105,7 +105,7 @@ func (a *Agent) newTemporaryMember(dir string) (*temporaryMember, error) {
 // command returns a command for one of etcd's programs, without the environment: etcd would use the variables ETCD_… as settings, and log
 // them.
 func (d *temporaryMember) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(d.programs, name), args...)
+	cmd := exec.Command(launcher.FindProgram(filepath.Join(d.programs, name)), args...)
 	cmd.Env = []string{"GOTRACEBACK=none"}
 	return cmd
 }

@@ -6,8 +6,20 @@ import (
 	"path/filepath"
 )
 
+// FindProgram returns usual, unless the image has a program of that name only in another directory of the PATH.
+func FindProgram(usual string) string {
+	for _, name := range []string{usual, filepath.Base(usual)} {
+		if found, err := exec.LookPath(name); err == nil {
+			return found
+		}
+	}
+	return usual
+}
+
 // restoreTool returns the path of etcdutl, given that of etcd.
-func restoreTool(etcd string) string { return filepath.Join(filepath.Dir(etcd), "etcdutl") }
+func restoreTool(etcd string) string {
+	return FindProgram(filepath.Join(filepath.Dir(etcd), "etcdutl"))
+}
 
 // MissingToolMessage is the termination message after ReportsMissingTool. It begins like RestartMessage, so the exit is not a crash.
 const MissingToolMessage = "the operator has restarted etcd to report that the image lacks etcdutl"
