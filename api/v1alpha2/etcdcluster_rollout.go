@@ -166,6 +166,9 @@ type RehearsalStatus struct {
 	// Template is the hash of the settings that were checked: the version, the options, the limits, the source of the
 	// image, and the last requested restart.
 	Template string `json:"template"`
+	// Image is the checked entry of etcdImages.
+	// +optional
+	Image string `json:"image,omitempty"`
 	// Result is Passed, Failed or Prevented.
 	Result RehearsalResult `json:"result"`
 	// Message describes why the check failed.

@@ -178,6 +178,10 @@ type EtcdClusterStatus struct {
 	// +optional
 	Template *MemberTemplate `json:"template,omitempty"`
 
+	// Image is the last known good etcd image, if the operator's etcdImages lists the version.
+	// +optional
+	Image string `json:"image,omitempty"`
+
 	// Rollout is the progress of rolling out the spec to the members.
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`

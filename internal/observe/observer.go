@@ -80,6 +80,7 @@ func (o *Observer) observe(ctx context.Context, from, unwatched client.Reader, k
 		return nil, plan.Cluster{}, err
 	}
 	s.limitCustomization(o.AllowCustomization)
+	s.useImages(o.Images)
 	s.restoreLastOrdinal(o.Now())
 	if err := o.findRestoreSource(ctx, from, s); err != nil {
 		return nil, plan.Cluster{}, err

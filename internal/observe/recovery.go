@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcd"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
@@ -55,6 +56,7 @@ type RecoveryObserver struct {
 
 	rootVersion string
 	loginError  error
+	imageList   etcdversion.Images
 }
 
 // Recovery returns the recovery observer for what has been read so far.
@@ -64,7 +66,7 @@ func (s *State) Recovery() *RecoveryObserver {
 		members: s.Members, membersAndSpares: s.membersAndSpares(), memberList: s.MemberList, voters: s.countVoters(),
 		memberPods: s.Pods, previousPods: s.PreviousPods, pvcs: s.pvcs(), orphans: s.Orphans, setAside: s.SetAside,
 		snapshots: s.snapshots, schedules: s.schedules,
-		rootVersion: s.rootVersion, loginError: s.loginError,
+		rootVersion: s.rootVersion, loginError: s.loginError, imageList: s.imageList,
 	}
 }
 

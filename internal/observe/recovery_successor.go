@@ -111,6 +111,7 @@ func (ro *RecoveryObserver) buildSuccessor(now time.Time) plan.Successor {
 		n.Problem = "the new member " + n.Name + " has lost its " + lost
 	case pod != nil:
 		n.Source, n.Outdated = ro.compareSuccessorPod(pod, m)
+		n.Outdated = n.Outdated || ro.hasOutdatedImage(pod, m)
 		n.State = plan.SuccessorHasPod
 		if record.Grant != nil {
 			setProgress(&n, pod)

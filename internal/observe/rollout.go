@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -25,6 +26,7 @@ type RolloutObserver struct {
 	hasOrphanedMembers  bool // the cluster starts from the volumes of a previous cluster whose members still exist
 	allowsCustomization bool
 	ignored             plan.Condition
+	imageList           etcdversion.Images
 }
 
 // Rollout returns the observer for a choice that BuildCluster has returned.
@@ -32,7 +34,7 @@ func (s *State) Rollout(choice plan.RolloutChoice) *RolloutObserver {
 	return &RolloutObserver{
 		choice: choice, cluster: s.Cluster, members: s.Members, classes: s.classes, checkPod: s.StartupCheck,
 		hasOrphanedMembers:  len(s.restoreSource.PreviousMembers) > 0,
-		allowsCustomization: s.allowsCustomization, ignored: s.ignored,
+		allowsCustomization: s.allowsCustomization, ignored: s.ignored, imageList: s.imageList,
 	}
 }
 

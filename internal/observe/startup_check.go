@@ -44,15 +44,19 @@ func (ro *RolloutObserver) passedStartupCheck() bool {
 // startupCheckRecord returns the recorded result for the template of the spec, or nil.
 func (ro *RolloutObserver) startupCheckRecord() *v1alpha2.RehearsalStatus {
 	r := ro.cluster.Status.Rollout
-	if r == nil || r.Rehearsal == nil || r.Rehearsal.Template != resource.StartupCheckHash(ro.Requested()) {
+	if r == nil || r.Rehearsal == nil || !ro.isCurrentCheck(r.Rehearsal.Template, r.Rehearsal.Image) {
 		return nil
 	}
 	return r.Rehearsal
 }
 
+func (ro *RolloutObserver) isCurrentCheck(hash, listedImage string) bool {
+	return hash == resource.StartupCheckHash(ro.Requested()) && listedImage == ro.ListedImage()
+}
+
 func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
 	r := plan.StartupCheck{
-		Required: desiredReplicas(ro.cluster) > 0 && ro.needsStartupCheck() && ro.isTemplateAllowed(),
+		Required: desiredReplicas(ro.cluster) > 0 && (ro.needsStartupCheck() || ro.hasUncheckedImage()) && ro.isTemplateAllowed(),
 		Version:  ro.Requested().Spec.Version,
 		Pod:      ro.startupCheckPod(now),
 		Obstacle: ro.templateObstacle(),
@@ -123,7 +127,7 @@ func (ro *RolloutObserver) startupCheckPod(now time.Time) plan.StartupCheckPod {
 	p := plan.StartupCheckPod{
 		Exists:   true,
 		Deleting: pod.DeletionTimestamp != nil,
-		Current:  pod.Annotations[v1alpha2.AnnotationTemplate] == resource.StartupCheckHash(ro.Requested()),
+		Current:  ro.isCurrentCheck(pod.Annotations[v1alpha2.AnnotationTemplate], resource.ListedImageOf(pod)),
 		Age:      now.Sub(pod.CreationTimestamp.Time),
 	}
 	if p.Deleting && ptr.Deref(pod.DeletionGracePeriodSeconds, 1) > 0 { // after a forced deletion only a finalizer can keep it

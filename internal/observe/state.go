@@ -87,6 +87,9 @@ type State struct {
 	snapshotsRead bool
 	schedules     []*v1alpha2.EtcdSnapshotSchedule
 
+	imageList         etcdversion.Images
+	hasDefaultVersion bool // neither the spec, the status nor a member names a version
+
 	// allowsCustomization is the administrator's permission. ignored says why limitCustomization has changed the spec.
 	allowsCustomization bool
 	ignored             plan.Condition

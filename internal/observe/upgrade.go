@@ -143,6 +143,7 @@ func (s *State) setDefaultVersion() {
 	if newest := newestTemplate(s.Members); c.Spec.Version == "" && newest != nil {
 		c.Spec.Version = newest.Version
 	}
+	s.hasDefaultVersion = c.Spec.Version == ""
 	c.Spec.Version = cmp.Or(c.Spec.Version, etcdversion.Newest())
 }
 
@@ -169,6 +170,7 @@ func (s *State) isMinorChanging() bool {
 // setUpgradeConditions sets what a change of the minor version depends on: the lifetime of certificates, a recent comparison of the
 // members' data, the fullest database, and a recent snapshot.
 func (s *State) setUpgradeConditions(v *plan.Versions, now time.Time) {
+	v.ListedPatch = s.listedPatch(cmp.Or(v.LastCommon, v.Cluster))
 	v.ShortLived = s.expiringCertificates(now)
 	var last plan.RecentComparison
 	if check := s.Cluster.Status.Consistency; check != nil && now.Sub(check.CheckedAt.Time) < maxCheckAge {

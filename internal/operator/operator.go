@@ -84,6 +84,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 	o.Cluster = &cluster.Reconciler{
 		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
+		EtcdImages:   s.EtcdImages,
 		Replacements: o.newLimiter(s.Limits.Replacements, cluster.RunningReplacements),
 		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
 		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
@@ -91,6 +92,7 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 	o.Member = &member.Reconciler{
 		Client: d.Client, APIReader: d.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
+		EtcdImages: s.EtcdImages,
 		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: d.ReadProgress,
 	}
 	o.Consistency = &consistency.Reconciler{
@@ -121,7 +123,8 @@ func (o *Operator) wireBackups(s Settings, d Dependencies) {
 	o.Snapshot = &snapshot.Reconciler{
 		Client: d.Client, APIReader: d.APIReader, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Progress: d.ReadProgress,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
-		Agents: o.newLimiter(s.Limits.Snapshots, snapshot.RunningAgents),
+		EtcdImages: s.EtcdImages,
+		Agents:     o.newLimiter(s.Limits.Snapshots, snapshot.RunningAgents),
 	}
 	o.LastSnapshot = &snapshot.LastSnapshotReconciler{Client: d.Client, APIReader: d.APIReader, Metrics: d.Metrics}
 	o.Schedule = &schedule.Reconciler{

@@ -25,6 +25,7 @@ type Versions struct {
 
 	// The following fields are only set while the spec asks for another minor version.
 
+	ListedPatch     string    // newest patch of the members' minor version in the list of images; empty if it has none
 	ShortLived      string    // certificates that expire soon, for messages; empty if none do
 	Compared        Condition // result of a recent comparison of the data of all voters
 	FullestDB       int       // usage of the fullest database, in percent of its quota
@@ -214,6 +215,10 @@ func (v Versions) patchBefore(wanted etcdversion.Version) string {
 	first := etcdversion.CheckChange(from, wanted, false).First
 	if first != "" && etcdversion.CheckChange(high, wanted, false).First == "" {
 		return high.String() // a member has a patch that is new enough
+	}
+	listed, _ := etcdversion.Parse(v.ListedPatch)
+	if etcdversion.IsOfMinor(first, listed) && etcdversion.CheckChange(listed, wanted, false).First == "" {
+		return v.ListedPatch
 	}
 	return first
 }

@@ -84,10 +84,6 @@ func annotateCustomization(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
 	}
 }
 
-func etcdImage(repository, version string, own v1alpha2.Customization) string {
-	return cmp.Or(own.ImageRepository, repository) + ":v" + version + own.ImageTagSuffix
-}
-
 // isVersion reports whether a string has the form of spec.version. Any other untrusted string could select an arbitrary image tag or
 // digest.
 var isVersion = regexp.MustCompile(`^[0-9]{1,9}\.[0-9]{1,9}\.[0-9]{1,9}$`).MatchString

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // Paths in a member's container. The launcher runs first in it, and starts etcd only if the volume belongs to the member. The marker
@@ -58,6 +59,8 @@ type PodIntent struct {
 	OperatorImage string
 	// EtcdRepository is the image of etcd without its tag.
 	EtcdRepository string
+	// EtcdImages take precedence over EtcdRepository.
+	EtcdImages etcdversion.Images
 	// PlatformUserIDs leaves the user and group IDs of the Pod to the platform.
 	PlatformUserIDs bool
 	// VolumeUID is the UID of the PVC. It is not used with medium Memory.
@@ -114,6 +117,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	annotateStart(m, pod)
 	annotatePromotion(m, in, pod)
 	annotateCustomization(m, pod)
+	annotateListedImage(&pod.ObjectMeta, ImagesFor(in.EtcdImages, m.Spec.Customization)[m.Spec.Version])
 	annotateLocalVolumes(m, pod)
 	annotateDefaultContainer(pod)
 	annotateCertificates(pod, in.Certificates)
@@ -204,7 +208,7 @@ func installContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 func etcdContainer(m *v1alpha2.EtcdMember, in PodIntent) corev1.Container {
 	c := corev1.Container{
 		Name:            EtcdContainer,
-		Image:           etcdImage(in.EtcdRepository, m.Spec.Version, m.Spec.Customization),
+		Image:           EtcdImage(in.EtcdRepository, in.EtcdImages, m.Spec.Version, m.Spec.Customization),
 		ImagePullPolicy: corev1.PullIfNotPresent,
 		Command:         []string{launcherPath, "start"},
 		Args:            etcdArgs(m, in),
@@ -295,9 +299,7 @@ func etcdArgs(m *v1alpha2.EtcdMember, in PodIntent) []string {
 func VersionOf(pod *corev1.Pod) string {
 	for _, c := range pod.Spec.Containers {
 		if c.Name == EtcdContainer {
-			// Policies that pin images append a digest to the tag. A registry may have a port.
-			tagged, _, _ := strings.Cut(c.Image, "@")
-			_, version, _ := strings.Cut(path.Base(tagged), ":v")
+			version := etcdversion.OfImage(c.Image)
 			if pod.Annotations[annotationCustomization] != "" {
 				version, _, _ = strings.Cut(version, "-") // imageTagSuffix
 			}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/snapshot/task"
 )
 
@@ -30,6 +31,8 @@ type AgentIntent struct {
 	Deadline int64
 
 	OperatorImage, EtcdRepository string
+	// EtcdImages take precedence over EtcdRepository.
+	EtcdImages etcdversion.Images
 	// PlatformUserIDs leaves the user and group IDs of the Pod to the platform.
 	PlatformUserIDs bool
 	// Members is the spec of the cluster, from which the Pod takes its placement and resources. If the cluster no longer exists, they
@@ -149,6 +152,9 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 	if r := job.Spec.Template.Spec.Containers[0].Resources; len(r.Limits)+len(r.Requests) > 0 {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.AnnotationAgentResources, r.String())
 	}
+	if in.Kind == task.Verify {
+		annotateListedImage(&job.ObjectMeta, ImagesFor(in.EtcdImages, in.Customization)[in.EtcdVersion])
+	}
 	if in.Source.UID != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.LabelClusterUID, string(in.Source.UID))
 	}
@@ -194,6 +200,9 @@ func AttemptNumber(job *batchv1.Job) int {
 // resources. The resources come from an annotation, because admission policies may change the Pod template.
 func JobDependencies(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
+	if image := ListedImageOf(job); image != "" {
+		needs["image "+image] = true
+	}
 	for _, v := range job.Spec.Template.Spec.Volumes {
 		switch {
 		case v.PersistentVolumeClaim != nil:

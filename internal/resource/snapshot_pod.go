@@ -75,7 +75,7 @@ func useEtcdImage(pod *corev1.PodSpec, in AgentIntent) {
 	pod.InitContainers = []corev1.Container{install}
 	pod.Volumes = append(pod.Volumes, emptyDir(volumeAgent))
 
-	agent.Image = etcdImage(in.EtcdRepository, in.EtcdVersion, in.Customization)
+	agent.Image = EtcdImage(in.EtcdRepository, in.EtcdImages, in.EtcdVersion, in.Customization)
 	agent.Command[0] = staged
 	agent.VolumeMounts = append(agent.VolumeMounts, corev1.VolumeMount{Name: volumeAgent, MountPath: agentDir, ReadOnly: true})
 }

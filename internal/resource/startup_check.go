@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 )
 
 // StartupCheckContainer is the name of the container in which the startup check runs etcd. Before a rollout, this check shows whether
@@ -20,6 +21,7 @@ const StartupCheckContainer = "rehearsal"
 // StartupCheckIntent is what the startup check Pod needs in addition to its cluster.
 type StartupCheckIntent struct {
 	OperatorImage, EtcdRepository string
+	EtcdImages                    etcdversion.Images
 	PlatformUserIDs               bool // the platform chooses the user and group IDs of the Pod
 }
 
@@ -108,6 +110,7 @@ func StartupCheck(c *v1alpha2.EtcdCluster, in StartupCheckIntent) *corev1.Pod {
 	}
 	pod.Spec.Volumes = []corev1.Volume{emptyDir(volumeData), emptyDir(volumeLauncher)}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationTemplate, StartupCheckHash(c))
+	annotateListedImage(&pod.ObjectMeta, ImagesFor(in.EtcdImages, c.Spec.Customization)[c.Spec.Version])
 	return pod
 }
 
@@ -139,13 +142,14 @@ func startupCheckContainer(c *v1alpha2.EtcdCluster, in StartupCheckIntent) corev
 		"--initial-advertise-peer-urls=" + peer,
 		"--initial-cluster=" + componentStartupCheck + "=" + peer,
 	}
+	env := []corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}, {Name: "PATH", Value: defaultPath}} // members ignore the image's PATH too
 	return corev1.Container{
 		Name:                     StartupCheckContainer,
-		Image:                    etcdImage(in.EtcdRepository, c.Spec.Version, c.Spec.Customization),
+		Image:                    EtcdImage(in.EtcdRepository, in.EtcdImages, c.Spec.Version, c.Spec.Customization),
 		ImagePullPolicy:          corev1.PullIfNotPresent,
 		Command:                  []string{launcherPath, "rehearse"},
 		Args:                     append(args, withExtraArgs(tunedFlags(c.Spec.Version, OptionsOf(c)), c.Spec.ExtraArgs)...),
-		Env:                      append([]corev1.EnvVar{{Name: "GOTRACEBACK", Value: "none"}}, extraEnv(c.Spec.Env)...),
+		Env:                      append(env, extraEnv(c.Spec.Env)...),
 		Resources:                smallRequests(c.Spec.Resources),
 		SecurityContext:          containerSecurity(),
 		TerminationMessagePolicy: corev1.TerminationMessageReadFile,

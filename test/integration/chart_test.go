@@ -82,6 +82,9 @@ func TestChartRefusesInvalidValues(t *testing.T) {
 		"serviceAccount.create=false":                                   "needs serviceAccount.name",
 		"replicaCount=-1":                                               "/replicaCount",
 		"manager.watchNamespace={a}":                                    "'watchNamespace'",
+		`etcdImages.3\.7\.4=etcd:v3.7.4-fips`:                           "REPOSITORY:v3.7.4@",
+		`etcdImages.3\.7\.4=etcd:v3.7.4@sha256:0123`:                    "64 digits",
+		`etcdImages.3.7.4=etcd:v3.7.4`:                                  "backslash",
 		"etcdImage.repository=registry/etcd:v3":                         "/etcdImage/repository",
 	} {
 		t.Run(setting, func(t *testing.T) {

@@ -115,6 +115,10 @@ spec:
             - name: ETCD_IMAGE_REPOSITORY
               value: {{ . | quote }}
             {{- end }}
+            {{- with include "etcd-operator.etcdImages" . }}
+            - name: ETCD_IMAGES
+              value: {{ . | quote }}
+            {{- end }}
             {{- if ne (toString .Values.platformUserIDs) "auto" }}
             - name: PLATFORM_USER_IDS
               value: {{ .Values.platformUserIDs | quote }}

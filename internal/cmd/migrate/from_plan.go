@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/internal/bytesize"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -20,7 +21,7 @@ import (
 func (f *copier) draftCluster(ctx context.Context, key types.NamespacedName) error {
 	f.draft = newDraft(key)
 	spec := &f.cluster.Spec
-	spec.Version = upload.VersionFor(f.status.Version)
+	spec.Version = remote.ListedImages(ctx, f.api).NewestOr(upload.VersionFor(f.status.Version))
 	f.inheritOptions(f.readSourcePod(ctx))
 	oldQuota := cmp.Or(f.api.quotaOf(ctx, f.source, f.status), resource.Quota(spec.Options, apiresource.Quantity{}))
 	f.setQuota(max(oldQuota, 2*f.status.DBSize))

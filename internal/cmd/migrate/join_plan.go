@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/cmd/remote"
 	"github.com/cozystack/etcd-operator/internal/cmd/upload"
 	"github.com/cozystack/etcd-operator/internal/etcd"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
@@ -271,7 +272,7 @@ func (j *joiner) draftCluster(ctx context.Context) error {
 	spec.Replicas = new(int32(max(len(old.list.Members), 3) | 1)) // odd, and at least 3
 	spec.Version = old.statuses[0].Version
 	if versionWithoutProbes.MatchString(spec.Version) {
-		spec.Version = upload.VersionFor(spec.Version)
+		spec.Version = remote.ListedImages(ctx, j.api).NewestOr(upload.VersionFor(spec.Version))
 	}
 	if _, port := splitURL(old.target.Endpoint); port != resource.ClientPort && len(old.pods) > 0 {
 		spec.ClientService = &v1alpha2.ClientServiceSpec{Port: port} // the old Pod DNS names will resolve to this Service

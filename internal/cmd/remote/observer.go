@@ -57,7 +57,7 @@ func (obs *Observer) Observe(ctx context.Context, key types.NamespacedName) (*Ob
 	lenient := &lenientReader{Reader: obs.Reader}
 	observer := &observe.Observer{
 		Cached: lenient, APIReader: lenient, Dialer: dialer, ClientURL: observe.ClientURL, Now: obs.Now, Timeout: obs.extraTimeout(ctx, key),
-		AllowCustomization: allowsCustomization(c),
+		AllowCustomization: allowsCustomization(c), Images: resource.RecordedImages(c),
 	}
 	state, observed, err := observer.Observe(ctx, key)
 	switch {

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
@@ -48,7 +49,8 @@ type Reconciler struct {
 	Metrics  Metrics
 	Now      func() time.Time
 
-	OperatorImage, EtcdRepository string          // images of the startup check
+	OperatorImage, EtcdRepository string // images of the startup check
+	EtcdImages                    etcdversion.Images
 	PlatformUserIDs               bool            // Pods get no user and group IDs, so that the platform assigns them
 	Proxy                         []corev1.EnvVar // proxy variables for access to object stores
 

@@ -171,7 +171,7 @@ func (r *Reconciler) recordStartupCheck(ctx context.Context, s *observe.State, o
 	requested := s.Rollout(observed.RolloutChoice).Requested()
 	result := &v1alpha2.RehearsalStatus{
 		Template: resource.StartupCheckHash(requested), Result: observe.StartupCheckResult(step.Result), Message: step.Message,
-		Time: metav1.NewTime(r.Now()),
+		Time: metav1.NewTime(r.Now()), Image: s.Rollout(observed.RolloutChoice).ListedImage(),
 	}
 	return r.recordRollout(ctx, s, func(rollout *v1alpha2.RolloutStatus) { rollout.Rehearsal = result })
 }

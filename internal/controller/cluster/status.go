@@ -36,6 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *observe.State, observe
 	}
 	before := s.Cluster.DeepCopy()
 	s.Cluster.Status = buildStatus(s, observed, d, r.Now())
+	r.setImage(s)
 	r.syncTimes.record(s)
 	r.setRisks(ctx, s, observed)
 	if equality.Semantic.DeepEqual(before.Status, s.Cluster.Status) {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/provision"
 	"github.com/cozystack/etcd-operator/internal/resource"
@@ -33,6 +34,8 @@ type Reconciler struct {
 
 	OperatorImage  string // image that contains the launcher as /etcd-launcher
 	EtcdRepository string // etcd image without its tag
+	// EtcdImages take precedence over EtcdRepository.
+	EtcdImages etcdversion.Images
 	// AllowCustomization lets clusters have custom images, flags and variables.
 	AllowCustomization bool
 	// PlatformUserIDs leaves the user and group IDs of Pods to the platform.
@@ -153,6 +156,7 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 	if err := s.readFetchInputs(ctx, r.APIReader); err != nil {
 		return nil, provision.Decision{}, fmt.Errorf("read the state of the member: %w", err)
 	}
+	s.needsImage = r.needsListedImage(s)
 	s.backOff = s.readBackOff(r.Now())
 	s.neverStarted = s.grantUsed() && (r.neverStarted.contains(req.NamespacedName, s.member.Status.Grant.PodUID) || s.neverRan())
 	return s, provision.Next(s.planObjects()), nil

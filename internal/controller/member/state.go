@@ -42,6 +42,7 @@ type memberState struct {
 
 	isPartlyCached bool // some objects come from the cache: see confirm.go
 	nextPodRefused bool // a failing Pod is kept, because Kubernetes would reject the next one
+	needsImage     bool // etcd fails to start, and the list of images has another reference now
 	neverStarted   bool // the Pod that was allowed to start on an empty volume (the grant) ended before etcd started
 
 	missingMounts []string // missing certificate objects that the Pod has to mount, as "Kind name"
@@ -202,6 +203,7 @@ func (s *memberState) planPod() provision.Pod {
 	p.Deleting = !pod.DeletionTimestamp.IsZero()
 	p.Terminated = resource.HasEnded(pod)
 	p.StaleNodePreference = s.hasStalePreference()
+	p.NeedsImage = s.needsImage
 	p.Gated = resource.IsGated(pod)
 	p.HasGrant = resource.HoldsGrant(pod)
 	p.UsedGrant = s.grantUsed() && m.Status.Grant.PodUID == string(pod.UID)

@@ -58,6 +58,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 	case provision.LabelPod:
 		wanted := s.refreshedPod()
 		return r.patchObject(ctx, s.pod, func(o client.Object) { resource.RefreshPod(wanted, o) })
+	case provision.SetImage:
+		return r.setImage(ctx, s)
 	case provision.TakeOverVolume:
 		return r.patchObject(ctx, s.pvc, func(o client.Object) { resource.ReassignPVC(s.member, o.(*corev1.PersistentVolumeClaim)) })
 	case provision.SetVolumeAside:
@@ -86,6 +88,7 @@ func (r *Reconciler) podIntent(s *memberState, grant resource.Grant) resource.Po
 	return resource.PodIntent{
 		OperatorImage:   r.OperatorImage,
 		EtcdRepository:  r.EtcdRepository,
+		EtcdImages:      r.etcdImages(s),
 		PlatformUserIDs: r.PlatformUserIDs,
 		Proxy:           r.Proxy,
 		VolumeUID:       s.volumeUID(),

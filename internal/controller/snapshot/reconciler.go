@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/plan/backup"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -43,7 +44,9 @@ type Reconciler struct {
 	Progress func(ctx context.Context, ip string) (*v1alpha2.SnapshotProgress, error)
 
 	OperatorImage, EtcdRepository string
-	PlatformUserIDs               bool // leaves the user and group IDs of Pods to the platform
+	// EtcdImages take precedence over EtcdRepository.
+	EtcdImages      etcdversion.Images
+	PlatformUserIDs bool // leaves the user and group IDs of Pods to the platform
 	// Proxy holds the environment variables, such as HTTPS_PROXY, with which agents reach the store.
 	Proxy []corev1.EnvVar
 	// Agents limits how many snapshots are saved or verified at once.

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
 	"github.com/cozystack/etcd-operator/internal/operator"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -43,6 +44,8 @@ type Options struct {
 	// PodName and PodNamespace identify the operator's own Pod, which has a label while it leads; empty disables the
 	// label.
 	PodName, PodNamespace string
+	// ImageList is the text that Validate reads into EtcdImages.
+	ImageList string
 	// JoinAllow says where clusters may join a running etcd outside their own namespace; see egress.Parse.
 	JoinAllow []string
 	// PlatformUserIDs says whether the platform chooses the user and group IDs of Pods: true, false, or auto, which means
@@ -74,6 +77,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"image of the operator; member Pods copy the etcd launcher from it (OPERATOR_IMAGE)")
 	fs.StringVar(&o.EtcdImageRepository, "etcd-image-repository", cmp.Or(getenv("ETCD_IMAGE_REPOSITORY"), o.EtcdImageRepository),
 		"etcd image without its tag; the tag comes from spec.version, for example v3.6.16 (ETCD_IMAGE_REPOSITORY)")
+	fs.StringVar(&o.ImageList, "etcd-images", getenv("ETCD_IMAGES"),
+		"etcd images as VERSION=REPOSITORY:vVERSION@DIGEST, separated by commas; other versions use --etcd-image-repository (ETCD_IMAGES)")
 	fs.BoolVar(&o.AllowCustomization, "allow-customization", false,
 		"let clusters set imageRepository, imageTagSuffix, extraArgs and env; their authors can then run any image")
 	fs.StringSliceVar(&o.JoinAllow, "join-allow", nil,
@@ -111,7 +116,7 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 	}
 }
 
-// Validate returns an error that lists all invalid options.
+// Validate returns an error that lists all invalid options. It also sets EtcdImages.
 func (o *Options) Validate() error {
 	var errs []error
 	if o.OperatorImage == "" {
@@ -143,6 +148,11 @@ func (o *Options) Validate() error {
 			errs = append(errs, fmt.Errorf("--watch-namespace: %q is not a valid namespace: %s", ns, strings.Join(problems, ", ")))
 		}
 	}
+	images, err := etcdversion.ParseImages(o.ImageList)
+	if err != nil {
+		errs = append(errs, fmt.Errorf("--etcd-images: %w", err))
+	}
+	o.EtcdImages = images
 	_, errJoin := joinRules(o.JoinAllow)
 	_, errPeer := operatorPeer(o.NetworkPolicyOperator)
 	return errors.Join(append(errs, errJoin, errPeer, o.Shard.validate(o.LeaderElect), validateLimits(o.Limits))...)

@@ -66,6 +66,7 @@ func TestInvalidOptionsAreReportedByName(t *testing.T) {
 		{"etcd-image-repository", "registry.example/etcd@sha256:0123", "must not end in a tag or digest, as etcd@sha256:0123 does"},
 		{"etcd-image-repository", "https://registry.example/etcd", "without a scheme"},
 		{"etcd-image-repository", "registry.example/etcd/", "final slash"},
+		{"etcd-images", "3.7.4=etcd:3.7.4", "must have the form REPOSITORY:v3.7.4@sha256:DIGEST"},
 		{"shard", "Team B", "lower-case letters"},
 		{"shard", "b", "needs --cluster-selector"},
 		{"cluster-selector", "shard in b", "must be a label selector"},

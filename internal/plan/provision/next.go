@@ -21,6 +21,7 @@ const (
 	ReleasePod       Step = "ReleasePod"       // remove the scheduling gate
 	AdoptPod         Step = "AdoptPod"         // become the owner of a Pod that an earlier EtcdMember left running
 	LabelPod         Step = "LabelPod"
+	SetImage         Step = "SetImage" // in place: a new Pod would lose the grant, and data in memory
 	LabelVolume      Step = "LabelVolume"
 	TakeOverVolume   Step = "TakeOverVolume" // mark the volume of an earlier member as this one's
 	DeletePod        Step = "DeletePod"
@@ -187,6 +188,8 @@ func (p Objects) cannotJoin() bool {
 // restartOutdatedPod decides about a Pod that needs no other step. It never stops a Pod if the data would be lost with it.
 func restartOutdatedPod(p Objects) Decision {
 	switch {
+	case p.Pod.NeedsImage:
+		return Decision{Step: SetImage, Message: "etcd fails to start, and the list of images has changed"}
 	case p.Memory:
 		return Decision{}
 	case p.Volume.Deleting && (p.PodOutdated || p.retryReason() != ""):

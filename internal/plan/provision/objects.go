@@ -63,6 +63,7 @@ type Pod struct {
 	HasOldList          bool // it has no node yet, and the list of members to join has changed since it was created
 	Labelled            bool // its labels are right and it names the current certificates, or Kubernetes refuses to correct that
 	StaleNodePreference bool // it is unschedulable, and prefers a node that the next Pod will not prefer
+	NeedsImage          bool // etcd fails to start in it, and the list of images has another reference for its version now
 	NodeDead            bool // its node is gone or known to be shut down: nothing can be running there
 	NodeDown            bool // its node does not respond, and the Pod may still be running
 }

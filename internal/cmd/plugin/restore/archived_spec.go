@@ -27,11 +27,13 @@ func (r *restoreOptions) useArchivedSpec(ctx context.Context) error {
 	r.isSpecFromArchive = true // even if spec is nil: an attacker could remove it to disable TLS and authentication
 	if spec == nil {
 		r.note("the archive has no spec, so this one has only the version and size from its snapshot: add the other settings")
-		r.cluster.Spec.Version = upload.VersionFor(record.Artifact.EtcdVersion)
+		r.cluster.Spec.Version = r.versionFor(ctx, record.Artifact.EtcdVersion)
 		upload.SizeCluster(&r.cluster.Spec, record.Artifact.SizeBytes)
 		return nil
 	}
-	spec.Version = cmp.Or(spec.Version, upload.VersionFor(record.Artifact.EtcdVersion))
+	if spec.Version == "" {
+		spec.Version = r.versionFor(ctx, record.Artifact.EtcdVersion)
+	}
 	r.takeSpec(&v1alpha2.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Namespace: origin.Namespace, Name: origin.Name}, Spec: *spec})
 	r.note("the spec is that of %s, as recorded in the archive; it does not include schedules", origin)
 	if tls := r.cluster.Spec.TLS; tls != nil {

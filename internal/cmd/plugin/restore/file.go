@@ -49,12 +49,12 @@ func (r *restoreOptions) describeFile() (*v1alpha2.RestoreSpec, error) {
 }
 
 // specForFile derives the spec from the file itself.
-func (r *restoreOptions) specForFile() error {
+func (r *restoreOptions) specForFile(ctx context.Context) error {
 	if r.version == "" && r.file.Revision == 0 {
 		return errors.New("the version of etcd is unknown, because the snapshot is compressed: add --version VERSION, or " +
 			"--like CLUSTER to copy the spec of a cluster")
 	}
-	r.cluster.Spec.Version = upload.VersionFor(r.file.ClusterVersion)
+	r.cluster.Spec.Version = r.versionFor(ctx, r.file.ClusterVersion)
 	upload.SizeCluster(&r.cluster.Spec, r.file.DatabaseBytes)
 	if r.file.AuthEnabled {
 		r.requireCertificates("the snapshot has authentication enabled")

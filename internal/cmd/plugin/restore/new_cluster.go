@@ -255,7 +255,7 @@ func (r *restoreOptions) refuseUnverified(ctx context.Context, finding string) e
 	if like != "" {
 		command += " --like " + ui.ShellWord(like)
 	} else if etcdVersion == "" {
-		etcdVersion = upload.VersionFor(ptr.Deref(from.Status.Artifact, v1alpha2.SnapshotArtifact{}).EtcdVersion)
+		etcdVersion = r.versionFor(ctx, ptr.Deref(from.Status.Artifact, v1alpha2.SnapshotArtifact{}).EtcdVersion)
 	}
 	if etcdVersion != "" {
 		command += " --version " + ui.ShellWord(etcdVersion)
@@ -300,7 +300,7 @@ func (r *restoreOptions) copySpec(ctx context.Context) error {
 		return r.useArchivedSpec(ctx)
 	}
 	if key.Name == "" {
-		return r.minimalSpec()
+		return r.minimalSpec(ctx)
 	}
 	model := &v1alpha2.EtcdCluster{}
 	err := r.kube.Get(ctx, key, model)
@@ -308,7 +308,7 @@ func (r *restoreOptions) copySpec(ctx context.Context) error {
 	case apierrors.IsNotFound(err) && r.likeCluster == "":
 		r.note("EtcdCluster %s does not exist any more, so this spec has only the version and size from the snapshot: add the other settings",
 			key.Name)
-		return r.minimalSpec()
+		return r.minimalSpec(ctx)
 	case apierrors.IsNotFound(err):
 		return remote.ClusterNotFound(ctx, r.kube, key)
 	case err != nil:
@@ -361,10 +361,10 @@ func (r *restoreOptions) noteSecrets(model *v1alpha2.EtcdCluster) {
 }
 
 // minimalSpec derives a minimal spec from the data source.
-func (r *restoreOptions) minimalSpec() error {
+func (r *restoreOptions) minimalSpec(ctx context.Context) error {
 	spec := &r.cluster.Spec
 	if r.file != nil {
-		return r.specForFile()
+		return r.specForFile(ctx)
 	}
 	if r.volumes != nil {
 		return r.specForVolumes()
@@ -378,9 +378,14 @@ func (r *restoreOptions) minimalSpec() error {
 		return nil
 	}
 	artifact := r.snapshot.Status.Artifact
-	spec.Version = artifact.EtcdVersion
+	spec.Version = remote.ListedImages(ctx, r.kube).Closest(artifact.EtcdVersion)
 	upload.SizeCluster(spec, artifact.SizeBytes)
 	return nil
+}
+
+// versionFor returns the version for a new cluster with data of clusterVersion. It prefers a patch that the operator lists.
+func (r *restoreOptions) versionFor(ctx context.Context, clusterVersion string) string {
+	return remote.ListedImages(ctx, r.kube).NewestOr(upload.VersionFor(clusterVersion))
 }
 
 // checkVersion returns an error if the new cluster would run an older minor version of etcd than the snapshot comes from.

@@ -1,0 +1,96 @@
+package observe
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
+	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/plan"
+	"github.com/cozystack/etcd-operator/internal/resource"
+)
+
+func TestANewReferenceIsRecordedOnlyAfterItsStartupCheck(t *testing.T) {
+	const unlisted, wrong, right = "etcd:v3.6.14", "wrong:v3.6.14", "right:v3.6.14"
+	s := stateWithNewVersion()
+	s.Cluster.Spec.Version = "3.6.14"
+	m := s.Members[0]
+	m.Pod = resource.Pod(m.Object, resource.PodIntent{EtcdRepository: "etcd"})
+	for _, step := range []struct {
+		listed     string
+		result     v1alpha2.RehearsalResult
+		recorded   string
+		isCheckDue bool
+	}{
+		{"", "", "", false},
+		{wrong, "", unlisted, true},
+		{wrong, v1alpha2.RehearsalFailed, unlisted, false},
+		{right, "", unlisted, true},
+		{right, v1alpha2.RehearsalPassed, right, false},
+		{wrong, "", right, true},
+		{"", "", "", false},
+	} {
+		s.useImages(etcdversion.Images{"3.6.14": step.listed})
+		if step.result != "" {
+			s.recordStartupCheck(step.result)
+			s.Cluster.Status.Rollout.Rehearsal.Image = step.listed
+		}
+		s.Cluster.Status.Image = s.CheckedImage("etcd")
+		check := specRollout(s).buildStartupCheck(noon)
+		isDue := check.Required && check.Result == plan.StartupUnknown
+		if s.Cluster.Status.Image != step.recorded || isDue != step.isCheckDue {
+			t.Fatalf("%+v: the status has %q, and the check is %+v", step, s.Cluster.Status.Image, check)
+		}
+		if p := observeMember(s, m); p.PodOutdated || p.RestartChanges != "" {
+			t.Fatalf("%+v: the member restarts", step)
+		}
+	}
+}
+
+func TestWaitingPodsAreOutdatedByACorrectedList(t *testing.T) {
+	wrong := etcdversion.Images{"3.6.14": "wrong:v3.6.14", "3.6.16": "wrong:v3.6.16"}
+	s := stateWithNewVersion()
+	m := s.Members[0].Object
+	s.StartupCheck = resource.StartupCheck(s.Cluster, resource.StartupCheckIntent{EtcdImages: wrong})
+	successor := resource.Pod(m, resource.PodIntent{EtcdImages: wrong})
+	s.useImages(wrong)
+	if !specRollout(s).startupCheckPod(noon).Current || s.Recovery().hasOutdatedImage(successor, m) {
+		t.Error("a Pod is outdated by the same list")
+	}
+	s.useImages(nil)
+	if specRollout(s).startupCheckPod(noon).Current || !s.Recovery().hasOutdatedImage(successor, m) {
+		t.Error("a Pod keeps the wrong image")
+	}
+	passed := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}
+	successor.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: resource.SettingsContainer, State: passed}}
+	if s.Recovery().hasOutdatedImage(successor, m) {
+		t.Error("a successor whose image works is outdated")
+	}
+}
+
+func TestOnlyANewClusterGetsTheNewestListedVersion(t *testing.T) {
+	for recorded, want := range map[string]string{"": "3.6.14", "3.5.35": "3.5.35"} {
+		s := &State{Cluster: &v1alpha2.EtcdCluster{Status: v1alpha2.EtcdClusterStatus{WantedVersion: recorded}}}
+		s.setDefaultVersion()
+		s.useImages(etcdversion.Images{"3.6.14": "etcd:v3.6.14"})
+		if got := s.Cluster.Spec.Version; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestThePatchBeforeAnUpgradeIsAListedOneIfThatIsNewEnough(t *testing.T) {
+	builtIn := etcdversion.Minors[1].Newest().String()
+	for listed, want := range map[string]string{"3.6.14": "3.6.14", "3.6.6": builtIn, "3.7.4": builtIn} {
+		s := stateWithNewVersion()
+		s.Cluster.Spec.Version = "3.7.4"
+		s.Cluster.Status.ClusterID = "1"
+		s.Cluster.Status.Template.Version = "3.6.5"
+		s.Members[0].Object.Spec.Version = "3.6.5"
+		s.useImages(etcdversion.Images{listed: "etcd:v" + listed})
+		if got := BuildCluster(s, noon).RolloutChoice.Version.First; got != want {
+			t.Errorf("with %s listed, members first get %q", listed, got)
+		}
+	}
+}
