@@ -249,12 +249,14 @@ var suites = map[string][]string{
 	},
 	"versions": {
 		"TestMinorVersionIsUpgradedInMemory",
+		"TestProductionExampleIsPatchedAndRestoredInAHardenedNamespace",
 		"TestUnavailableVersionReachesNoMember",
 		"TestUpgradeExerciseOfTheEtcdCourse",
 		"TestUpgradeIsRolledBackOnAFullVolume",
 		"TestVersionThatCannotReadTheDataAffectsOneMember",
 		"TestVersionThatCannotStartReachesNoMember",
 		"TestWaitingUpgradeHoldsUpNoOtherSettings",
+		"TestWrongDigestStopsNoMemberAndCanBeCorrected",
 	},
 	"production": {
 		"TestDefaultClusterIsCreatedHealedAndRolled",
