@@ -32,6 +32,11 @@ type UpdateStrategy struct {
 	// +kubebuilder:default=RollingUpdate
 	// +optional
 	Type UpdateStrategyType `json:"type,omitempty"`
+
+	// Patches updates a cluster to the newest patch of its minor version on a schedule. spec.version is then the oldest
+	// allowed patch. EtcdMembers ignore it.
+	// +optional
+	Patches *PatchSchedule `json:"patches,omitempty"`
 }
 
 // MemberTemplate is the part of a cluster's spec that members get when they are restarted or replaced. A member may fail

@@ -84,7 +84,7 @@ type EtcdClusterStatus struct {
 	TLS *TLSStatus `json:"tls,omitempty"`
 
 	// WantedVersion is spec.version. If the spec has no version, it is the last one that the spec had, or the one that the
-	// operator chose.
+	// operator chose. A scheduled patch overrides it.
 	//
 	// +kubebuilder:validation:MaxLength=32
 	// +optional
@@ -185,6 +185,10 @@ type EtcdClusterStatus struct {
 	// Rollout is the progress of rolling out the spec to the members.
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
+
+	// Patches is the state of updateStrategy.patches.
+	// +optional
+	Patches *PatchStatus `json:"patches,omitempty"`
 
 	// Autoscaling is the state of spec.verticalAutoscaling.
 	// +optional

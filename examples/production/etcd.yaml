@@ -22,6 +22,8 @@ metadata:
 spec:
   replicas: 3
   version: 3.7.4
+  updateStrategy:
+    patches: {schedule: "0 3 * * 2"}  # Tuesdays, UTC: updates to the newest patch of this minor version
   deletionProtection: true          # also covers the backups, and the Secrets of the store and of clients
   priorityClassName: etcd-production
   storage:

@@ -268,7 +268,7 @@ func manyRestarts(s *Subject) string {
 // faultyVersion finds members without the fixes of known data losses and security issues.
 func faultyVersion(s *Subject) string {
 	if faulty, better := advisedPatch(s); better != "" {
-		return fmt.Sprintf("etcd %s has data loss or security bugs that are fixed in %s", faulty, better)
+		return fmt.Sprintf("etcd %s has data loss or security bugs that are fixed in %s", faulty, better) + patchesNote(s)
 	}
 	return ""
 }

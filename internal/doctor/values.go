@@ -44,6 +44,7 @@ func suspiciousValue(s *Subject) string {
 	if tls.Peer != nil && tls.Peer.Auto != nil {
 		found.checkLifetime("tls.peer.auto.certificateDuration", tls.Peer.Auto.CertificateDuration)
 	}
+	found.checkPatches(s)
 	for i := range s.Schedules {
 		found.checkSchedule(&s.Schedules[i])
 	}

@@ -23,6 +23,9 @@ import (
 
 // State is everything that one observation has read about a cluster.
 type State struct {
+	// StoredVersion is spec.version as the API server has it. Cluster has the desired version there instead.
+	StoredVersion string
+
 	Cluster *v1alpha2.EtcdCluster
 	Members []*Member // sorted by ordinal, without the spares
 	Spares  []*Member

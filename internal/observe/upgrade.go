@@ -136,10 +136,12 @@ func (s *State) buildVersions(now time.Time) plan.Versions {
 }
 
 // setDefaultVersion sets the version if the spec names none: to the recorded one, otherwise to the newest of the
-// members, otherwise to the newest supported one.
+// members, otherwise to the newest supported one. It also applies scheduled patches.
 func (s *State) setDefaultVersion() {
 	c := s.Cluster
+	s.StoredVersion = c.Spec.Version
 	c.Spec.Version = resource.WantedVersion(c)
+	s.keepPatchOfMembers()
 	if newest := newestTemplate(s.Members); c.Spec.Version == "" && newest != nil {
 		c.Spec.Version = newest.Version
 	}

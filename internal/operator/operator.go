@@ -82,7 +82,7 @@ func newObserver(s Settings, d Dependencies) *observe.Observer {
 
 func (o *Operator) wireMembers(s Settings, d Dependencies) {
 	o.Cluster = &cluster.Reconciler{
-		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
+		Client: d.Client, Cache: d.Cache, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		EtcdImages:   s.EtcdImages,
 		Replacements: o.newLimiter(s.Limits.Replacements, cluster.RunningReplacements),

@@ -139,6 +139,7 @@ func Target(c *v1alpha2.EtcdCluster, mayRollOut bool) *v1alpha2.EtcdCluster {
 		return c
 	}
 	target, t := c.DeepCopy(), c.Status.Template.DeepCopy()
+	target.Status.Patches = nil // no patch overrides the version of the template
 	spec := &target.Spec
 	spec.VerticalAutoscaling = false // the template includes the autoscaler's recommendation
 	setTokens(spec, t.SignedTokens)
@@ -149,6 +150,7 @@ func Target(c *v1alpha2.EtcdCluster, mayRollOut bool) *v1alpha2.EtcdCluster {
 
 // WithoutFailedSettings returns c with the newest settings that recoveries and backups may use: those of the spec, unless they have failed.
 func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
+	c = WithWantedVersion(c)
 	r := c.Status.Rollout
 	if r == nil {
 		return c
@@ -159,7 +161,7 @@ func WithoutFailedSettings(c *v1alpha2.EtcdCluster) *v1alpha2.EtcdCluster {
 }
 
 // WantedVersion returns the version of etcd that c asks for. It is empty if the spec leaves it to the operator, and the
-// operator has not chosen one yet.
+// operator has not chosen one yet. With scheduled patches, it may be newer than spec.version.
 func WantedVersion(c *v1alpha2.EtcdCluster) string {
-	return cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion)
+	return patchedVersion(c, cmp.Or(c.Spec.Version, chosenVersion(c), c.Status.WantedVersion))
 }

@@ -171,6 +171,9 @@ var fieldTests = map[string]fieldTest{
 
 	"updateStrategy.type": {test: "TestOnDeleteUpdatesMembersWhenTheirPodsAreDeleted"},
 
+	"updateStrategy.patches.schedule": {test: "TestOnlyTheClusterWithAScheduleIsPatched"},
+	"updateStrategy.patches.timeZone": {test: "TestOnlyTheClusterWithAScheduleIsPatched"},
+
 	"tls.client.serverSecretRef":                           {test: "TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad"},
 	"tls.client.operatorClientSecretRef":                   {test: "TestUserCertificatesAreCheckedRenewedAndReplacedUnderLoad"},
 	"tls.client.additionalCASecretRef.name":                {test: "TestFurtherCAIssuesUsersWithoutPasswords"},

@@ -249,6 +249,7 @@ var suites = map[string][]string{
 	},
 	"versions": {
 		"TestMinorVersionIsUpgradedInMemory",
+		"TestOnlyTheClusterWithAScheduleIsPatched",
 		"TestProductionExampleIsPatchedAndRestoredInAHardenedNamespace",
 		"TestUnavailableVersionReachesNoMember",
 		"TestUpgradeExerciseOfTheEtcdCourse",

@@ -328,6 +328,7 @@ func TestOnlySupportedChangesOfAClusterAreAccepted(t *testing.T) {
 		{"class-added", `{version: 3.6.16}`, `storage: {storageClassName: fast}`, ""},
 		{"class-changes", `{version: 3.6.16, storage: {storageClassName: slow}}`, `storage: {storageClassName: fast}`, ""},
 		{"class-removed", `{version: 3.6.16, storage: {storageClassName: slow}}`, `storage: {storageClassName: null}`, ""},
+		{"patches-with-tz", `{version: 3.6.16}`, `updateStrategy: {patches: {schedule: "TZ=UTC 0 3 * * *"}}`, "name the time zone in timeZone"},
 		{"update-on-delete", `{version: 3.6.16}`, `updateStrategy: {type: OnDelete}`, ""},
 		{"grow-storage", `{version: 3.6.16}`, `storage: {size: 2Gi}`, ""},
 		{"same-size", `{version: 3.6.16, storage: {size: 1Gi}}`, `storage: {size: 1024Mi}`, ""},

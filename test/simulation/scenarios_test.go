@@ -89,6 +89,11 @@ var scenarios = []scenario{
 	{name: "recover from one of three volumes", setup: runningRecorded, begin: loseQuorumForGood, done: isRecovered, after: (*world).verify},
 	{name: "restore in place", setup: runningRecorded, begin: restoreInPlace, done: isRecovered, after: (*world).verify},
 	{name: "fill the quota", setup: runningRecorded, begin: fillQuota, done: isAvailable, after: (*world).verifySameMembers},
+	{name: "scheduled patch", setup: runningWithPatches, begin: reachPatchRun, done: isPatched, after: (*world).verifySameMembers},
+	{
+		name: "scheduled patch that crashes", setup: runningWithPatches,
+		begin: reachCrashingPatch, done: isPatchGivenUp, after: (*world).verifySameMembers,
+	},
 	{name: "defragment", setup: runningRecorded, begin: defragment, done: isDefragmented, after: (*world).verifySameMembers},
 	{
 		name: "upgrade", setup: runningVersion("3.5.35"),

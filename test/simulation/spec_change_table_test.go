@@ -42,6 +42,7 @@ var specChanges = []specChange{
 		`additionalMetadata: {labels: {team: shop}}`,
 		`deletionProtection: true`,
 		`updateStrategy: {type: OnDelete}`,
+		`updateStrategy: {patches: {schedule: "@every 8760h", timeZone: Europe/Berlin}}`,
 		`progressDeadlineSeconds: 1200`,
 		`memberReplacement: {mode: Manual, nodeLossGracePeriodSeconds: 600, maxPerHour: 5}`,
 		`memberReplacement: {spare: true, spareGracePeriodSeconds: 40}`,

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/etcd-operator/internal/observe"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/plan/progress"
+	"github.com/cozystack/etcd-operator/internal/resource"
 	"github.com/cozystack/etcd-operator/internal/runtime/requeue"
 	"github.com/cozystack/etcd-operator/internal/runtime/slot"
 )
@@ -44,6 +45,7 @@ type Metrics interface {
 // that it observes.
 type Reconciler struct {
 	Client   client.Client
+	Cache    client.Reader // lists all clusters
 	Observer *observe.Observer
 	Recorder events.EventRecorder
 	Metrics  Metrics
@@ -58,7 +60,8 @@ type Reconciler struct {
 	Rollouts     *slot.Limiter // limits how many clusters roll out settings at once
 	Moves        *slot.Limiter // limits how many clusters move a member at once
 
-	syncTimes syncTimes
+	syncTimes  syncTimes
+	patchFleet patchFleet
 }
 
 // +kubebuilder:rbac:groups=etcd-operator.cozystack.io,resources=etcdclusters,verbs=get;list;watch;patch
@@ -90,6 +93,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, nil // Kubernetes deletes all owned objects
 	}
 	next := r.decide(ctx, state.Cluster, observed)
+	if r.recordPatches(ctx, state, observed, next) {
+		return reconcile.Result{RequeueAfter: progress.CacheDelay}, nil
+	}
 	if isNothing(next.Step) {
 		r.annotateWithUID(ctx, state.Cluster, observed)
 		return r.finishReconcile(ctx, state, observed, next, nil)
@@ -165,7 +171,7 @@ func (r *Reconciler) finishReconcile(
 	if err := errors.Join(stepErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	delay := max(next.RequeueAfter, progress.CacheDelay)
+	delay := untilPatchRun(state.Cluster, max(next.RequeueAfter, progress.CacheDelay), r.Now())
 	return reconcile.Result{RequeueAfter: delay, Priority: priorityOf(state.Cluster, observed, next)}, nil
 }
 
@@ -188,7 +194,7 @@ func (r *Reconciler) updateMetrics(c *v1alpha2.EtcdCluster, observed plan.Cluste
 		return
 	}
 	r.Metrics.SetCluster(client.ObjectKeyFromObject(c), observed)
-	failed := c.Status.Rollout != nil && c.Status.Rollout.Failed != nil
+	failed := resource.FailedRollout(c) != nil || resource.HasFailedPatch(c)
 	r.Metrics.SetRollout(client.ObjectKeyFromObject(c), int(c.Status.UpdatedMembers), failed)
 }
 

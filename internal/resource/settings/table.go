@@ -55,7 +55,7 @@ var clusterSettings = []Setting{
 
 	{"deletionProtection", Live, "[Protection](../operations/protection.md#protect-a-cluster). Also retains the volumes."},
 	{"memberReplacement", Live, ""},
-	{"updateStrategy", Live, "Selects whether the operator restarts members, or you do it by deleting their Pods."},
+	{"updateStrategy", Live, "Selects whether the operator restarts members, or you delete their Pods. Also schedules patches."},
 	{"progressDeadlineSeconds", Live, ""},
 
 	{"networkPolicy", Live, "Clients that it does not list lose their access: [network policies](../operations/network.md)."},

@@ -128,7 +128,8 @@ func Recorded(c *v1alpha2.EtcdCluster, now time.Time) Cluster {
 		}
 	}
 	s.Quorum = quorumOf(voters, healthy)
-	s.Rollout = recordedRollout(c, s.Operator)
+	s.Rollout = recordedRollout(resource.WithWantedVersion(c), s.Operator)
+	s.Patches = describePatches(c, now)
 	s.Health = stalledIfSecretMissing(recordedHealth(c, len(s.Alarms) > 0, s.Operator.Summary), c)
 	s.Health = degradedIfUnfit(s.Health, c)
 	s.Slow = recordedSlowness(c)

@@ -46,6 +46,9 @@ func (s Cluster) Text(p ui.Page) string {
 	out.WriteString(s.Join.text(p))
 	out.WriteString(standbyText(s.Standby, p) + promotedText(&s, p))
 	out.WriteString(rolloutText(s.Rollout, s.Operator, p))
+	if s.Patches != "" {
+		out.WriteString(p.Field("Patches", s.Patches, ui.Plain))
+	}
 	out.WriteString(RecoveryText(s.Recovery, s.Name, p))
 	operatorText(&out, s.Operator, s.Expected, p)
 	for _, note := range s.Notes {

@@ -77,6 +77,8 @@ type Cluster struct {
 	Operator Operator `json:"operator"`
 	// Rollout is the progress of rolling out the spec. It is absent if all members are up to date.
 	Rollout *Rollout `json:"rollout,omitempty"`
+	// Patches describes the next and the last run of updateStrategy.patches.
+	Patches string `json:"patches,omitempty"`
 	// Recovery is the request for a recovery or a restore in place. It is absent if there is none, or if it has succeeded.
 	Recovery *observe.RequestSummary `json:"recovery,omitempty"`
 	// Standby says how far a standby has followed its archive.

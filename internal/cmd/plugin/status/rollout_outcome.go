@@ -23,6 +23,7 @@ type RolloutProgress struct {
 
 // RolloutOutcome describes the progress of a rollout. It returns an error if the rollout needs manual action.
 func RolloutOutcome(c *v1alpha2.EtcdCluster) (RolloutProgress, error) {
+	c = resource.WithWantedVersion(c)
 	o := PublishedSummary(c)
 	r := recordedRollout(c, o)
 	unobserved := RolloutProgress{Unobserved: true, Text: "waiting for the operator to see the change"}

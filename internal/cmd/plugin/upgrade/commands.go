@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/cmd/plugin/cli"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Commands returns the commands of this package.
@@ -48,7 +49,7 @@ rollout to finish. Scripts need --yes to skip the confirmation.
 		ValidArgsFunction: s.CompleteCluster,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			to = strings.TrimPrefix(to, "v")
-			r.change = func(c *v1alpha2.EtcdCluster) { c.Spec.Version = to }
+			r.change = func(c *v1alpha2.EtcdCluster) { resource.RequestVersion(c, to) }
 			r.question = "Change the version to " + to + "?"
 			return r.run(cmd.Context(), args[0])
 		},

@@ -92,6 +92,9 @@ func Propose(o *remote.Observation, change func(*v1alpha2.EtcdCluster)) Proposal
 		Name:     desired.Name, Namespace: desired.Namespace,
 		FromVersion: o.Cluster.Spec.Version, ToVersion: desired.Spec.Version, Order: []MemberUpdate{},
 	}
+	if skipped := desired.Annotations[v1alpha2.AnnotationSkipPatches]; skipped != o.Cluster.Annotations[v1alpha2.AnnotationSkipPatches] {
+		p.Notes = append(p.Notes, "scheduled patches will skip "+skipped+": the command sets the annotation "+v1alpha2.AnnotationSkipPatches)
+	}
 	if o.State == nil {
 		p.Notes = append(p.Notes, "cannot see the members, so the rules cannot be evaluated: "+remote.ShortError(o.Unreachable))
 		return p

@@ -1,0 +1,56 @@
+package v1alpha2
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// AnnotationSkipPatches on an EtcdCluster lists versions, separated by commas, that updateStrategy.patches neither chooses nor keeps.
+const AnnotationSkipPatches = "etcd-operator.cozystack.io/skip-patches"
+
+// PatchSchedule defines when a cluster gets the newest patch of its minor version.
+type PatchSchedule struct {
+	// Schedule has the same form as in an EtcdSnapshotSchedule, for example "0 3 * * 2".
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=256
+	// +kubebuilder:validation:XValidation:rule="!self.contains('TZ=')",message="name the time zone in timeZone, not in schedule"
+	Schedule string `json:"schedule"`
+
+	// TimeZone is a name of the IANA database. Default: UTC.
+	//
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	TimeZone string `json:"timeZone,omitempty"`
+}
+
+// PatchStatus is the state of updateStrategy.patches.
+type PatchStatus struct {
+	// Version overrides an older patch in spec.version.
+	// +optional
+	Version string `json:"version,omitempty"`
+	// SpecVersion is the last spec.version with patches on.
+	// +optional
+	SpecVersion string `json:"specVersion,omitempty"`
+	// NextRun is in the past while a run waits.
+	// +optional
+	NextRun metav1.Time `json:"nextRun,omitzero"`
+	// Target is the patch being rolled out.
+	// +optional
+	Target string `json:"target,omitempty"`
+	// StartedAt is when a run chose the target.
+	// +optional
+	StartedAt metav1.Time `json:"startedAt,omitzero"`
+	// Failed is the last patch that failed.
+	// +optional
+	Failed string `json:"failed,omitempty"`
+	// RolledBackAt is set if it failed on a member.
+	// +optional
+	RolledBackAt metav1.Time `json:"rolledBackAt,omitzero"`
+	// DeferredUntil is set after a rollback in another cluster.
+	// +optional
+	DeferredUntil metav1.Time `json:"deferredUntil,omitzero"`
+	// Overdue is true if a run expired although the cluster was ready for it.
+	// +optional
+	Overdue bool `json:"overdue,omitempty"`
+	// Message describes the last run.
+	// +optional
+	Message string `json:"message,omitempty"`
+}
