@@ -203,6 +203,13 @@ type EtcdClusterSpec struct {
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
 
+	// ServiceAccountName is the ServiceAccount of all Pods, unless a store names its own. No API token is mounted.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="serviceAccountName must be the name of a ServiceAccount"
+	// +optional
+	ServiceAccountName string `json:"serviceAccountName,omitempty"`
+
 	// NodeSelector limits members to nodes with these labels. Startup check and snapshot Pods inherit it.
 	//
 	// +kubebuilder:validation:MaxProperties=64
@@ -331,6 +338,13 @@ type StorageSpec struct {
 	// StorageClassName is the StorageClass of the PersistentVolumeClaims. Unset means the default class.
 	// +optional
 	StorageClassName *string `json:"storageClassName,omitempty"`
+
+	// VolumeAttributesClassName is set on each bound PersistentVolumeClaim. Unset leaves them unchanged.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",message="must be the name of a VolumeAttributesClass"
+	// +optional
+	VolumeAttributesClassName string `json:"volumeAttributesClassName,omitempty"`
 
 	// ReplacedVolumeTTLSeconds is how long the volume of a lost member is kept after the member was replaced.
 	//

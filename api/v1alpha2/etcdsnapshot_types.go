@@ -140,6 +140,10 @@ type EtcdSnapshotStatus struct {
 	// +optional
 	ClusterUID types.UID `json:"clusterUID,omitempty"`
 
+	// ServiceAccountName is that of the EtcdCluster. It is used to verify or delete the snapshot once the cluster is gone.
+	// +optional
+	ServiceAccountName string `json:"serviceAccountName,omitempty"`
+
 	// StartedAt is when the first attempt began.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`

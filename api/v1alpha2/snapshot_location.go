@@ -65,7 +65,7 @@ type S3Location struct {
 	CredentialsSecretRef *corev1.LocalObjectReference `json:"credentialsSecretRef,omitempty"`
 
 	// ServiceAccountName is the ServiceAccount of the Pods that access the store. Only its identity in the cloud is used.
-	// Default: the default ServiceAccount of the namespace.
+	// Default: that of the cluster.
 	//
 	// +optional
 	ServiceAccountName string `json:"serviceAccountName,omitempty"`

@@ -1,11 +1,15 @@
 package observe
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/plan"
 	"github.com/cozystack/etcd-operator/internal/resource"
 )
@@ -15,6 +19,8 @@ const growthTimeout = 10 * time.Minute
 
 // setVolumeGrowth describes the volumes that the operator may expand automatically, up to spec.storage.maxSize.
 func (s *State) setVolumeGrowth(c *plan.Facts, now time.Time) {
+	c.VolumeGrowth.OldClass = s.memberWithOldClass()
+	c.VolumeGrowth.NotModified = s.modificationProblem(now)
 	if limit := s.Cluster.Spec.Storage.MaxSize; limit != nil {
 		c.VolumeGrowth.Limit = limit.Value()
 	}
@@ -50,7 +56,7 @@ func (s *State) growingVolume(m *Member, now time.Time) plan.GrowingVolume {
 	hasRoomForQuota := v.Usable <= v.Capacity // Usable comes from the EtcdMember's spec, which can be ahead of the PVC
 	v.NeedsRestart = resizeNeedsRestart || (hasRoomForQuota && s.needsGrownQuota(m))
 	if size.IsTooSmall() && !v.NeedsRestart {
-		v.Refusal = growthRefusal(m, now)
+		v.Refusal = volumeRefusal(expansionCondition(m), now)
 	}
 	return v
 }
@@ -63,8 +69,30 @@ func (s *State) needsGrownQuota(m *Member) bool {
 	return needsQuotaOf(m, usable) || (isRespondingStandby && quotaOf(m) < resource.Quota(m.Object.Spec.Options, usable))
 }
 
-func growthRefusal(m *Member, now time.Time) string {
-	c := expansionCondition(m)
+func (s *State) memberWithOldClass() string {
+	for _, m := range s.Members {
+		spec := &m.Object.Spec
+		if spec.Removal == nil && spec.Storage.VolumeAttributesClassName != s.Cluster.Spec.Storage.VolumeAttributesClassName {
+			return m.Object.Name
+		}
+	}
+	return ""
+}
+
+// modificationProblem returns why a volume does not get its VolumeAttributesClass, or an empty string.
+func (s *State) modificationProblem(now time.Time) string {
+	for _, m := range s.membersAndSpares() {
+		o := m.Object
+		c := meta.FindStatusCondition(o.Status.Conditions, v1alpha2.ConditionVolumeModifying)
+		if why := volumeRefusal(c, now); why != "" && c.ObservedGeneration == o.Generation && o.Spec.Removal == nil {
+			return fmt.Sprintf("the volume of %s lacks the VolumeAttributesClass %s: %s", o.Name, o.Spec.Storage.VolumeAttributesClassName, why)
+		}
+	}
+	return ""
+}
+
+// volumeRefusal quotes the condition of an expansion or modification that has failed or timed out.
+func volumeRefusal(c *metav1.Condition, now time.Time) string {
 	if c == nil || (!isExpansionRefused(c) && timeSince(c.LastTransitionTime.Time, now) < growthTimeout) {
 		return ""
 	}

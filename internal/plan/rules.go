@@ -102,7 +102,8 @@ var urgentRules = []rule{
 	{name: "expand", decide: expandVolumes, does: room, mayFail: true, join: alsoInJoin,
 		doc: "A volume that is smaller than spec.storage.size is expanded if its class allows that, even if its member is unhealthy."},
 	{name: "grow-volumes", decide: growVolumes, does: room, mayFail: true,
-		doc: "Volumes double up to spec.storage.maxSize before the database or the WAL can fill them."},
+		doc: "Volumes double up to spec.storage.maxSize before the database or the WAL can fill them. " +
+			"They also get a changed VolumeAttributesClass."},
 	{name: "rehearse", decide: runStartupCheck, does: rollouts, mayFail: true,
 		doc: "Startup check: before a rollout of settings that etcd may reject, etcd starts once with them, without data. Other steps continue."},
 	{name: "refit", decide: ifSpecCompatible(correctTemplates), does: repairs, interrupts: Restart, join: alsoInJoin,

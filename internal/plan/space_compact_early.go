@@ -90,7 +90,7 @@ func (c Cluster) wouldLoseHistory() bool {
 
 // willOutgrow reports whether automatic volume growth will raise the quota before the databases are full.
 func (c Cluster) willOutgrow(quota int64) bool {
-	volumesWillGrow := c.VolumeGrowth.Limit > c.Space.Volume && !VolumeGrowthBlocked(c).Holds
+	volumesWillGrow := c.VolumeGrowth.Limit > c.Space.Volume && !expansionBlocked(c).Holds
 	volumesHaveGrown := c.VolumeGrowth.Limit > 0 && c.Space.Quota > quota && mayRestartForGrowth(c)
 	return c.History.LargestQuota > quota && (volumesWillGrow || volumesHaveGrown)
 }

@@ -11,6 +11,9 @@ import (
 type VolumeGrowth struct {
 	Limit   int64 // spec.storage.maxSize; 0 turns growth off
 	Volumes []GrowingVolume
+
+	OldClass    string // a member whose EtcdMember lacks the VolumeAttributesClass of the spec
+	NotModified string // why a volume does not get its VolumeAttributesClass
 }
 
 // GrowingVolume is the bound volume of a member that stays.
@@ -100,11 +103,28 @@ func growVolumes(c Cluster) (Decision, bool) {
 					sizeText(next), sizeText(v.Requested), v.Member, sizeText(neededVolumeSize(c))))
 		}
 	}
-	return noDecision()
+	return updateAttributesClass(c)
 }
 
-// VolumeGrowthBlocked reports whether automatic expansion needs manual action.
+// updateAttributesClass does not wait for healthy members, as other live updates do: a slow disk may be why they are unhealthy.
+func updateAttributesClass(c Cluster) (Decision, bool) {
+	name := c.VolumeGrowth.OldClass
+	if name == "" {
+		return noDecision()
+	}
+	return takeStep(UpdateLiveFields{name}, reasons.AdaptingMember, "updating the VolumeAttributesClass of "+name)
+}
+
+// VolumeGrowthBlocked reports whether automatic expansion, or a change of the VolumeAttributesClass, needs manual action.
 func VolumeGrowthBlocked(c Cluster) Condition {
+	blocked := expansionBlocked(c)
+	if why := c.VolumeGrowth.NotModified; why != "" && !blocked.Holds {
+		return Condition{true, reasons.VolumeNotModified, why}
+	}
+	return blocked
+}
+
+func expansionBlocked(c Cluster) Condition {
 	if c.VolumeGrowth.Limit == 0 {
 		return Condition{}
 	}

@@ -20,6 +20,8 @@ func (c *Cluster) parseGrowth(a datadriven.CmdArg) bool {
 		c.VolumeGrowth.Limit = size(0)
 	case "size-refused":
 		c.RefusedSteps = append(c.RefusedSteps, RefusedStep{Step: ExpandVolumeOf{a.Vals[0]}, Why: "a webhook denies the new size"})
+	case "old-class":
+		c.VolumeGrowth.OldClass = a.Vals[0]
 	case "smallest-volume":
 		c.Space.Volume = size(0)
 	case "volume":

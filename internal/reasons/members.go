@@ -32,11 +32,12 @@ var members = []Reason{
 
 	// The volume grows.
 	{Requested, "In `status.failure`: a replacement of the member was requested with the annotation `etcd-operator.cozystack.io/replace`." +
-		" In the condition `VolumeExpanding`: the expansion of the volume was requested.", ""},
+		" In the conditions `VolumeExpanding` and `VolumeModifying`: the change of the volume was requested.", ""},
 	{Resizing, "The storage enlarges the volume.", ""},
 	{FileSystemResizePending, "The node still has to enlarge the file system.", ""},
-	{Refused, "Kubernetes refuses to enlarge the volume.", "Correct the cause that the message quotes."},
-	{Failed, "The storage or the node failed to enlarge the volume.", "See the message, and the Events of the PersistentVolumeClaim."},
+	{Refused, "Kubernetes refuses to enlarge or modify the volume.", "Correct the cause that the message quotes."},
+	{Failed, "The storage or the node failed to enlarge or modify the volume.",
+		"See the message, and the Events of the PersistentVolumeClaim."},
 	{VolumeExpanded, "The volume has its new size.", ""},
 	{VolumeExpansionRefused, "Kubernetes refuses to enlarge the volume.", "Correct the cause that the message quotes."},
 	{VolumeExpansionFailed, "The storage or the node failed to enlarge the volume.", "See the Events of the PersistentVolumeClaim."},

@@ -230,13 +230,13 @@ func FinalRevisionPod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster,
 	directory := path.Join(m.Spec.Subdirectory, cmp.Or(m.Spec.DataDirectory, path.Base(DataDir)))
 	t := task.Task{Location: RestoreMemberData(PVCNameOf(m), directory).Source, Exact: true, MemberData: true, EtcdVersion: m.Spec.Version}
 	in.Kind = task.Inspect
-	pod := volumePod(c, FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
+	pod := volumePod(ForBackups(c), FinalRevisionPodName(s, c, m.Name), componentFinalRevision, t, in)
 	setScheduleOwner(pod, s, c)
 	return pod
 }
 
 func archivePod(s *v1alpha2.EtcdSnapshotSchedule, c *v1alpha2.EtcdCluster, component string, t task.Task, in AgentIntent) *corev1.Pod {
-	c = WithoutFailedSettings(c)
+	c = ForBackups(c)
 	resources := s.Spec.Resources
 	if len(resources.Limits) == 0 {
 		resources = agentResources(c.Spec.Resources, in.Kind)

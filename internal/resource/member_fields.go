@@ -22,6 +22,7 @@ var MemberFields = []MemberField{
 	{"storage.size", Grow, Translated, NotChecked, AffectsPlacement, NoRisk},
 	{"storage.medium", Replace, Translated, NotChecked, AffectsPlacement, NoRisk},
 	{"storage.storageClassName", Replace, Translated, NotChecked, AffectsPlacement, PlacesData},
+	{"storage.volumeAttributesClassName", Live, Translated, NotChecked, KeepsPlacement, PlacesData},
 	{"tls", Restart, Translated, NotChecked, KeepsPlacement, ReviewedSeparately},
 	{"auth.signedTokens", Restart, Translated, NotChecked, KeepsPlacement, NoRisk},
 	{"resources", Restart, Translated, UsedInCheck, AffectsPlacement, NoRisk},
@@ -30,6 +31,7 @@ var MemberFields = []MemberField{
 	{"topologySpreadConstraints", Restart, MemberPods, NotChecked, AffectsPlacement, NoRisk},
 	{"tolerations", Restart, AllPods, UsedInCheck, AffectsPlacement, PlacesData},
 	{"priorityClassName", Restart, AllPods, UsedInCheck, AffectsPlacement, PlacesData},
+	{"serviceAccountName", Restart, AllPods, TriggersCheck, KeepsPlacement, GrantsIdentity},
 	{"nodeSelector", Restart, AllPods, TriggersCheck, AffectsPlacement, PlacesData},
 	{"schedulerName", Restart, AllPods, TriggersCheck, AffectsPlacement, PlacesData},
 	{"options", Restart, Translated, TriggersCheck, KeepsPlacement, ReviewedSeparately},
@@ -102,6 +104,7 @@ const (
 	NoRisk             Risk = iota + 1
 	RunsCode                // other code can run next to the data
 	PlacesData              // it selects the nodes or disks that get the data
+	GrantsIdentity          // clouds, service meshes and admission policies grant permissions by it
 	ReviewedSeparately      // the plugin has specific warnings for it
 )
 

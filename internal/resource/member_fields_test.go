@@ -158,7 +158,7 @@ func TestPlacementAndRisksFollowTheTable(t *testing.T) {
 		if got != (f.Placement == resource.AffectsPlacement) {
 			t.Errorf("%s changes the placement: %t", f.Name, got)
 		}
-		for _, risk := range []resource.Risk{resource.RunsCode, resource.PlacesData} {
+		for _, risk := range []resource.Risk{resource.RunsCode, resource.PlacesData, resource.GrantsIdentity} {
 			if names := resource.FieldsWithRisk(&after.Spec, risk); slices.Equal(names, []string{f.Name}) != (f.Risk == risk) {
 				t.Errorf("with %s, the fields with the risk %d are %v", f.Name, risk, names)
 			}
@@ -173,7 +173,8 @@ func TestEveryHelperPodGetsTheSettingsForAllPods(t *testing.T) {
 			continue
 		}
 		for name, pod := range helperPodsOf(t, withField(recoveringCluster(), f.Name, "changed")) {
-			if reflect.DeepEqual(pod.Spec, before[name].Spec) {
+			isSetByStore := f.Name == "serviceAccountName" && before[name].Spec.ServiceAccountName != ""
+			if reflect.DeepEqual(pod.Spec, before[name].Spec) && !isSetByStore {
 				t.Errorf("%s does not get %s", name, f.Name)
 			}
 		}

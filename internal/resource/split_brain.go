@@ -26,7 +26,7 @@ func FormerArchive(c *v1alpha2.EtcdCluster) *v1alpha2.SnapshotLocation {
 
 // SplitBrainDetector returns the Pod that watches the former primary's archive for new writes. The snapshot NetworkPolicy selects it.
 func SplitBrainDetector(c *v1alpha2.EtcdCluster, at v1alpha2.SnapshotLocation, in AgentIntent) *corev1.Pod {
-	c = WithoutFailedSettings(c)
+	c = ForBackups(c)
 	in.Kind = task.SplitBrainDetector
 	agent := agentContainer(in, encodeTask(task.Task{Location: at, Archive: &task.ArchiveSettings{ClusterUID: string(c.UID)}}))
 	agent.Resources = smallRequests(agentResources(c.Spec.Resources, in.Kind))

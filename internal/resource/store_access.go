@@ -26,7 +26,7 @@ func addStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation, readOnly 
 	case at.S3 != nil && ref != nil:
 		agent.Env = append(agent.Env, secretKeyEnv(S3AccessKey, ref.Name, S3AccessKey, false),
 			secretKeyEnv(S3SecretKey, ref.Name, S3SecretKey, false), secretKeyEnv(S3SessionToken, ref.Name, S3SessionToken, true))
-		pod.ServiceAccountName = task.ServiceAccountOf(at)
+		useStoreAccount(pod, at)
 		addStoreCAs(pod, at)
 	default:
 		addRotatableStoreAccess(pod, at)
@@ -52,7 +52,7 @@ func credentialKeys(at v1alpha2.SnapshotLocation) []string {
 
 // addRotatableStoreAccess mounts bucket credentials as files. The kubelet updates them, so a long-running Pod survives a rotation.
 func addRotatableStoreAccess(pod *corev1.PodSpec, at v1alpha2.SnapshotLocation) {
-	pod.ServiceAccountName = task.ServiceAccountOf(at) // for S3, the cloud's webhook mounts its own token
+	useStoreAccount(pod, at) // for S3, the cloud's webhook mounts its own token
 	if ref := task.CredentialsOf(at); ref != nil {
 		// Mount only these keys, because the same Secret may also contain the age private keys.
 		keys := keyItems(credentialKeys(at)...)

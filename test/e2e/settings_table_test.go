@@ -86,6 +86,9 @@ var fieldTests = map[string]fieldTest{
 	"storage.maxSize":                  {test: "TestVolumeGrowsByItselfUpToTheLimit"},
 	"storage.replacedVolumeTTLSeconds": {test: "TestVolumeOfAReplacedMemberStaysUntilTheReplacementVotes"},
 
+	"serviceAccountName":                {test: "TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual"},
+	"storage.volumeAttributesClassName": {test: "TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual"},
+
 	"storage.persistentVolumeClaimRetentionPolicy.whenDeleted": podSetting(`"Retain"`, func(w *busyCluster, p *corev1.Pod) {
 		w.Expect(w.claim(p.Name).OwnerReferences).To(gomega.BeEmpty())
 	}),

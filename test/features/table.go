@@ -63,6 +63,7 @@ type cluster = v1alpha2.EtcdCluster
 var Table = []Feature{
 	{Name: New, IsOrigin: true, Fields: []string{
 		"replicas", "version", "resources", "storage.size", "storage.storageClassName", "imagePullSecrets", "progressDeadlineSeconds",
+		"serviceAccountName", "storage.volumeAttributesClassName",
 		"memberReplacement.nodeLossGracePeriodSeconds", "memberReplacement.maxPerHour",
 	}},
 	{Name: Restored, IsOrigin: true, Fields: []string{"bootstrap"}},

@@ -34,6 +34,7 @@ var specChanges = []specChange{
 		`priorityClassName: high`,
 		`nodeSelector: {topology.kubernetes.io/zone: zone-a}`,
 		`schedulerName: other`,
+		`serviceAccountName: etcd`,
 		`imagePullSecrets: [{name: registry}]`,
 		`imageRepository: mirror/etcd`,
 		`imageTagSuffix: -fips`,
@@ -58,6 +59,7 @@ var specChanges = []specChange{
 		`replacedVolumeTTLSeconds: 60`,
 		`persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}`,
 	}},
+	{at: "storage", oneWay: true, patches: []string{`volumeAttributesClassName: fast`}}, // a PVC keeps its class
 	{at: "options", patches: []string{
 		`quotaBackendBytes: 268435456`,
 		`autoCompactionMode: revision, autoCompactionRetention: "1000", compactionBatchLimit: 500, compactionSleepInterval: 20ms`,

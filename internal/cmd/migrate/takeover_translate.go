@@ -44,7 +44,7 @@ func translate(s *Source) *Target {
 			TLS: translateTLS(s), AdditionalMetadata: addedMetadata(template), Affinity: affinity(&template.Spec),
 			Tolerations:               template.Spec.Tolerations,
 			TopologySpreadConstraints: template.Spec.TopologySpreadConstraints, PriorityClassName: template.Spec.PriorityClassName,
-			ImagePullSecrets: template.Spec.ImagePullSecrets,
+			ImagePullSecrets: template.Spec.ImagePullSecrets, ServiceAccountName: template.Spec.ServiceAccountName,
 		},
 	}}
 	c := t.Cluster
@@ -118,6 +118,7 @@ func translateMember(s *Source, c *v1alpha2.EtcdCluster, pod *corev1.Pod) *v1alp
 			TopologySpreadConstraints: c.Spec.TopologySpreadConstraints, SchedulerName: c.Spec.SchedulerName,
 			PriorityClassName: c.Spec.PriorityClassName, ImagePullSecrets: c.Spec.ImagePullSecrets, InitialCluster: initialCluster(s),
 			ClusterToken: s.clusterToken(), PeerURL: s.member(pod.Name).PeerURLs[0], Replicas: new(int32(1)),
+			ServiceAccountName: c.Spec.ServiceAccountName,
 		},
 		Status: v1alpha2.EtcdMemberStatus{
 			MemberID: observe.FormatID(s.member(pod.Name).ID), IsVoter: true, PodName: pod.Name, PodUID: string(pod.UID),
@@ -191,6 +192,7 @@ func storage(s *Source) v1alpha2.StorageSpec {
 	pvc := s.PVCs[0]
 	return v1alpha2.StorageSpec{
 		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
+		VolumeAttributesClassName: resource.AttributesClassOf(&pvc),
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{
 			WhenDeleted: v1alpha2.VolumeRetain, WhenScaled: v1alpha2.VolumeRetain,
 		},
@@ -228,7 +230,7 @@ func translateTLS(s *Source) *v1alpha2.EtcdClusterTLS {
 var knownSettings = []string{
 	"affinity", "tolerations", "topologySpreadConstraints", "priorityClassName", "nodeSelector", "imagePullSecrets", "containers",
 	"terminationGracePeriodSeconds", "securityContext", "name", "image", "imagePullPolicy", "ports", "resources", "command", "args",
-	"livenessProbe", "readinessProbe", "startupProbe", "schedulerName",
+	"livenessProbe", "readinessProbe", "startupProbe", "schedulerName", "serviceAccountName",
 }
 
 // lostSettings returns the settings that users have added to the Pods, and that the new EtcdCluster does not get.

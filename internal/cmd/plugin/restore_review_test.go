@@ -45,6 +45,7 @@ func TestRisksOfARecordedSpecAreNamedInEachOutput(t *testing.T) {
 		"additionalMetadata: {annotations: {inject: sidecar}}":    "other controllers may act on: additionalMetadata",
 		"{imageRepository: registry.example/e, env: [{name: A}]}": "other code: env, imageRepository",
 		"{imageTagSuffix: -x, extraArgs: {a: b}}":                 "other code: extraArgs, imageTagSuffix",
+		"{serviceAccountName: admin}":                             "serviceAccountName",
 		"{tolerations: [{operator: Exists}], schedulerName: x}":   "schedulerName, tolerations",
 		"options: {logLevel: debug}":                              "logLevel is debug",
 	} {

@@ -76,7 +76,9 @@ func (r *Reconciler) recordSpaceEvents(before, after *v1alpha2.EtcdCluster) {
 	if message, ok := newMessage(v1alpha2.ConditionSmallVolume, v1alpha2.ReasonNoRoomForLog); ok {
 		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, v1alpha2.ConditionSmallVolume, "Observe", "%s", message)
 	}
-	for _, reason := range []string{v1alpha2.ReasonVolumeLimitReached, v1alpha2.ReasonVolumeCannotGrow, v1alpha2.ReasonGrowthNeedsRestart} {
+	for _, reason := range []string{
+		v1alpha2.ReasonVolumeLimitReached, v1alpha2.ReasonVolumeCannotGrow, v1alpha2.ReasonGrowthNeedsRestart, v1alpha2.ReasonVolumeNotModified,
+	} {
 		if message, ok := newMessage(v1alpha2.ConditionVolumeGrowthBlocked, reason); ok {
 			r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, reason, "Observe", "%s", message)
 		}

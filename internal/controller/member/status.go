@@ -36,6 +36,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, s *memberState, next prov
 	conditions.Put(s.joinedCondition())
 	conditions.Put(s.driftedCondition(&changed.Status))
 	s.setExpanding(conditions)
+	s.setModifying(conditions)
 	conditions.SetWhile(v1alpha2.ConditionPodPending, s.wait.Reason != "", s.wait.Reason, s.wait.Message)
 	resource.ClampFutureConditions(now, changed.Status.Conditions)
 	if equality.Semantic.DeepEqual(s.member.Status, changed.Status) {

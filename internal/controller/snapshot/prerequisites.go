@@ -168,7 +168,7 @@ func (s *snapshotState) agentIntent(kind task.Kind) resource.AgentIntent {
 	}
 	in.Deadline = int64(deadline.Seconds())
 	if c := s.prerequisites.cluster; c != nil {
-		in.Members = &resource.WithoutFailedSettings(c).Spec
+		in.Members = &resource.ForBackups(c).Spec
 		in.Customization = resource.RecordedCustomization(c)
 		return in
 	}

@@ -37,6 +37,7 @@ func (r *Reconciler) buildStatus(s *snapshotState, d backup.SnapshotDecision) v1
 	st := *s.snapshot.Status.DeepCopy()
 	now := &metav1.Time{Time: s.input.Now.Truncate(time.Second)}
 	s.setAccepted(&st, d, now)
+	s.setServiceAccount(&st)
 	st.ObservedGeneration = s.snapshot.Generation
 	st.Phase = v1alpha2.SnapshotPhase(d.Record.Phase)
 	st.Attempts = int32(d.Record.Attempts)
@@ -86,6 +87,13 @@ func (s *snapshotState) setAccepted(st *v1alpha2.EtcdSnapshotStatus, d backup.Sn
 	savesCluster := !d.Record.IsFinished() && !s.input.ReusesStored
 	if c := s.prerequisites.cluster; c != nil && st.ClusterUID == "" && c.Status.ClusterID != "" && savesCluster {
 		st.ClusterUID = c.UID
+	}
+}
+
+// setServiceAccount records the cluster's ServiceAccount, because a snapshot may outlive both its cluster and its Jobs.
+func (s *snapshotState) setServiceAccount(st *v1alpha2.EtcdSnapshotStatus) {
+	if c := s.prerequisites.cluster; c != nil {
+		st.ServiceAccountName = resource.ForBackups(c).Spec.ServiceAccountName
 	}
 }
 

@@ -32,6 +32,11 @@ var memberNotes = map[string]string{ //nolint:gosec // documentation, no credent
 	"nodeSelector":  "After a startup check.",
 	"schedulerName": "After a startup check.",
 
+	"serviceAccountName": "After a startup check: [ServiceAccounts](../operations/pods.md#use-a-serviceaccount).",
+
+	"storage.volumeAttributesClassName": "[Modifies the volumes](../operations/storage.md#change-iops-and-throughput). " +
+		"If you remove it, they keep their class.",
+
 	"options":         "[Tuning](../operations/tuning.md). A startup check finds settings that etcd refuses before any member gets them.",
 	"imageRepository": customization,
 	"imageTagSuffix":  customization,

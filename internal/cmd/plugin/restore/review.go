@@ -145,6 +145,7 @@ func (all *risks) addTrust(tls *v1alpha2.EtcdClusterTLS) {
 
 func (all *risks) addPods(spec *v1alpha2.EtcdClusterSpec) {
 	all.addNames("members may run other code", resource.FieldsWithRisk(spec, resource.RunsCode))
+	all.addNames("Pods get the identity and cloud credentials of a ServiceAccount", resource.FieldsWithRisk(spec, resource.GrantsIdentity))
 	all.addNames("the spec chooses the nodes and disks that get the data", resource.FieldsWithRisk(spec, resource.PlacesData))
 	all.add(spec.Options != nil && spec.Options.LogLevel == "debug", "options.logLevel is debug, so keys appear in the logs")
 }

@@ -19,7 +19,7 @@ func TestEveryFieldOfARecordedSpecIsReviewed(t *testing.T) {
 	}
 	reviewed := slices.Concat(withOwnWarnings, neverRestored, harmless)
 	for _, f := range resource.MemberFields {
-		if slices.Contains([]resource.Risk{resource.NoRisk, resource.RunsCode, resource.PlacesData}, f.Risk) {
+		if slices.Contains([]resource.Risk{resource.NoRisk, resource.RunsCode, resource.PlacesData, resource.GrantsIdentity}, f.Risk) {
 			reviewed = append(reviewed, f.Name)
 		}
 	}
