@@ -65,6 +65,9 @@ type MemberTemplate struct {
 	// PriorityClassName of the member's Pod.
 	// +optional
 	PriorityClassName string `json:"priorityClassName,omitempty"`
+	// ServiceAccountName of the member's Pod.
+	// +optional
+	ServiceAccountName string `json:"serviceAccountName,omitempty"`
 	// NodeSelector of the member's Pod.
 	// +optional
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`

@@ -136,7 +136,8 @@ var clusters = []Reason{
 
 	// Members are slow, or run without serving.
 	{SlowDisk, "A member's mean WAL fsync latency is 50 ms or more.",
-		"Check the disk and the node of that member. `kubectl etcd top` shows the latencies."},
+		"Check the disk and the node of that member. `kubectl etcd top` shows the latencies. " +
+			"On cloud disks, `spec.storage.volumeAttributesClassName` can add IOPS."},
 	{SlowNetwork, "A member's round-trip time to every peer is at least 250 ms and at least 2.5 heartbeat intervals.",
 		"Check the network of that member's node."},
 	{CPULimit, "A member is throttled at its CPU limit. It is not restarted for that.",
@@ -319,6 +320,8 @@ var clusters = []Reason{
 		"Raise `spec.storage.maxSize`, or follow the advice of `kubectl etcd usage CLUSTER`."},
 	{VolumeCannotGrow, "The StorageClass does not allow expansion, or an expansion was refused or has taken ten minutes.",
 		"Correct the cause that the message names, or lower `spec.storage.maxSize`."},
+	{VolumeNotModified, "The change of a volume's VolumeAttributesClass was refused, has failed, or has taken ten minutes.",
+		"Correct the cause that the message names, or change `spec.storage.volumeAttributesClassName`."},
 	{GrowthNeedsRestart, "In a cluster of one or two members, a member needs a restart to use its larger volume.",
 		"Delete its Pod when a short outage is acceptable."},
 	{VolumeExpansionRefused, "Kubernetes or the storage refuses to enlarge a volume.", "Correct the cause that the message quotes."},

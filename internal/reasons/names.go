@@ -380,6 +380,7 @@ const (
 	VolumeLimitReached           = "VolumeLimitReached"
 	VolumeLost                   = "VolumeLost"
 	VolumeMissing                = "VolumeMissing"
+	VolumeNotModified            = "VolumeNotModified"
 	VolumeTerminating            = "VolumeTerminating"
 	VolumesFromBackup            = "VolumesFromBackup"
 	VolumesNotUsed               = "VolumesNotUsed"

@@ -122,10 +122,11 @@ func appendMissing[T any](all, more []T) []T {
 	return all
 }
 
-// WithRecordedResources returns a copy of an inspection or cleanup Pod with the priority class and the limits of status.template.
+// WithRecordedResources returns a copy of an inspection or cleanup Pod with the priority, ServiceAccount and limits of status.template.
 func WithRecordedResources(c *v1alpha2.EtcdCluster, pod *corev1.Pod) *corev1.Pod {
 	pod, recorded := pod.DeepCopy(), Target(c, false).Spec
 	pod.Spec.PriorityClassName = recorded.PriorityClassName
+	pod.Spec.ServiceAccountName = recorded.ServiceAccountName
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
 			containers[i].Resources = smallRequests(recorded.Resources)

@@ -8,6 +8,7 @@ func RefusalHint(refusal string) string {
 	for _, r := range []struct{ about, hint string }{
 		{"runAsUser", platformIDsHint}, {"runAsGroup", platformIDsHint}, {"fsGroup", platformIDsHint},
 		{"PriorityClass", "see spec.priorityClassName of the EtcdCluster"},
+		{"service account", "see serviceAccountName in the EtcdCluster or its store"},
 		{"requests.storage", "see spec.storage.size of the EtcdCluster"},
 		{"persistentvolumeclaims", "see spec.storage of the EtcdCluster"},
 		{"cpu", "see spec.resources of the EtcdCluster"},

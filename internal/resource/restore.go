@@ -173,7 +173,7 @@ func addSnapshotFetch(m *v1alpha2.EtcdMember, in PodIntent, pod *corev1.Pod, t t
 	pod.Spec.Volumes = append(pod.Spec.Volumes, fetchPod.Volumes...)
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: volumeScratch, MountPath: task.ScratchRoot})
 	if from := m.Spec.Restore.Source; task.InBucket(from) {
-		pod.Spec.ServiceAccountName = task.ServiceAccountOf(from) // as in every member's Pod, its Kubernetes token is not mounted
+		useStoreAccount(&pod.Spec, from) // as in every member's Pod, its Kubernetes token is not mounted
 	}
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha2.AnnotationStoreAccess, in.StoreAccess)
 }

@@ -155,6 +155,9 @@ func AgentJob(s *v1alpha2.EtcdSnapshot, in AgentIntent) (*batchv1.Job, error) {
 	if in.Kind == task.Verify {
 		annotateListedImage(&job.ObjectMeta, ImagesFor(in.EtcdImages, in.Customization)[in.EtcdVersion])
 	}
+	if in.Members != nil && in.Members.ServiceAccountName != "" {
+		metav1.SetMetaDataAnnotation(&job.ObjectMeta, annotationServiceAccount, in.Members.ServiceAccountName)
+	}
 	if in.Source.UID != "" {
 		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.LabelClusterUID, string(in.Source.UID))
 	}
@@ -200,6 +203,7 @@ func AttemptNumber(job *batchv1.Job) int {
 // resources. The resources come from an annotation, because admission policies may change the Pod template.
 func JobDependencies(job *batchv1.Job) map[string]bool {
 	needs := map[string]bool{"resources " + job.Annotations[v1alpha2.AnnotationAgentResources]: true}
+	needs["ServiceAccount "+job.Annotations[annotationServiceAccount]] = true
 	if image := ListedImageOf(job); image != "" {
 		needs["image "+image] = true
 	}

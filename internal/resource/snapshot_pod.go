@@ -36,6 +36,9 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	if in.Members == nil && in.Earlier != nil {
 		copyFields(&pod, in.Earlier, forHelperPods)
 	}
+	if in.Members == nil {
+		pod.ServiceAccountName = s.Status.ServiceAccountName
+	}
 	pod.Volumes = []corev1.Volume{emptyDir(volumeScratch)}
 	agent := &pod.Containers[0]
 	agent.Resources = WithScratch(chooseResources(s, in), agentScratchBytes(s, in))

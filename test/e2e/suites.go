@@ -164,6 +164,7 @@ var suites = map[string][]string{
 		"TestVolumesGrowWhileMembersRun",
 	},
 	"settings": {
+		"TestClusterRunsWithAServiceAccountAndThePolicyOfTheManual",
 		"TestEveryFieldOfTheSpecIsChangedOnARunningCluster",
 		"TestOnDeleteUpdatesMembersWhenTheirPodsAreDeleted",
 		"TestOptionsThatEtcdRejectsReachNoMember",

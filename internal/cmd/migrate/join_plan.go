@@ -318,8 +318,8 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 	if pod.Affinity != nil && pod.Affinity.NodeAffinity != nil {
 		spec.Affinity = &corev1.Affinity{NodeAffinity: pod.Affinity.NodeAffinity}
 	}
-	j.note("the new Pods have the operator's image and labels, and none of the old annotations, sidecars and spread constraints; " +
-		"set up monitoring and backups for them")
+	j.note("the new Pods have the operator's image and labels, and none of the old annotations, sidecars, ServiceAccount and " +
+		"spread constraints; set up monitoring and backups for them")
 	volume, _ := s.volumeOf(s.flags["data-dir"])
 	if volume.PersistentVolumeClaim == nil {
 		return nil
@@ -328,6 +328,7 @@ func (j *joiner) inheritSpec(ctx context.Context) error {
 	err := j.api.get(ctx, s.pod.Namespace, volume.PersistentVolumeClaim.ClaimName, pvc)
 	spec.Storage = v1alpha2.StorageSpec{
 		Size: pvc.Spec.Resources.Requests[corev1.ResourceStorage], StorageClassName: pvc.Spec.StorageClassName,
+		VolumeAttributesClassName:            resource.AttributesClassOf(pvc),
 		PersistentVolumeClaimRetentionPolicy: &v1alpha2.PersistentVolumeClaimRetentionPolicy{WhenDeleted: v1alpha2.VolumeRetain},
 	}
 	return err

@@ -245,13 +245,13 @@ func TestThePlanNamesWhatMembersLose(t *testing.T) {
 	w := newWorld(t, func(all map[string]client.Object) {
 		o, _ := all["etcd"].(*unstructured.Unstructured)
 		o.Object["spec"] = map[string]any{"replicas": int64(5), "podTemplate": map[string]any{"spec": map[string]any{
-			"serviceAccountName": "etcd", "priorityClassName": "high",
+			"serviceAccountName": "etcd", "runtimeClassName": "sandbox", "priorityClassName": "high",
 			"containers": []any{map[string]any{"name": "etcd", "image": "etcd", "env": []any{}}},
 		}}}
 	})
 	notes := strings.Join(w.plan().target.Notes, "\n")
 	for _, want := range []string{
-		"specifies 5 members, but 3 are running", "lose these settings of the Pod template when they restart: serviceAccountName, env",
+		"specifies 5 members, but 3 are running", "lose these settings of the Pod template when they restart: runtimeClassName, env",
 	} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the notes lack %q: %s", want, notes)

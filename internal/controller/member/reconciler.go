@@ -96,7 +96,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // isStepBlocked reports whether the step of this reconcile was rejected or deferred. The status then has to say why.
 func (s *memberState) isStepBlocked() bool {
-	return s.expansionRefusal != "" || s.podRefusal != "" || s.deletionObstacle != ""
+	return s.expansionRefusal != "" || s.modificationRefusal != "" || s.podRefusal != "" || s.deletionObstacle != ""
 }
 
 // takeStep takes a step. The member can run with the wrong labels, so if Kubernetes refuses to correct them, takeStep goes
@@ -158,6 +158,7 @@ func (r *Reconciler) decide(ctx context.Context, from client.Reader, req reconci
 	}
 	s.needsImage = r.needsListedImage(s)
 	s.backOff = s.readBackOff(r.Now())
+	s.modification = s.readModification(r.Now())
 	s.neverStarted = s.grantUsed() && (r.neverStarted.contains(req.NamespacedName, s.member.Status.Grant.PodUID) || s.neverRan())
 	return s, provision.Next(s.planObjects()), nil
 }
@@ -172,7 +173,7 @@ func (s *memberState) requeueAfter(next provision.Decision) time.Duration {
 		return requeue.MaxDelay / 2
 	case s.isPending(), s.backOff.Awaits != provision.NoRepair:
 		return pendingInterval
-	case len(s.labelsRefused) > 0:
+	case len(s.labelsRefused) > 0, s.modification.Needed:
 		return labelRetry
 	}
 	return 0

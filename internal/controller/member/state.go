@@ -37,6 +37,9 @@ type memberState struct {
 	wait    provision.Wait // why the current Pod has not started; only read for the status
 	backOff provision.BackOff
 
+	modification        provision.Modification
+	modificationRefusal string // why the PVC did not get its VolumeAttributesClass in this reconcile
+
 	// labelsRefused says why Kubernetes refused to correct the labels of the Pod or the volume, by step.
 	labelsRefused map[provision.Step]string
 
@@ -184,6 +187,7 @@ func (s *memberState) planVolume() provision.Volume {
 	p.Reusable = resource.AwaitsReassignment(m, c)
 	p.Labelled = resource.IsMarked(m, c) || s.labelsRefused[provision.LabelVolume] != ""
 	p.NeedsExpansion = s.volumeSize().NeedsRequest()
+	p.Modification = s.modification
 	return p
 }
 

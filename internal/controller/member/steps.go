@@ -48,6 +48,8 @@ func (r *Reconciler) applyStep(ctx context.Context, s *memberState, next provisi
 		return r.deleteObject(ctx, s.member, s.pvc, next)
 	case provision.ExpandVolume:
 		return r.expandVolume(ctx, s)
+	case provision.ModifyVolume:
+		return r.modifyVolume(ctx, s)
 	case provision.ReleasePod:
 		return r.patchObject(ctx, s.pod, func(o client.Object) {
 			resource.RemoveGate(o.(*corev1.Pod))

@@ -31,6 +31,7 @@ const (
 	SetVolumeAside   Step = "SetVolumeAside"
 	DeleteVolume     Step = "DeleteVolume"
 	ExpandVolume     Step = "ExpandVolume" // request the desired size in the PVC
+	ModifyVolume     Step = "ModifyVolume" // request the desired VolumeAttributesClass in the PVC
 )
 
 // Decision is the next step for one member.
@@ -61,6 +62,7 @@ func Next(p Objects) Decision {
 	if r.IfReplaceable && p.NextPodRefused {
 		r = Decision{}
 	}
+	r = modifyPVC(p, r) // first, because a refused expansion is repeated in every reconcile
 	r = expandPVC(p, r)
 	if r.Step == Nothing && p.Restoring && p.Wanted && !p.Disabled { // no watch reports changes of the Secrets that a snapshot needs
 		r.RequeueAfter = progress.RepairDelay

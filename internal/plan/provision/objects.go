@@ -45,6 +45,8 @@ type Volume struct {
 
 	Labelled       bool // its labels and its annotation with the voter's member ID are right, or Kubernetes refuses to correct them
 	NeedsExpansion bool // it is smaller than the desired size and does not request that size yet
+
+	Modification Modification
 }
 
 // Pod is the Pod of a member. The zero value means that it does not exist.

@@ -174,6 +174,7 @@ func (r *restoreOptions) specForVolumes() error {
 	spec, pvc := &r.cluster.Spec, r.volumes[0].Spec
 	spec.Storage.Size = *pvc.Resources.Requests.Storage()
 	spec.Storage.StorageClassName = pvc.StorageClassName
+	spec.Storage.VolumeAttributesClassName = resource.AttributesClassOf(&r.volumes[0])
 	r.note("the cluster has 3 members and no deletionProtection, and will not manage the users in the data: " +
 		"if you have the old manifest, apply it with deletionProtection before this command")
 	r.requireCertificates("the data may have authentication enabled")
