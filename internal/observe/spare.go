@@ -36,6 +36,7 @@ func (s *State) buildSpare(rollout *RolloutObserver, t templates, now time.Time)
 	spare := plan.Spare{Wanted: s.Cluster.Spec.MemberReplacement.Spare, GracePeriod: resource.SpareGracePeriod(s.Cluster)}
 	if spare.Wanted {
 		spare.NeedsOwnZone = slices.ContainsFunc(s.Members, needsOwnZone)
+		spare.OnKarpenter = slices.ContainsFunc(s.Members, isOnKarpenter)
 		spare.Quota = resource.Quota(resource.OptionsOf(t.target), resource.NewVolumeSize(t.target))
 	}
 	for _, m := range s.Spares {

@@ -108,6 +108,11 @@ func needsOwnZone(m *Member) bool {
 	return slices.Contains(antiAffinityKeys(m.Pod), corev1.LabelTopologyZone)
 }
 
+// isOnKarpenter reports whether Karpenter has created the node of m.
+func isOnKarpenter(m *Member) bool {
+	return m.Node != nil && m.Node.Labels["karpenter.sh/nodepool"] != ""
+}
+
 // PlacesAvoidedBySpare returns where a new spare must not run.
 func PlacesAvoidedBySpare(c plan.Cluster) *v1alpha2.AvoidedPlaces {
 	return new(v1alpha2.AvoidedPlaces(plan.DomainsToAvoidForSpare(c)))

@@ -147,10 +147,9 @@ func oneStuckAnHour(c Cluster, m Member) string {
 }
 
 // suspectNodes returns the nodes on which a voter, or more than one learner, was stuck. The replacement of a stuck member avoids them.
-// Otherwise the scheduler would choose such a node again, because it has no member.
-func suspectNodes(c Cluster) (suspects []string) {
+// Otherwise the scheduler would choose such a node again, because it has no member. isNextDue is true until a replacement is created.
+func suspectNodes(c Cluster) (suspects []string, isNextDue bool) {
 	var failedOn []string
-	isNextDue := false
 	for _, r := range c.RecentReplacements {
 		if r.Node == "" || (r.Reason != reasons.NotServing && r.Reason != reasons.LearnerStuck) {
 			continue
@@ -161,9 +160,6 @@ func suspectNodes(c Cluster) (suspects []string) {
 		failedOn = append(failedOn, r.Node)
 		isNextDue = !r.HasSuccessor
 	}
-	if !isNextDue {
-		return nil
-	}
 	slices.Sort(suspects)
-	return slices.Compact(suspects)
+	return slices.Compact(suspects), isNextDue
 }

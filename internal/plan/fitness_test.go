@@ -68,7 +68,7 @@ func describeFitness(c Cluster, d Decision) (text string) {
 	if slow := MembersSlow(c); slow.Holds {
 		text = slow.Reason + ": " + slow.Message + "\n"
 	}
-	if len(suspectNodes(c)) > 0 && d.Step == Step(CreateMember{}) {
+	if suspects, _ := suspectNodes(c); len(suspects) > 0 && d.Step == Step(CreateMember{}) {
 		text += fmt.Sprintf("avoids %+v\n", DomainsToAvoid(c))
 	}
 	return text + describeRemedies(c)

@@ -28,6 +28,7 @@ type Spare struct {
 
 	GracePeriod  time.Duration // spec.memberReplacement.spareGracePeriodSeconds
 	NeedsOwnZone bool          // no two members may run in one zone
+	OnKarpenter  bool          // Karpenter has created the node of a member
 	Quota        int64         // quota of a new spare, without its margin; may exceed that of running voters after volume growth
 }
 
@@ -132,6 +133,8 @@ func spareInTheWay(c Cluster, m Member) string {
 		return "a recovery is replacing all members"
 	case c.Versions.Downgrade.Target != "":
 		return "a downgrade is starting"
+	case mightTakeNodeOfVoter(c, m):
+		return "it is unscheduled, and could take the node of a restarting voter"
 	}
 	return c.describeFirst("may need the spare's node capacity or quota", shouldPreemptSpare)
 }
@@ -219,7 +222,7 @@ func keepSpare(c Cluster) (Decision, bool) {
 // spareObstacle returns why no spare is created now, or an empty string.
 func spareObstacle(c Cluster) string {
 	switch {
-	case !c.IsWhole():
+	case !c.IsWhole(), c.Spare.OnKarpenter && isAnyBetweenPods(c):
 		return "a member is unhealthy, joining or leaving"
 	case len(c.Alarms) > 0:
 		return "etcd has raised an alarm"

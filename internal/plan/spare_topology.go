@@ -20,16 +20,31 @@ const scheduleTimeout = 10 * time.Second
 // stuck voter has left is excluded too: it is the emptiest, so the scheduler would prefer it.
 func DomainsToAvoidForSpare(c Cluster) AvoidedDomains {
 	nodes := countByDomain(c, nodeOf)
+	needsNames := !c.Spare.OnKarpenter // Karpenter adds no node for a Pod that excludes nodes by name
 	for _, r := range c.RecentReplacements {
 		if r.Reason == reasons.NotServing && r.Node != "" {
 			nodes[r.Node]++
+			needsNames = true
 		}
 	}
-	avoid := AvoidedDomains{Nodes: slices.Sorted(maps.Keys(nodes)), Strict: true}
+	avoid := AvoidedDomains{Strict: true}
+	if needsNames {
+		avoid.Nodes = slices.Sorted(maps.Keys(nodes))
+	}
 	if c.Spare.NeedsOwnZone {
 		avoid.Zones = slices.Sorted(maps.Keys(countByDomain(c, zoneOf)))
 	}
 	return avoid
+}
+
+// mightTakeNodeOfVoter reports whether the pending spare m could be scheduled between two Pods of a voter. Without names of nodes, it only
+// avoids the Pods that exist.
+func mightTakeNodeOfVoter(c Cluster, m Member) bool {
+	return c.Spare.OnKarpenter && len(c.Spare.Avoids) == 0 && HasNeverRun(m) && isAnyBetweenPods(c)
+}
+
+func isAnyBetweenPods(c Cluster) bool {
+	return c.count(func(m Member) bool { return isStaying(m) && (m.Stopping() || m.Topology.Node == "") }) > 0
 }
 
 // keepsZones reports whether promoting the spare keeps the voters spread over zones. The argument stay lists the remaining members, and

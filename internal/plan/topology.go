@@ -12,7 +12,8 @@ import (
 // Topology is a node with its zone. Either is empty if it is unknown.
 type Topology struct{ Node, Zone string }
 
-// AvoidedDomains are the nodes and zones that a new member avoids, because members that stay are there.
+// AvoidedDomains are the nodes and zones that a new member avoids, because members that stay are there. Strict without Nodes
+// excludes each node that has a member at that time.
 type AvoidedDomains struct {
 	Nodes, Zones []string
 	Strict       bool // the new member stays unscheduled rather than run there, because the move would then improve nothing
@@ -25,19 +26,20 @@ func (a AvoidedDomains) has(p Topology) bool {
 }
 
 // DomainsToAvoid returns where the next new member should not run. The replacement of a stuck member must avoid suspect nodes. If that
-// makes it unschedulable, endMove removes it, and the next one may run anywhere.
+// makes it unschedulable, endMove removes it, and the next one only prefers other nodes.
 func DomainsToAvoid(c Cluster) AvoidedDomains {
 	crowded := crowdedDomains(c)
-	suspects := suspectNodes(c)
+	suspects, isFirstAttempt := suspectNodes(c)
+	nodes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(crowded.Nodes, suspects))))
 	switch {
-	case len(suspects) == 0:
+	case len(suspects) == 0, crowded.Strict && !isFirstAttempt:
 		return crowded
+	case !isFirstAttempt:
+		return AvoidedDomains{Nodes: nodes, Zones: crowded.Zones}
 	case !crowded.Strict: // a preference must not become a ban
 		return AvoidedDomains{Nodes: suspects, Strict: true, CrowdedZones: crowded.Zones}
 	}
-	nodes := slices.Concat(crowded.Nodes, suspects)
-	slices.Sort(nodes)
-	both := AvoidedDomains{Nodes: slices.Compact(nodes), Zones: crowded.Zones, Strict: true}
+	both := AvoidedDomains{Nodes: nodes, Zones: crowded.Zones, Strict: true}
 	if slices.ContainsFunc(c.FreeNodes, func(p Topology) bool { return !both.has(p) }) {
 		return both
 	}

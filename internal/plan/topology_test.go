@@ -113,3 +113,37 @@ func TestTheSuccessorOfAStuckMemberPrefersItsZone(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestTheSecondSuccessorOfAStuckMemberPrefersAnotherNode(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b")}
+	c.RecentReplacements = []RecentReplacement{{Member: "c", Reason: "NotServing", Node: "n3", HasSuccessor: true}}
+	if got := DomainsToAvoid(c); got.Strict || !slices.Contains(got.Nodes, "n3") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestASpareOnKarpenterNamesNodesOnlyAfterAVoterWasStuck(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b", "n3/c"), Spare: Spare{OnKarpenter: true, NeedsOwnZone: true}}
+	if got := DomainsToAvoidForSpare(c); !got.Strict || len(got.Nodes) > 0 || len(got.Zones) != 3 {
+		t.Errorf("got %+v", got)
+	}
+	c.RecentReplacements = []RecentReplacement{{Member: "d", Reason: "NotServing", Node: "n4"}}
+	if got := DomainsToAvoidForSpare(c); !slices.Equal(got.Nodes, []string{"n1", "n2", "n3", "n4"}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAPendingSpareOnKarpenterLeavesWhileAVoterHasNoNode(t *testing.T) {
+	c := Cluster{Want: 3, Members: votersAt("n1/a", "n2/b", "n3/c"), Spare: Spare{Wanted: true, OnKarpenter: true}}
+	pending := Member{Name: "s"}
+	if why := spareInTheWay(c, pending); why != "" {
+		t.Errorf("it leaves too early: %s", why)
+	}
+	c.Members[2].Topology = Topology{}
+	if spareInTheWay(c, pending) == "" {
+		t.Error("it stays")
+	}
+	if why := spareInTheWay(c, votersAt("n4/a")[0]); why != "" {
+		t.Errorf("a scheduled spare leaves: %s", why)
+	}
+}

@@ -1,8 +1,12 @@
 package resource
 
 import (
+	"math"
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 )
@@ -10,7 +14,13 @@ import (
 // avoidTopology extends the node affinity of a Pod so that it avoids the nodes and zones that already have enough members. With
 // avoided.Strict that is required, otherwise preferred. The affinity that users set stays.
 func avoidTopology(avoided *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
-	if avoided == nil || len(avoided.Nodes)+len(avoided.Zones) == 0 {
+	if avoided == nil {
+		return
+	}
+	if avoided.Strict && len(avoided.Nodes) == 0 {
+		requireNodeWithoutMember(pod)
+	}
+	if len(avoided.Nodes)+len(avoided.Zones) == 0 {
 		return
 	}
 	affinity := cloneAffinity(pod)
@@ -20,6 +30,23 @@ func avoidTopology(avoided *v1alpha2.AvoidedPlaces, pod *corev1.Pod) {
 		preferElsewhere(avoided.Nodes, avoided.Zones, affinity.NodeAffinity)
 	}
 	preferElsewhere(nil, avoided.CrowdedZones, affinity.NodeAffinity)
+}
+
+// requireNodeWithoutMember names no node, so Karpenter adds one for the Pod. Unlike an anti-affinity, a spread constraint does not restrict
+// other Pods. It replaces the user's required spread over nodes, because Kubernetes accepts only one.
+func requireNodeWithoutMember(pod *corev1.Pod) {
+	own := corev1.TopologySpreadConstraint{
+		TopologyKey:       corev1.LabelHostname,
+		WhenUnsatisfiable: corev1.DoNotSchedule,
+		LabelSelector:     &metav1.LabelSelector{MatchLabels: MemberPodLabels(types.UID(pod.Labels[v1alpha2.LabelClusterUID]))},
+		MaxSkew:           1,
+		MinDomains:        new(int32(math.MaxInt32)), // with fewer nodes than this, MaxSkew is the maximum for each node
+	}
+	spread := slices.DeleteFunc(slices.Clone(pod.Spec.TopologySpreadConstraints), func(c corev1.TopologySpreadConstraint) bool {
+		return c.TopologyKey == own.TopologyKey && c.WhenUnsatisfiable == own.WhenUnsatisfiable
+	})
+	spread = append(spread, own)
+	pod.Spec.TopologySpreadConstraints = spread
 }
 
 func preferElsewhere(nodes, zones []string, affinity *corev1.NodeAffinity) {

@@ -53,3 +53,15 @@ func TestCrowdedZonesStayAPreferenceBesideABan(t *testing.T) {
 		t.Errorf("the Pod prefers %+v", preferred)
 	}
 }
+
+// Kubernetes refuses a Pod with two required spread constraints for one topology key.
+func TestOnlyTheFirstPodOfASpareNeedsANodeWithoutAMember(t *testing.T) {
+	m := resource.Member(fullCluster(), resource.MemberIntent{Ordinal: 4, Spare: true, Avoid: &v1alpha2.AvoidedPlaces{Strict: true}})
+	first := resource.Pod(m, resource.PodIntent{Grant: resource.GrantEmpty}).Spec
+	if spread := first.TopologySpreadConstraints; len(spread) != 1 || spread[0].MinDomains == nil || first.Affinity != nil {
+		t.Errorf("the first Pod has %v and %v", spread, first.Affinity)
+	}
+	if later := resource.Pod(m, resource.PodIntent{}).Spec.TopologySpreadConstraints; len(later) != 1 || later[0].MinDomains != nil {
+		t.Errorf("a later Pod has %v", later)
+	}
+}

@@ -103,3 +103,28 @@ func TestClusterIsNotSlowedDownWhileItsSpareIsAboutToVote(t *testing.T) {
 		t.Errorf("the next pass has no priority of its own: %+v, %v", result, err)
 	}
 }
+
+// Karpenter ignores a Pod whose required affinity names nodes.
+func TestSpareOnKarpenterWaitsForANewNodeWithoutNamingTheOthers(t *testing.T) {
+	x := newSequence(t, networkDisks)
+	x.useKarpenter()
+	x.startThree()
+	spare := x.askForSpare()
+	x.runTurns(40)
+	if spec := x.podOf(spare).Spec; spec.NodeName != "" || spec.Affinity.NodeAffinity != nil {
+		t.Fatalf("the spare is on %q, with %v", spec.NodeName, spec.Affinity.NodeAffinity)
+	}
+	x.stopPod(x.follower())
+	x.expectWithin(time.Minute, "the voter is back", x.threeServe)
+	x.addNode("node-d", "zone-d")
+	x.waitFor("the spare is ready on the new node", func() bool {
+		return x.hasReadySpare() && x.zoneOf(x.cluster().Status.Spare.Name) == "zone-d"
+	})
+}
+
+func (x *mixed) useKarpenter() {
+	for _, node := range x.nodes() {
+		node.Labels["karpenter.sh/nodepool"] = "default"
+		x.must(x.store.Update(x.t.Context(), &node))
+	}
+}
