@@ -2,6 +2,7 @@ package resource
 
 import (
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -36,9 +37,17 @@ const annotationLocalVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-l
 
 // annotateLocalVolumes lets the autoscaler evict a member's Pod, unless the data is in memory or users have set the annotation.
 func annotateLocalVolumes(m *v1alpha2.EtcdMember, pod *corev1.Pod) {
-	if _, set := pod.Annotations[annotationLocalVolumes]; !set && !inMemory(m) {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationLocalVolumes, volumeLauncher+","+volumeState)
+	_, isCustom := allowedMetadata(m.Spec.AdditionalMetadata).Annotations[annotationLocalVolumes]
+	if isCustom || inMemory(m) {
+		return
 	}
+	var names []string
+	for _, v := range pod.Spec.Volumes {
+		if v.EmptyDir != nil {
+			names = append(names, v.Name)
+		}
+	}
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, annotationLocalVolumes, strings.Join(names, ","))
 }
 
 // annotationDefaultContainer names the container that kubectl uses if a command names none. Without it, "kubectl exec" prints a notice

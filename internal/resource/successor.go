@@ -150,6 +150,7 @@ func SuccessorPod(c *v1alpha2.EtcdCluster, p SuccessorPlan, in SuccessorIntent) 
 	}
 	fetch.Resources = WithScratch(fetch.Resources, in.CopyBytes)
 	pod.Spec.InitContainers = []corev1.Container{reach, check(SettingsContainer, "settings"), *fetch, check(DataContainer, "data")}
+	annotateLocalVolumes(m, pod)
 	return pod
 }
 
