@@ -125,7 +125,7 @@ func TestAgentsRequestRoomOnTheNodeForTheDatabase(t *testing.T) {
 		want string              // request and limit
 	}{
 		"one copy to save":             {save, nil, "5376Mi 5376Mi"},
-		"two copies to verify":         {resource.AgentIntent{Kind: task.Verify, Earlier: earlier}, nil, "10496Mi 10496Mi"},
+		"two copies to verify":         {resource.AgentIntent{Kind: task.Verify, Earlier: earlier}, nil, "10Gi 10496Mi"},
 		"nothing to delete":            {resource.AgentIntent{Kind: task.Delete, Earlier: earlier}, nil, "0 0"},
 		"no limit for an unknown size": {resource.AgentIntent{Kind: task.Save}, nil, "0 0"},
 		"beside other requests":        {save, amounts("1", ""), "5376Mi 5376Mi"},
