@@ -224,7 +224,7 @@ type EtcdMemberSpec struct {
 
 // AvoidedPlaces are nodes and zones that have enough members.
 type AvoidedPlaces struct {
-	// Nodes by name.
+	// Nodes by name. With strict, an empty list means each node that has a member.
 	// +optional
 	Nodes []string `json:"nodes,omitempty"`
 	// Zones as in the node label topology.kubernetes.io/zone.

@@ -45,19 +45,23 @@ func successorPod(c *v1alpha2.EtcdCluster, in resource.PodIntent) *corev1.Pod {
 func helperPods(t *testing.T) map[string]*corev1.Pod { return helperPodsOf(t, recoveringCluster()) }
 
 func helperPodsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]*corev1.Pod {
+	return buildHelperPods(t, c, true)
+}
+
+func buildHelperPods(t *testing.T, c *v1alpha2.EtcdCluster, platformIDs bool) map[string]*corev1.Pod {
 	idle := c.DeepCopy()
 	idle.Status.Recovery = nil
-	in := resource.AgentIntent{PlatformUserIDs: true}
+	in := resource.AgentIntent{PlatformUserIDs: platformIDs}
 	schedule := &v1alpha2.EtcdSnapshotSchedule{}
 	schedule.Spec.Destination = storedInS3().Spec.Destination
 	snapshot := &v1alpha2.MemberRestore{Source: storedOnVolume().Spec.Destination}
 	all := map[string]*corev1.Pod{
-		"StartupCheck":                        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: true}),
+		"StartupCheck":                        resource.StartupCheck(c, resource.StartupCheckIntent{PlatformUserIDs: platformIDs}),
 		"InspectionPod":                       resource.InspectionPod(idle, "db-read", memberData, in),
 		"InspectionPod that sends a volume":   resource.InspectionPod(c, "db-read", memberData, in),
 		"InspectionPod that sends a snapshot": resource.InspectionPod(c, "db-read", snapshot, in),
 		"CleanupPod":                          resource.CleanupPod(c, "data-db-a", "data", in),
-		"SuccessorPod":                        successorPod(c, resource.PodIntent{PlatformUserIDs: true}),
+		"SuccessorPod":                        successorPod(c, resource.PodIntent{PlatformUserIDs: platformIDs}),
 		"Archiver":                            resource.Archiver(schedule, c, in),
 		"Pruner":                              resource.Pruner(schedule, c, task.ArchiveSettings{}, in),
 		"FinalRevisionPod":                    resource.FinalRevisionPod(schedule, c, member(c), in),
@@ -74,6 +78,7 @@ func helperPodsOf(t *testing.T, c *v1alpha2.EtcdCluster) map[string]*corev1.Pod 
 	}
 	return all
 }
+
 func TestHelperPodsHasEveryBuilder(t *testing.T) {
 	listed := map[string]bool{"Pod": true} // builds the member Pod
 	for name := range helperPods(t) {
@@ -91,13 +96,13 @@ func TestHelperPodsHasEveryBuilder(t *testing.T) {
 				continue
 			}
 			if !listed[f.Name.Name] {
-				t.Errorf("%s builds a Pod, but helperPodsOf does not list it", f.Name)
+				t.Errorf("%s builds a Pod, but buildHelperPods does not list it", f.Name)
 			}
 			delete(listed, f.Name.Name)
 		}
 	}
 	if len(listed) > 0 {
-		t.Errorf("helperPodsOf lists unknown builders: %v", slices.Sorted(maps.Keys(listed)))
+		t.Errorf("buildHelperPods lists unknown builders: %v", slices.Sorted(maps.Keys(listed)))
 	}
 }
 

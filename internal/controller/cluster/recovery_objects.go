@@ -91,7 +91,7 @@ func (r *Reconciler) createSuccessorPod(ctx context.Context, s *observe.State, n
 			return err
 		}
 	}
-	return r.createAtVolume(ctx, s, resource.SuccessorPod(s.Cluster, p, in))
+	return r.createAtVolume(ctx, s, resource.FitSnapshot(m, resource.SuccessorPod(s.Cluster, p, in), kube.PodDryRun(ctx, r.Client)))
 }
 
 // checkStoreAccess returns an error if the objects for fetching the snapshot of m are missing or incomplete.

@@ -114,6 +114,7 @@ func (r *Reconciler) createObject(ctx context.Context, m *v1alpha2.EtcdMember, o
 
 func (r *Reconciler) createPod(ctx context.Context, s *memberState, grant resource.Grant, decision provision.Decision) error {
 	pod := r.nextPod(s, grant)
+	pod = resource.FitSnapshot(s.member, pod, kube.PodDryRun(ctx, r.Client))
 	if r.readLastNode(ctx, s).IsPreferred() {
 		preferring := pod.DeepCopy()
 		resource.PreferNode(preferring, s.member.Status.NodeName)
