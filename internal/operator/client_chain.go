@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
+	"github.com/cozystack/etcd-operator/internal/kube"
 	"github.com/cozystack/etcd-operator/internal/runtime/shard"
 	"github.com/cozystack/etcd-operator/internal/unreadable"
 )
@@ -25,6 +26,9 @@ func (d Dependencies) withClientChain() Dependencies {
 		d.Client = shard.FenceClient(d.Client)
 		d.APIReader = shard.FenceReader(d.APIReader)
 	}
+
+	// Create omits an SELinux level that Kubernetes refuses.
+	d.Client = kube.WithSELinuxFallback(d.Client)
 
 	// Get returns errDisabled for a disabled cluster.
 	d.APIReader = &disablingReader{d.APIReader}

@@ -98,6 +98,7 @@ func volumePod(c *v1alpha2.EtcdCluster, name, component string, t task.Task, in 
 	pod := helperPod(clusterHelperMeta(c, name, component), helper, agent)
 	pod.Spec.Tolerations = append(pod.Spec.Tolerations, tolerateCordon)
 	addStoreAccess(&pod.Spec, t.Location, in.Kind != task.Cleanup)
+	setSELinuxLevel(&pod.Spec, c.Namespace, in.PlatformUserIDs)
 	return pod
 }
 
@@ -150,11 +151,14 @@ func PVCsOf(pod *corev1.Pod) (names []string) {
 	return names
 }
 
+func sharesPVC(a, b *corev1.Pod) bool {
+	return slices.ContainsFunc(PVCsOf(a), func(name string) bool { return slices.Contains(PVCsOf(b), name) })
+}
+
 // VolumeNode returns the node on which another active Pod uses a PVC of pod, or an empty string.
 func VolumeNode(pod *corev1.Pod, others []*corev1.Pod) string {
 	i := slices.IndexFunc(others, func(o *corev1.Pod) bool {
-		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) &&
-			slices.ContainsFunc(PVCsOf(o), func(name string) bool { return slices.Contains(PVCsOf(pod), name) })
+		return o.Spec.NodeName != "" && o.DeletionTimestamp == nil && !HasEnded(o) && sharesPVC(pod, o)
 	})
 	if i < 0 {
 		return ""

@@ -41,7 +41,7 @@ func (c *command) saveToStore(ctx context.Context, s *Source, at v1alpha2.Snapsh
 		return fmt.Errorf("build the Job that saves the snapshot: %w", err)
 	}
 	job.Spec.ActiveDeadlineSeconds = new(int64(c.backup.timeout / time.Second))
-	if err := c.api.Create(ctx, job); err != nil {
+	if err := kube.WithSELinuxFallback(c.api).Create(ctx, job); err != nil {
 		return fmt.Errorf("create Job %s: %w", job.Name, err)
 	}
 	defer func() {

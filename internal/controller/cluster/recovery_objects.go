@@ -187,10 +187,12 @@ func (r *Reconciler) createVolumeHelper(ctx context.Context, s *observe.State, p
 	return err
 }
 
-// createAtVolume creates a Pod on the node where its volume is in use, if there is one.
+// createAtVolume creates a Pod. If its volume is in use, it gets the node and the SELinux level of the Pod that uses it.
 func (r *Reconciler) createAtVolume(ctx context.Context, s *observe.State, pod *corev1.Pod) error {
-	resource.FollowVolume(pod, s.Recovery().VolumeUsers())
-	return helperpod.Create(ctx, r.Client, pod)
+	users := s.Recovery().VolumeUsers()
+	resource.FollowVolume(pod, users)
+	sharesLevel := resource.FollowSELinuxLevel(pod, users)
+	return helperpod.Create(ctx, r.Client, pod, kube.KeepSELinuxLevel(sharesLevel))
 }
 
 // createOnce creates an object that the observation did not find. If the name is taken nevertheless, that is an error.

@@ -18,8 +18,8 @@ import (
 )
 
 // Create creates a helper Pod, or the Job that runs one.
-func Create(ctx context.Context, c client.Writer, o client.Object) error {
-	if err := c.Create(ctx, o); err != nil {
+func Create(ctx context.Context, c client.Writer, o client.Object, options ...client.CreateOption) error {
+	if err := c.Create(ctx, o, options...); err != nil {
 		return fmt.Errorf("create %s: %w", describe(o), err)
 	}
 	return nil
