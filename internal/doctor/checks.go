@@ -30,6 +30,8 @@ var Checks = []Check{
 	{"RecoveryRefused", Warning, "Remove the obstacle, or cancel the request: `kubectl etcd recover CLUSTER --cancel`",
 		requestIs(observe.RequestNoEffect)},
 	{"RecoveryFailed", Warning, "The data was not replaced. Make a new request, or remove `spec.recovery`.", requestIs(observe.RequestFailed)},
+	{"CleanupDeferred", Warning, "Give the members an SELinux level: `kubectl etcd restart CLUSTER`. " +
+		"If the new Pods have none either, let your admission policy allow or set `seLinuxOptions.level`.", cleanupDeferred},
 	{"AccessKept", Warning, "Until you update `spec.auth`, a restore from the bucket brings back the declared users and passwords.",
 		accessKept},
 	{"JoinOpen", Warning, "Finish or undo the join with `etcd-migrate join`. It blocks snapshots, rollouts and user changes.", joinOpen},

@@ -118,6 +118,10 @@ var risks = map[string]func(*Subject){
 			Message: "authentication is on; the password in Secret app ends with a line break, which clients have to send too",
 		})
 	},
+	"CleanupDeferred": func(s *Subject) {
+		unused := plan.UnusedData{Volume: "data-a", Directory: "data", Abandoned: true, LacksSELinuxLevel: true}
+		s.PlannerInput.Recovery.UnusedDirectories = []plan.UnusedData{unused}
+	},
 	"AccessKept": func(s *Subject) {
 		kept := metav1.Condition{Type: v1alpha2.ConditionAuthReady, Status: "True", Reason: v1alpha2.ReasonAccessKept, Message: "user app"}
 		s.Cluster.Status.Conditions = append(s.Cluster.Status.Conditions, kept)

@@ -243,6 +243,7 @@ func (ro *RecoveryObserver) describeOwner(source *RecoverySource, pvc *corev1.Pe
 	source.InUse = r == nil || r.Phase == v1alpha2.RecoveryChecking || slices.Contains(ro.memberPods, name)
 	if m := findMember(ro.membersAndSpares, name); m != nil {
 		ro.describeMember(source, m)
+		source.LacksSELinuxLevel = isRunning(m.Pod) && resource.LacksSELinuxLevel(m.Pod, m.Node)
 	}
 }
 

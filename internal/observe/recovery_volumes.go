@@ -147,7 +147,7 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 			}
 			u := plan.UnusedData{
 				Volume: pvc.Name, Directory: d.Directory, Since: timeSince(d.SetAsideAt, now), Abandoned: d.SetAsideAt.IsZero(),
-				Redundant: ro.hasLeaderCopy(pvc, d),
+				Redundant: ro.hasLeaderCopy(pvc, d), LacksSELinuxLevel: ro.isUsedWithoutSELinuxLevel(pvc),
 			}
 			switch pod := ro.findPod(resource.CleanupPodName(ro.cluster.Name, pvc.Name, d.Directory)); {
 			case pod == nil:
@@ -160,6 +160,12 @@ func (ro *RecoveryObserver) unusedData(now time.Time) (all []plan.UnusedData) {
 		}
 	}
 	return all
+}
+
+func (ro *RecoveryObserver) isUsedWithoutSELinuxLevel(pvc *corev1.PersistentVolumeClaim) bool {
+	return slices.ContainsFunc(ro.membersAndSpares, func(m *Member) bool {
+		return resource.PVCNameOf(m.Object) == pvc.Name && resource.LacksSELinuxLevel(m.Pod, m.Node)
+	})
 }
 
 // canCleanUp reports whether a cleanup Pod can run for d. That requires that no successor uses the volume. If a member uses it, the

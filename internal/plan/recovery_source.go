@@ -60,6 +60,8 @@ type DataSource struct {
 	Sender       SenderState
 	Why          string // why it cannot be used, or what its Pod waits for
 
+	LacksSELinuxLevel bool // its member runs, and may crash when another Pod mounts the volume
+
 	CurrentAt   time.Time // when it last had every acknowledged write; zero if that is unknown
 	Revision    int64     // its newest revision, or a slightly higher estimate; 0 if that is unknown
 	ClusterID   string
@@ -179,10 +181,12 @@ func (r Recovery) IsWithinLossBound(agreed LossBound, s DataSource) bool {
 }
 
 // readRemains reads the volumes that are left after a permanent loss of quorum, so that users see what a recovery can save.
+// It runs without a request, so it must not crash a member that is left.
 func readRemains(c Cluster) (Decision, bool) {
 	if !c.IsQuorumGone() || c.Recovery.isActive() {
 		return noDecision()
 	}
+	c.Recovery.Sources = slices.DeleteFunc(slices.Clone(c.Recovery.Sources), func(s DataSource) bool { return s.LacksSELinuxLevel })
 	d, ok := readVolumes(c)
 	d.Reason = reasons.QuorumLost
 	return d, ok

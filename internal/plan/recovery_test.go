@@ -30,6 +30,7 @@ var recoveryWords = map[string]func(*Recovery){
 var (
 	readingStates = map[string]DataSource{
 		"unread":     {State: NotRead, Sender: NoSender},
+		"no-level":   {State: NotRead, Sender: NoSender, LacksSELinuxLevel: true},
 		"reading":    {State: Reading, Sender: SenderStarting},
 		"reading-1m": {State: Reading, Sender: SenderStarting, ReadingFor: time.Minute},
 		"new":        {State: Reading, Sender: SenderStarting, MightBeEmpty: true},
@@ -54,7 +55,8 @@ var (
 	}
 	unusedStates = map[string]UnusedData{
 		"kept": {}, "old": {Since: 25 * time.Hour}, "redundant": {Redundant: true}, "abandoned": {Abandoned: true},
-		"swept": {Cleanup: CleanupDone},
+		"swept": {Cleanup: CleanupDone}, "no-level": {Abandoned: true, LacksSELinuxLevel: true},
+		"swept-no-level": {Cleanup: CleanupDone, LacksSELinuxLevel: true},
 	}
 	successorSteps = map[string]Step{"volume": CreateSuccessorVolume{}, "pod": CreateSuccessorPod{"nightly"}}
 )

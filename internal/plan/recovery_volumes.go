@@ -89,6 +89,7 @@ type UnusedData struct {
 	Since             time.Duration // since it was set aside
 	Abandoned         bool          // a successor has left it without ever serving
 	Redundant         bool          // another volume has the data of the previous cluster's last leader
+	LacksSELinuxLevel bool          // the member on the volume may crash when another Pod mounts it
 	Cleanup           CleanupState
 }
 
@@ -121,19 +122,33 @@ func cleanUpAfterRecovery(c Cluster) (Decision, bool) {
 	return noDecision()
 }
 
-// deleteUnusedData deletes unused data, which takes up space on a member's volume. One complete copy of the previous data is kept for
-// KeepSetAsideFor.
+// deleteUnusedData deletes unused data, which takes up space on a member's volume.
 func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
-	isCalm := c.HasMemberList && !c.Recovery.isActive() && !c.Recovery.Requested
-	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
-	isDue := u.Abandoned || (isCalm && isDispensable)
 	switch where := fmt.Sprintf("the unused data in %s/%s", u.Volume, u.Directory); {
 	case u.Cleanup == CleanupDone:
 		return takeStep(ForgetData{u.Volume, u.Directory}, reasons.CleaningUp, "recording that "+where+" is deleted")
-	case u.Cleanup == CleanupPending && isDue:
+	case c.needsCleanup(u) && !u.LacksSELinuxLevel:
 		return takeStep(SweepData{u.Volume, u.Directory}, reasons.CleaningUp, "deleting "+where)
 	}
 	return noDecision()
+}
+
+// needsCleanup reports whether u is due for a cleanup Pod. One complete copy of the previous data is kept for KeepSetAsideFor.
+func (c Cluster) needsCleanup(u UnusedData) bool {
+	isCalm := c.HasMemberList && !c.Recovery.isActive() && !c.Recovery.Requested
+	isDispensable := u.Redundant || u.Since >= c.KeepSetAsideFor
+	isDue := u.Abandoned || (isCalm && isDispensable)
+	return u.Cleanup == CleanupPending && isDue
+}
+
+// DeferredCleanups returns the unused data, as PVC/DIRECTORY, that stays until the member on its volume has an SELinux level.
+func (c Cluster) DeferredCleanups() (all []string) {
+	for _, u := range c.Recovery.UnusedDirectories {
+		if c.needsCleanup(u) && u.LacksSELinuxLevel {
+			all = append(all, u.Volume+"/"+u.Directory)
+		}
+	}
+	return all
 }
 
 // reuseVolumes removes a joining member that gets no volume, or cannot be scheduled with its reused volume. The next member then reuses a

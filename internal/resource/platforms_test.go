@@ -26,6 +26,7 @@ type platformRule struct {
 
 var platformRules = []platformRule{
 	{name: "Pod Security: restricted", violation: podSecurityViolation},
+	{name: "SELinux: one level for all Pods with a PVC", violation: seLinuxViolation},
 	{name: "OpenShift: restricted-v2", violation: openShiftViolation},
 	{name: "Karpenter: no names of nodes in a requirement", violation: requiredNodeNames, except: map[string]string{
 		"Pod that excludes nodes":        "a new member is given up if no existing node takes it; a spare on Karpenter has it for an hour",
@@ -87,6 +88,25 @@ func podSecurityViolation(pod builtPod) string {
 	level := podsecurity.LevelVersion{Level: podsecurity.LevelRestricted, Version: podsecurity.LatestVersion()}
 	result := policy.AggregateCheckResults(checks.EvaluatePod(level, &pod.ObjectMeta, &pod.Spec))
 	return result.ForbiddenDetail()
+}
+
+// seLinuxViolation compares a Pod with a member in its namespace. Pods with different levels take a shared volume from each other.
+func seLinuxViolation(pod builtPod) string {
+	if pod.platformIDs || len(resource.PVCsOf(pod.Pod)) == 0 {
+		return ""
+	}
+	m := member(plainCluster())
+	if pod.Namespace != "" {
+		m.Namespace = pod.Namespace
+	}
+	want := resource.Pod(m, resource.PodIntent{}).Spec.SecurityContext.SELinuxOptions
+	switch s := pod.Spec.SecurityContext; {
+	case s.SELinuxOptions == nil || s.SELinuxOptions.String() != want.String():
+		return fmt.Sprintf("it has %v, and a member has %v", s.SELinuxOptions, want)
+	case s.SELinuxChangePolicy == nil || *s.SELinuxChangePolicy != corev1.SELinuxChangePolicyRecursive:
+		return "with SELinuxMount, it cannot start beside a Pod without a level"
+	}
+	return ""
 }
 
 // openShiftViolation checks where restricted-v2 is stricter than Pod Security. The namespace decides the IDs and the SELinux level.

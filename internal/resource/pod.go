@@ -114,6 +114,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	}
 	mountTokenKey(m.Spec.SignedTokens, pod)
 	addInitialAuth(m, in, pod)
+	setSELinuxLevel(&pod.Spec, m.Namespace, in.PlatformUserIDs)
 	annotateStart(m, pod)
 	annotatePromotion(m, in, pod)
 	annotateCustomization(m, pod)

@@ -48,6 +48,7 @@ func agentPod(s *v1alpha2.EtcdSnapshot, in AgentIntent, taskText string) corev1.
 	}
 	addEtcdAccess(&pod, in)
 	addStoreAccess(&pod, s.Spec.Destination, in.Kind == task.Verify || in.Adopt)
+	setSELinuxLevel(&pod, s.Namespace, in.PlatformUserIDs)
 	return pod
 }
 

@@ -49,6 +49,7 @@ var adviceCases = []adviceCase{
 	{"RecoveryRefused", given("", edit("recovery.token", "quorum-other-1")), runs("recover")},
 	{"RecoveryFailed remove", given("", failedRestore), sets("recovery", "null")},
 	{"RecoveryFailed repeat", given("", failedRestore), does("Make a new request", func(a *admin) { restoreInPlace(a.world) })},
+	{"CleanupDeferred", inOrder(seLinuxNodes, membersWithLevel(""), leaveUnusedData), runs("restart")},
 	{"JoinOpen", joinAsVoters, does("Finish", func(a *admin) { a.reachStage(v1alpha2.JoinOwn) })},
 	{"CertificateEnds", given(ownCertificates, daysPass(355)), does("Renew the certificates", func(a *admin) { a.user.issue("theirs") })},
 	{"CAEnds", inOrder(daysPass(2980), func(a *admin) { a.user.issue("theirs") }, given(ownCertificates)),

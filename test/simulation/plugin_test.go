@@ -3,6 +3,7 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"io"
 	"strings"
 	"time"
 
@@ -24,10 +25,12 @@ import (
 )
 
 // runPlugin runs "kubectl etcd" in this world, and returns its standard output.
-func (a *admin) runPlugin(args string) ([]byte, error) {
+func (a *admin) runPlugin(args string) ([]byte, error) { return a.runPluginWith(a.t.Output(), args) }
+
+func (a *admin) runPluginWith(stderr io.Writer, args string) ([]byte, error) {
 	var out bytes.Buffer
 	s := cli.NewSession(cli.Environment{
-		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: a.t.Output()},
+		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: stderr},
 		Clock:     turningClock{a.clock, a.world}, Getenv: func(string) string { return "" },
 	})
 	s.Connect = func() (client.Client, etcd.Dialer, func(string) error, error) {

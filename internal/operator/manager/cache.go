@@ -132,6 +132,7 @@ func trimNode(in any) (any, error) {
 	}}
 	trimmed.Spec.Taints = node.Spec.Taints
 	trimmed.Spec.Unschedulable = node.Spec.Unschedulable
+	trimmed.Status.NodeInfo.OSImage = node.Status.NodeInfo.OSImage // shows whether it may have SELinux
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {
 			trimmed.Status.Conditions = append(trimmed.Status.Conditions, corev1.NodeCondition{Type: c.Type, Status: c.Status})

@@ -19,3 +19,10 @@ func TestLargeObjectsAreNotKeptInMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestCachedNodesKeepTheirOperatingSystem(t *testing.T) {
+	cached, err := trimNode(&corev1.Node{Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{OSImage: "Ubuntu"}}})
+	if err != nil || cached.(*corev1.Node).Status.NodeInfo.OSImage != "Ubuntu" {
+		t.Errorf("got %v, %v", cached, err)
+	}
+}

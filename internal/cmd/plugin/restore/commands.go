@@ -40,6 +40,7 @@ its spec and bootstraps from the snapshot.
 		Annotations: cli.RequiresPermissions("`get` on `etcdsnapshots` and `etcdclusters`; with `--apply` also `create` on `etcdclusters`, " +
 			"or `patch` on `etcdclusters` for a cluster that waits for initial data; " +
 			"for volumes also `patch` on `etcdclusters`, `list` on `etcdmembers` and core `persistentvolumeclaims`; " +
+			seLinuxPermissions + "; " +
 			"for a file also `list` on core `pods` and `create` on core `pods/portforward`; with `--in-place` `patch` on `etcdclusters`, " +
 			"`create` and `list` on `etcdsnapshots`, `list` on `etcdsnapshotschedules`, `etcdmembers` and core `persistentvolumeclaims`; " +
 			"for an archive the permissions of `archive`, and `create` on core `secrets` for missing passwords"),
@@ -130,7 +131,7 @@ majority, recovers the copy, compares its data, and deletes it. The copy needs a
   kubectl etcd recover demo --cancel
   kubectl etcd recover demo --drill`,
 		Annotations: cli.RequiresPermissions("`get` on `etcdclusters`, with `--from` also on `etcdsnapshots`; with `--yes` or `--cancel` " +
-			"also `patch` on `etcdclusters`. With `--drill`, the permissions of `snapshot save` and of " +
+			"also `patch` on `etcdclusters`; " + seLinuxPermissions + ". With `--drill`, the permissions of `snapshot save` and of " +
 			"`restore` with a file; also `patch` and `delete` on `etcdclusters`, `get`, `patch` and `delete` on core `persistentvolumeclaims`, " +
 			"and `delete` on core `pods`"),
 		Args:              cobra.ExactArgs(1),

@@ -70,7 +70,7 @@ func (r *restoreOptions) restoreInPlace(ctx context.Context) error {
 		return err
 	}
 	save := r.planSafetySnapshot(ctx, preview)
-	if err := recovery.show(preview); err != nil {
+	if err := recovery.show(ctx, preview); err != nil {
 		return err
 	}
 	submit := func() error {

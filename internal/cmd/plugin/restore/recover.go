@@ -53,7 +53,7 @@ func (r *recoverOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.show(preview); err != nil {
+	if err := r.show(ctx, preview); err != nil {
 		return err
 	}
 	if !r.yes {
@@ -157,7 +157,10 @@ func (preview *recoveryPreview) listedArchive(name string) (uri string, isAt fun
 }
 
 // show prints the preview, and without --yes also the next step. It returns an error if the request must not be submitted.
-func (r *recoverOptions) show(preview *recoveryPreview) error {
+func (r *recoverOptions) show(ctx context.Context, preview *recoveryPreview) error {
+	if err := r.warnAboutSELinux(ctx, preview); err != nil {
+		return err
+	}
 	refusal := preview.check(r.expect)
 	showsRefusal := refusal != nil && r.output == "text"
 	if r.yes || showsRefusal {

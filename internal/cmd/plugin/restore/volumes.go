@@ -76,7 +76,10 @@ func (r *restoreOptions) volumeSource(ctx context.Context) (*v1alpha2.RestoreSpe
 	if last, _ := lastVolumes(all, members.Items, r.volumes[0].Labels[v1alpha2.LabelCluster]); len(last) > len(names) {
 		r.note("newer writes may be on a PVC that you omitted; the cluster last used %s", strings.Join(pvcNames(last), ", "))
 	}
-	return &v1alpha2.RestoreSpec{Volumes: &names}, r.checkVolumeUsers(members.Items, names)
+	if err := r.checkVolumeUsers(members.Items, names); err != nil {
+		return nil, err
+	}
+	return &v1alpha2.RestoreSpec{Volumes: &names}, r.warnAboutSELinux(ctx)
 }
 
 // checkVolumeUsers refuses volumes that a member may still write to. The operator stops only orphaned members that have the
