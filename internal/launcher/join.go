@@ -23,8 +23,8 @@ const (
 // A starting member publishes its name as an entry of the Raft log, and serves only after it has applied this entry itself. If it
 // receives its data as a snapshot that already includes the entry, it never applies the entry, and is stuck until it publishes its name
 // again 7 s later (publishV3). A restart with the received data takes less than a second.
-func Join(ctx context.Context, command []string, metrics string) (bool, error) {
-	return runUntil(ctx, command, func(ctx context.Context) bool { return isStuckJoining(ctx, metrics) })
+func Join(ctx context.Context, command []string, metrics string, extraDelay time.Duration) (bool, error) {
+	return runUntil(ctx, command, extraDelay, func(ctx context.Context) bool { return isStuckJoining(ctx, metrics) })
 }
 
 // isStuckJoining watches a joining member. It returns false when the member has published its name, and true when it has applied all data

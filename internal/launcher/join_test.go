@@ -94,7 +94,7 @@ func TestAJoiningMemberIsRestartedOnlyIfItIsStuck(t *testing.T) {
 		t.Run(claim, func(t *testing.T) {
 			t.Parallel()
 			command, _ := shellCommand(t, tc.script)
-			again, err := Join(t.Context(), command, tc.metrics)
+			again, err := Join(t.Context(), command, tc.metrics, 0)
 			code := 0
 			if end := (*exec.ExitError)(nil); errors.As(err, &end) {
 				code = end.ExitCode()
@@ -127,7 +127,7 @@ func TestAMemberThatIsStoppedIsNotRestarted(t *testing.T) {
 				}
 				stop()
 			}()
-			if again, err := Join(ctx, command, metricsOf(t, stuckProgress)); again || err != nil {
+			if again, err := Join(ctx, command, metricsOf(t, stuckProgress), 0); again || err != nil {
 				t.Errorf("again %v: %v", again, err)
 			}
 		})
@@ -139,7 +139,7 @@ func TestAMemberThatIsStoppedIsNotRestarted(t *testing.T) {
 func TestEtcdDoesNotOutliveTheLauncher(t *testing.T) {
 	if os.Getenv("LAUNCHER_JOINS") != "" {
 		command, _ := shellCommand(t, "echo $$ > "+os.Getenv("LAUNCHER_JOINS")+"; "+forever)
-		_, _ = Join(t.Context(), command, metricsOf(t, joinProgress{}))
+		_, _ = Join(t.Context(), command, metricsOf(t, joinProgress{}), 0)
 		return
 	}
 	pidFile := filepath.Join(t.TempDir(), "pid")
@@ -189,7 +189,7 @@ func TestEtcdServesOnUntilTheServiceHasLetGo(t *testing.T) {
 		stopped <- time.Now()
 		stop()
 	}()
-	if err := Run(ctx, command); err != nil || time.Since(<-stopped) < shutdownDelay {
+	if err := Run(ctx, command, 0); err != nil || time.Since(<-stopped) < shutdownDelay {
 		t.Errorf("etcd got the signal at once: %v", err)
 	}
 }

@@ -15,18 +15,22 @@ var ErrRestart = errors.New(RestartMessage)
 
 // UntilRestart returns a context that is canceled when the operator requests a restart. The request is a future deadline in file.
 // A deadline that is already there at startup was meant for an earlier container, and is ignored.
-func UntilRestart(parent context.Context, file string) context.Context {
+// The request must last for extraDelay. So the operator can still withdraw it meanwhile, and its deadline holds.
+func UntilRestart(parent context.Context, file string, extraDelay time.Duration) context.Context {
 	ctx, cancel := context.WithCancelCause(parent)
 	earlier := readDeadline(file)
 	go func() {
 		defer cancel(ErrRestart)
+		lastUnrequested := time.Now()
 		for poll := time.Tick(followInterval); ; {
 			select {
 			case <-ctx.Done():
 				return
 			case <-poll:
 			}
-			if deadline := readDeadline(file); !deadline.Equal(earlier) && time.Until(deadline) > 0 {
+			if deadline := readDeadline(file); deadline.Equal(earlier) || time.Until(deadline) <= 0 {
+				lastUnrequested = time.Now()
+			} else if time.Since(lastUnrequested) >= extraDelay {
 				return
 			}
 		}

@@ -2,6 +2,7 @@ package launcher
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,14 +18,22 @@ const shutdownDelay = 3 * time.Second
 // stopTimeout is how long etcd gets to stop before it is killed. The Pod's grace period is the same, but applies only to Pod deletion.
 const stopTimeout = time.Minute
 
-// Run runs etcd until it exits or ctx is canceled.
-func Run(ctx context.Context, command []string) error {
-	_, err := runUntil(ctx, command, func(context.Context) bool { return false })
+// Run runs etcd until it exits or ctx is canceled. extraDelay adds to shutdownDelay.
+func Run(ctx context.Context, command []string, extraDelay time.Duration) error {
+	_, err := runUntil(ctx, command, extraDelay, func(context.Context) bool { return false })
 	return err
 }
 
+// delayAfter returns how long etcd keeps serving after ctx was canceled.
+func delayAfter(ctx context.Context, extraDelay time.Duration) time.Duration {
+	if errors.Is(context.Cause(ctx), ErrRestart) { // UntilRestart has already waited for extraDelay
+		return shutdownDelay
+	}
+	return shutdownDelay + extraDelay
+}
+
 // runUntil runs etcd until it exits or ctx is canceled, or shouldStop returns true. It returns true if shouldStop stopped etcd.
-func runUntil(ctx context.Context, command []string, shouldStop func(context.Context) bool) (bool, error) {
+func runUntil(ctx context.Context, command []string, extraDelay time.Duration, shouldStop func(context.Context) bool) (bool, error) {
 	runtime.LockOSThread() // Pdeathsig kills etcd when the thread that started it ends, so the thread has to stay
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -36,7 +45,7 @@ func runUntil(ctx context.Context, command []string, shouldStop func(context.Con
 	etcd.WaitDelay = stopTimeout
 	etcd.Cancel = func() error {
 		if ctx.Err() != nil {
-			time.Sleep(shutdownDelay) //nolint:forbidigo // nothing in a Pod shows when all nodes have updated their routes
+			time.Sleep(delayAfter(ctx, extraDelay)) //nolint:forbidigo // nothing in a Pod shows when all nodes have updated their routes
 		}
 		return etcd.Process.Signal(syscall.SIGTERM)
 	}
