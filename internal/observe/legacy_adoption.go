@@ -43,6 +43,20 @@ func (s *State) buildLegacyAdoption(now time.Time) plan.LegacyAdoption {
 	return t
 }
 
+// InheritedSettings returns the settings of version 0.5 that the members keep. That version changes no existing member, so the
+// newest one is closest to the spec.
+func (s *State) InheritedSettings() v1alpha2.TakeOverStatus {
+	record := v1alpha2.TakeOverStatus{Options: resource.InheritedOptions()}
+	permitted := slices.DeleteFunc(slices.Clone(s.Members), func(m *Member) bool {
+		return !s.allowsCustomization && !resource.RunsCustomization(m.Object, m.Pod)
+	})
+	if len(permitted) > 0 {
+		byCreation := func(a, b *Member) int { return a.Object.CreationTimestamp.Compare(b.Object.CreationTimestamp.Time) }
+		resource.InheritCustomization(slices.MaxFunc(permitted, byCreation).Object, &record)
+	}
+	return record
+}
+
 // isLegacyUnstarted reports whether version 0.5 of the operator has created EtcdMembers, but never a Pod. It may have waited for
 // certificates.
 func (s *State) isLegacyUnstarted() bool {

@@ -87,6 +87,7 @@ func Convert(c *v1alpha2.EtcdCluster, m *v1alpha2.EtcdMember, ordinal int64, dir
 	m.Spec.PeerURL = PeerURLOf(m)
 	m.Spec.DataDirectory = directory
 	m.Spec.HeadlessService = m.Annotations[inheritedServiceName]
+	m.Spec.Customization = withoutRefused(m.Spec.Customization)
 	running := c.DeepCopy()
 	running.Spec.Options = m.Spec.Options
 	applyFields(running, m, func(f MemberField) bool { return f.Name == "tls" || f.Name == "options" })

@@ -1,13 +1,11 @@
 package integration_test
 
 import (
-	"slices"
 	"testing"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -46,11 +44,12 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 		return []metav1.OwnerReference{*metav1.NewControllerRef(o, v1alpha2.GroupVersion.WithKind(kind))}
 	}
 	m := object(t, "EtcdMember", ns, inheritedMember, `{clusterName: old, version: 3.6.16, bootstrap: true, storage: {size: 1Gi, medium: ""},
+		imageRepository: localhost/etcd, extraArgs: {log-level: dpanic},
 		initialCluster: "old-5r2pq=http://old-5r2pq.old.`+ns+`.svc:2380", clusterToken: `+c.Status.ClusterToken+`}`)
 	m.SetLabels(labels)
 	m.SetOwnerReferences(ownedBy(c, "EtcdCluster"))
 	m.SetFinalizers([]string{"etcd-operator.cozystack.io/member-cleanup"})
-	createInvalid(t, m)
+	createUnchecked(t, m)
 	m.Object["status"] = map[string]any{"memberID": "07f877606c07a7e3", "isVoter": true, "podName": inheritedMember, "replicas": int64(1)}
 	if err := kube.Status().Update(t.Context(), m); err != nil {
 		t.Fatal(err)
@@ -65,7 +64,8 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 		pod: &corev1.Pod{
 			ObjectMeta: about(inheritedMember, "EtcdMember", m),
 			Spec: corev1.PodSpec{Containers: []corev1.Container{{
-				Name: "etcd", Image: "localhost/etcd:v3.6.16", Command: []string{"etcd", "--name=" + inheritedMember, "--data-dir=/var/lib/etcd"},
+				Name: "etcd", Image: "localhost/etcd:v3.6.16",
+				Command: []string{"etcd", "--name=" + inheritedMember, "--data-dir=/var/lib/etcd", "--log-level=dpanic"}, // invalid as an option
 			}}},
 		},
 		service: &corev1.Service{
@@ -80,28 +80,6 @@ func createInheritedCluster(t *testing.T) inheritedObjects {
 		create(t, o)
 	}
 	return objects
-}
-
-// createInvalid creates a member without the field peerURL, as earlier versions did. It makes the field optional for a moment.
-func createInvalid(t *testing.T, m *unstructured.Unstructured) {
-	t.Helper()
-	crd := &apiextensionsv1.CustomResourceDefinition{}
-	require := func(fields func([]string) []string) {
-		t.Helper()
-		if err := kube.Get(t.Context(), client.ObjectKey{Name: "etcdmembers.etcd-operator.cozystack.io"}, crd); err != nil {
-			t.Fatal(err)
-		}
-		spec := crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"]
-		spec.Required = fields(spec.Required)
-		crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"] = spec
-		if err := kube.Update(t.Context(), crd); err != nil {
-			t.Fatal(err)
-		}
-	}
-	isPeerURL := func(field string) bool { return field == "peerURL" }
-	require(func(all []string) []string { return slices.DeleteFunc(all, isPeerURL) })
-	defer require(func(all []string) []string { return append(all, "peerURL") })
-	NewWithT(t).Eventually(func() error { return kube.Create(t.Context(), m) }, patience).Should(Succeed())
 }
 
 // checkTakeOver requires that the operator takes over a cluster of version 0.5 without restarting its Pod. No etcd runs here, so the
@@ -122,6 +100,8 @@ func checkTakeOver(t *testing.T, old inheritedObjects) {
 	g.Expect(m.UID).To(Equal(old.member.GetUID()))
 	g.Expect(m.Spec.PeerURL).To(Equal("http://old-5r2pq.old." + c.Namespace + ".svc:2380"))
 	g.Expect(m.Spec.DataDirectory).To(Equal("."))
+	g.Expect(m.Spec.Customization).To(Equal(v1alpha2.Customization{ImageRepository: "localhost/etcd"}))
+	g.Expect(c.Status.TakeOver.Customization).To(Equal(m.Spec.Customization))
 	g.Expect(m.Status.Incarnation).To(HaveValue(Equal(v1alpha2.MemberIncarnation{
 		MemberID: "7f877606c07a7e3", VolumeUID: string(old.claim.UID),
 	})))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
@@ -18,12 +19,25 @@ import (
 // recordLegacyAdoption records the phase of a legacy adoption, in which this operator converts a cluster that version 0.5 created. In the
 // phase Preparing, it also sets the cluster token, the initial members and the last ordinal, as for a new cluster.
 func (r *Reconciler) recordLegacyAdoption(ctx context.Context, s *observe.State, phase v1alpha2.TakeOverPhase) error {
+	record := s.InheritedSettings()
+	record.Phase = phase
+	record.Since = metav1.NewTime(r.Now())
+	err := r.writeLegacyAdoption(ctx, s, record)
+	if apierrors.IsInvalid(err) { // a flag has a value that its option does not allow; CustomizationIgnored reports the flags
+		record.Options = resource.InheritedOptions()
+		return r.writeLegacyAdoption(ctx, s, record)
+	}
+	return err
+}
+
+// writeLegacyAdoption keeps the settings of an earlier record.
+func (r *Reconciler) writeLegacyAdoption(ctx context.Context, s *observe.State, record v1alpha2.TakeOverStatus) error {
 	return r.recordStatus(ctx, s, func(st *v1alpha2.EtcdClusterStatus) {
-		record := v1alpha2.TakeOverStatus{Phase: phase, Since: metav1.NewTime(r.Now()), Options: resource.InheritedOptions()}
 		if st.TakeOver != nil {
 			record.Options = st.TakeOver.Options
+			record.Customization = st.TakeOver.Customization
 		} else {
-			if phase == v1alpha2.TakeOverPreparing {
+			if record.Phase == v1alpha2.TakeOverPreparing {
 				st.TLS = nil // version 0.5 may have written status.tls without having created certificates
 			}
 			for _, m := range s.Members {
@@ -31,7 +45,7 @@ func (r *Reconciler) recordLegacyAdoption(ctx context.Context, s *observe.State,
 			}
 		}
 		st.TakeOver = &record
-		if phase != v1alpha2.TakeOverPreparing {
+		if record.Phase != v1alpha2.TakeOverPreparing {
 			return
 		}
 		if id := observe.ParseID(st.ClusterID); id != 0 {
