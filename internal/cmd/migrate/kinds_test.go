@@ -252,6 +252,7 @@ func TestThePlanNamesWhatMembersLose(t *testing.T) {
 	notes := strings.Join(w.plan().target.Notes, "\n")
 	for _, want := range []string{
 		"specifies 5 members, but 3 are running", "lose these settings of the Pod template when they restart: runtimeClassName, env",
+		"members lose the image registry.example/etcd:v3.5.35 when they restart",
 	} {
 		if !strings.Contains(notes, want) {
 			t.Errorf("the notes lack %q: %s", want, notes)
