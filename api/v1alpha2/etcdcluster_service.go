@@ -61,10 +61,10 @@ type ClientServiceSpec struct {
 	// +optional
 	LoadBalancerSourceRanges []string `json:"loadBalancerSourceRanges,omitempty"`
 
-	// TrafficDistribution sends clients to members nearby. PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
-	// need 1.34.
+	// TrafficDistribution sends clients to members nearby. PreferSameZone and PreferSameNode need Kubernetes 1.34.
+	// From 1.31 to 1.33, use PreferClose.
 	//
-	// +kubebuilder:validation:Enum=PreferClose;PreferSameZone;PreferSameNode
+	// +kubebuilder:validation:Enum=PreferSameZone;PreferSameNode;PreferClose
 	// +optional
 	TrafficDistribution string `json:"trafficDistribution,omitempty"`
 }
