@@ -51,6 +51,13 @@ case ${image##*/} in
 *) settings+=(--set "image.repository=$image" --set image.tag=latest) ;;
 esac
 
+# Unlike "helm install", "helm template" does not discover the API by which the chart detects OpenShift.
+openshift=security.openshift.io/v1
+served=$(KUBECONFIG=$config "$kubectl" api-versions)
+if grep -qxF $openshift <<<"$served"; then
+	settings+=(--api-versions "$openshift")
+fi
+
 echo "==> Installing the operator into namespace $namespace"
 manifest=$(mktemp)
 trap 'rm -f "$manifest"' EXIT

@@ -354,6 +354,9 @@ type TakeOverStatus struct {
 	// until spec.options sets other values. Otherwise the quota, for example, could drop below the size of the database.
 	// +optional
 	Options *EtcdOptions `json:"options,omitempty"`
+	// Customization is the custom image and flags that members ran with. They keep them without allowCustomization.
+	// +optional
+	Customization Customization `json:"customization,omitzero"`
 }
 
 // LastSnapshot is the newest complete snapshot of a cluster.

@@ -76,6 +76,10 @@ limits:
   # Time after which a replacement, a rollout or a snapshot no longer counts towards its limit. Default: 10m.
   maxTurn: null
 
+# How long a member keeps serving before it stops, so that all nodes stop routing to it: 3s to 15s. Default: 3s.
+# Use 13s on GKE without Dataplane V2. Members get it with their next Pod.
+memberShutdownDelay: ""
+
 # How often the operator compares the data of all members of a cluster, for example 6h. Default: 1h. Above 64 MiB, the interval is 24 times
 # as long. "0" turns regular comparisons off.
 consistencyCheckInterval: ""

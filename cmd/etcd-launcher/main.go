@@ -21,6 +21,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/cozystack/etcd-operator/internal/launcher"
 	"github.com/cozystack/etcd-operator/internal/launcher/etcdctl"
@@ -106,7 +107,7 @@ func start(o options) error {
 		}
 		go o.hosts.Follow(context.Background(), o.peers, known)
 	}
-	ctx := launcher.UntilRestart(context.Background(), o.restart)
+	ctx := launcher.UntilRestart(context.Background(), o.restart, o.extraDelay)
 	err := startMember(ctx, o)
 	if err == nil && errors.Is(context.Cause(ctx), launcher.ErrRestart) {
 		reportExit([]byte(launcher.RestartMessage + "\n"))
@@ -138,6 +139,7 @@ type options struct {
 	hosts       launcher.Hosts
 	peers       string // file with the addresses of other members, for hosts
 	restart     string // file with the request for a restart
+	extraDelay  time.Duration
 	command     []string
 }
 
@@ -174,6 +176,7 @@ func parseArgs(args []string) (options, error) {
 	address := flags.String("address", "", "address of the member, for its /etc/hosts")
 	flags.StringVar(&o.peers, "peers", "", "file with the lines of the other members for /etc/hosts; the operator keeps it up to date")
 	flags.StringVar(&o.restart, "restart-request", "", "file in which the operator requests a restart of the container; needs --peers")
+	flags.DurationVar(&o.extraDelay, "extra-shutdown-delay", 0, "how much longer etcd keeps serving before it stops; needs --peers")
 	if err := flags.Parse(args); err != nil {
 		return options{}, fmt.Errorf("parse the flags: %w", err)
 	}
@@ -207,14 +210,14 @@ func startMember(ctx context.Context, o options) error {
 		return err
 	}
 	if o.joining != "" && o.launcher.Volume.NeverStarted() {
-		if again, err := joinCluster(ctx, o.command, o.joining); !again {
+		if again, err := joinCluster(ctx, o); !again {
 			return err
 		}
 	}
 	if o.peers != "" {
 		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
-		return launcher.Run(ctx, o.command)
+		return launcher.Run(ctx, o.command, o.extraDelay)
 	}
 	if err := syscall.Exec(o.command[0], o.command, os.Environ()); err != nil {
 		return fmt.Errorf("start %s: %w", o.command[0], err)
@@ -272,10 +275,10 @@ func awaitNames(o options) bool {
 }
 
 // joinCluster runs etcd for the first time, and reports whether it must be started again.
-func joinCluster(ctx context.Context, command []string, metrics string) (bool, error) {
+func joinCluster(ctx context.Context, o options) (bool, error) {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	again, err := launcher.Join(ctx, command, metrics)
+	again, err := launcher.Join(ctx, o.command, o.joining, o.extraDelay)
 	if again {
 		fmt.Fprintln(os.Stderr, "etcd-launcher: etcd has all data, but does not serve yet: restarting it, because waiting would take longer")
 	}

@@ -88,12 +88,14 @@ func (o *Operator) wireMembers(s Settings, d Dependencies) {
 		Replacements: o.newLimiter(s.Limits.Replacements, cluster.RunningReplacements),
 		Rollouts:     o.newLimiter(s.Limits.Rollouts, cluster.RunningRollouts),
 		Moves:        o.newLimiter(plan.MaxMoves, cluster.RunningMoves),
+
+		ShutdownDelay: s.ShutdownDelay,
 	}
 	o.Member = &member.Reconciler{
 		Client: d.Client, APIReader: d.APIReader, ObserveCluster: o.Observer.ObserveCluster, Recorder: d.Recorder, Now: d.Clock.Now,
 		OperatorImage: s.OperatorImage, EtcdRepository: s.EtcdImageRepository, PlatformUserIDs: s.PlatformChoosesIDs, Proxy: s.Proxy,
 		EtcdImages: s.EtcdImages,
-		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: d.ReadProgress,
+		WatchNodes: s.CanWatchNodes(), AllowCustomization: s.AllowCustomization, FetchProgress: d.ReadProgress, ShutdownDelay: s.ShutdownDelay,
 	}
 	o.Consistency = &consistency.Reconciler{
 		Client: d.Client, Observer: o.Observer, Recorder: d.Recorder, Metrics: d.Metrics, Now: d.Clock.Now, Period: s.ConsistencyInterval,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/etcd-operator/api/v1alpha2"
 	"github.com/cozystack/etcd-operator/internal/etcdversion"
+	"github.com/cozystack/etcd-operator/internal/resource"
 )
 
 // Settings are what an administrator chooses for the controllers.
@@ -25,6 +26,8 @@ type Settings struct {
 	AllowCustomization bool
 	// PlatformChoosesIDs leaves the user and group IDs of Pods to the platform.
 	PlatformChoosesIDs bool
+	// ShutdownDelay is how long etcd keeps serving after its Pod has left the client Service.
+	ShutdownDelay time.Duration
 	// WatchNamespaces are the namespaces that the operator manages; empty means all.
 	WatchNamespaces []string
 	// Workers is how many clusters, and how many members, are reconciled at the same time.
@@ -60,6 +63,7 @@ func Defaults() Settings {
 		ClusterDomain:       "cluster.local",
 		Workers:             16, // a worker mostly waits for responses
 		ConsistencyInterval: time.Hour,
+		ShutdownDelay:       resource.DefaultShutdownDelay,
 		ShardName:           v1alpha2.DefaultShard,
 		Limits:              Limits{StartRate: 50, Replacements: 20, Snapshots: 20, Rollouts: 20, MaxTurn: 10 * time.Minute},
 	}

@@ -20,7 +20,7 @@ const annotationCustomization = "etcd-operator.cozystack.io/customization"
 // the status, so it also proves that they were allowed.
 func RecordedCustomization(c *v1alpha2.EtcdCluster) v1alpha2.Customization {
 	if c.Status.Template == nil {
-		return v1alpha2.Customization{}
+		return inheritedCustomization(c)
 	}
 	return *c.Status.Template.Customization.DeepCopy()
 }
@@ -33,11 +33,11 @@ func CustomizationObstacle(c *v1alpha2.EtcdCluster, desired v1alpha2.Customizati
 		return "", ""
 	}
 	ignored := "the change to " + strings.Join(added, ", ") + " is not rolled out: "
-	if !allowed {
-		return v1alpha2.ReasonCustomizationNotAllowed, ignored + "the operator was installed without the chart value allowCustomization"
-	}
 	if why := firstRefusal(desired); why != "" {
 		return v1alpha2.ReasonCustomizationRefused, ignored + why
+	}
+	if !allowed {
+		return v1alpha2.ReasonCustomizationNotAllowed, ignored + "the operator was installed without the chart value allowCustomization"
 	}
 	return "", ""
 }
@@ -66,6 +66,9 @@ func addedFields(current, desired v1alpha2.Customization) (fields []string) {
 // HasUntestedCustomization reports whether a member's Pod differs in its custom image, flags or variables from what all members of c
 // have run well with.
 func HasUntestedCustomization(c *v1alpha2.EtcdCluster, pod *corev1.Pod) bool {
+	if IsInheritedPod(pod) {
+		return false
+	}
 	proven := cmp.Or(c.Status.Template, &v1alpha2.MemberTemplate{})
 	return pod.Annotations[annotationCustomization] != customizationHash(proven.Version, proven.Customization)
 }

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -63,6 +64,8 @@ type PodIntent struct {
 	EtcdImages etcdversion.Images
 	// PlatformUserIDs leaves the user and group IDs of the Pod to the platform.
 	PlatformUserIDs bool
+	// ShutdownDelay is how long etcd keeps serving after its Pod has left the client Service.
+	ShutdownDelay time.Duration
 	// VolumeUID is the UID of the PVC. It is not used with medium Memory.
 	VolumeUID types.UID
 	// Grant allows the start on an empty volume. A Pod with a grant is created with the scheduling gate GateFirstStart.
@@ -112,6 +115,7 @@ func Pod(m *v1alpha2.EtcdMember, in PodIntent) *corev1.Pod {
 	if startsFromSnapshot(m, in) {
 		addSnapshotFetch(m, in, pod, fetchTask(m), func(fetch *corev1.PodSpec) { addFetchAccess(fetch, m) })
 	}
+	delayShutdown(pod, in.ShutdownDelay)
 	mountTokenKey(m.Spec.SignedTokens, pod)
 	addInitialAuth(m, in, pod)
 	setSELinuxLevel(&pod.Spec, m.Namespace, in.PlatformUserIDs)
@@ -301,7 +305,7 @@ func VersionOf(pod *corev1.Pod) string {
 	for _, c := range pod.Spec.Containers {
 		if c.Name == EtcdContainer {
 			version := etcdversion.OfImage(c.Image)
-			if pod.Annotations[annotationCustomization] != "" {
+			if IsInheritedPod(pod) || pod.Annotations[annotationCustomization] != "" {
 				version, _, _ = strings.Cut(version, "-") // imageTagSuffix
 			}
 			return version

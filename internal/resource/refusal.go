@@ -7,6 +7,7 @@ import "strings"
 func RefusalHint(refusal string) string {
 	for _, r := range []struct{ about, hint string }{
 		{"runAsUser", platformIDsHint}, {"runAsGroup", platformIDsHint}, {"fsGroup", platformIDsHint},
+		{"scopes: [{PriorityClass", "change spec.priorityClassName of the EtcdCluster, or add a ResourceQuota with that scope"},
 		{"PriorityClass", "see spec.priorityClassName of the EtcdCluster"},
 		{"service account", "see serviceAccountName in the EtcdCluster or its store"},
 		{"requests.storage", "see spec.storage.size of the EtcdCluster"},

@@ -62,6 +62,8 @@ func TestImagesPlacementAndTLSOptionsAreValidated(t *testing.T) {
 		{`{imageTagSuffix: "1"}`, "must begin with a hyphen"},
 		{`{env: [{name: A}, {name: A}]}`, "Duplicate value"},
 		{`{nodeSelector: {kubernetes.io/os: linux}, schedulerName: own, clientService: {trafficDistribution: PreferClose}}`, ""},
+		{`{clientService: {trafficDistribution: PreferSameZone}}`, ""},
+		{`{clientService: {trafficDistribution: Near}}`, `supported values: "PreferSameZone"`},
 		{`{nodeSelector: {"a b": c}}`, "names of labels"},
 		{`{serviceAccountName: etcd, storage: {volumeAttributesClassName: fast}}`, ""},
 		{`{serviceAccountName: other/etcd}`, "name of a ServiceAccount"},

@@ -77,6 +77,9 @@ spec:
             {{- with .Values.watchNamespaces }}
             - --watch-namespace={{ join "," . }}
             {{- end }}
+            {{- with .Values.memberShutdownDelay }}
+            - --member-shutdown-delay={{ . }}
+            {{- end }}
             {{- with .Values.consistencyCheckInterval }}
             - --consistency-check-interval={{ . }}
             {{- end }}

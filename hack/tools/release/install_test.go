@@ -14,6 +14,7 @@ func newInstallRepository(t *testing.T) repository {
 		"path/go": fake + `if [ "$GOOS" = linux ]; then mkdir -p "$5" && echo "$PROGRAM" >"$5/etcd-operator"; fi`,
 		"path/kubectl": fake + `case "$*" in
 			*current-context) echo mine ;;
+			api-versions) printf '%s\n' apps/v1 $SERVED v1 ;;
 			*nodeInfo*) printf 'arm64\narm64\n' ;;
 			*"-f -") cat >/dev/null ;;
 			"get crd etcdsnapshotschedules"*) echo "${SCHEDULES-$DEFINITION}" ;;
@@ -63,6 +64,15 @@ func TestAClusterOfTheUserNeedsNoTestbed(t *testing.T) {
 			if !strings.Contains(out, want) {
 				t.Errorf("make %s: %q is missing in: %s", args, want, out)
 			}
+		}
+	}
+}
+
+func TestDeployTellsTheChartAboutOpenShift(t *testing.T) {
+	for served, want := range map[string]bool{"security.openshift.io/v1": true, "route.openshift.io/v1": false} {
+		out, err := newInstallRepository(t).tryMake("deploy IMG=registry.example/a:1 SERVED=" + served)
+		if err != nil || strings.Contains(out, "--api-versions security.openshift.io/v1") != want {
+			t.Errorf("with %s: %v: %s", served, err, out)
 		}
 	}
 }

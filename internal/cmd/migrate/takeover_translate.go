@@ -70,6 +70,10 @@ func translate(s *Source) *Target {
 	if lost := lostSettings(s); len(lost) > 0 {
 		t.Notes = append(t.Notes, "members lose these settings of the Pod template when they restart: "+strings.Join(lost, ", "))
 	}
+	if hasOwnImage(s) {
+		t.Notes = append(t.Notes, "members lose the image "+pod.Spec.Containers[0].Image+" when they restart, and get the operator's etcd; "+
+			"with the chart value allowCustomization, you can set imageRepository and imageTagSuffix")
+	}
 	if n := len(s.Pods); n%2 == 0 {
 		t.Notes = append(t.Notes, fmt.Sprintf("a cluster of %d members tolerates no more failures than one of %d: use an odd number", n, n-1))
 	}
@@ -246,6 +250,15 @@ func lostSettings(s *Source) (lost []string) {
 		}
 	}
 	return lost
+}
+
+// hasOwnImage reports whether users have chosen the image of etcd.
+func hasOwnImage(s *Source) bool {
+	containers, _, _ := unstructured.NestedSlice(s.Cluster.Object, "spec", "podTemplate", "spec", "containers")
+	return slices.ContainsFunc(containers, func(container any) bool {
+		fields, _ := container.(map[string]any)
+		return fields["name"] == resource.EtcdContainer && fields["image"] != nil
+	})
 }
 
 // addedMetadata returns the labels and annotations that users have added to the Pods.

@@ -52,6 +52,7 @@ func (r *Reconciler) dryRunMember(ctx context.Context, s *observe.State, observe
 
 func (r *Reconciler) podIntent() resource.PodIntent {
 	return resource.PodIntent{
+		ShutdownDelay: r.ShutdownDelay,
 		OperatorImage: r.OperatorImage, EtcdRepository: r.EtcdRepository, PlatformUserIDs: r.PlatformUserIDs, Proxy: r.Proxy,
 		EtcdImages: r.EtcdImages,
 	}

@@ -40,6 +40,8 @@ type Reconciler struct {
 	AllowCustomization bool
 	// PlatformUserIDs leaves the user and group IDs of Pods to the platform.
 	PlatformUserIDs bool
+	// ShutdownDelay is how long etcd keeps serving after its Pod has left the client Service.
+	ShutdownDelay time.Duration
 	// Proxy holds the environment variables, such as HTTPS_PROXY, for the container that fetches a snapshot.
 	Proxy []corev1.EnvVar
 	// ObserveCluster queries all members of a cluster, bypassing the cache.

@@ -92,6 +92,7 @@ func (r *Reconciler) podIntent(s *memberState, grant resource.Grant) resource.Po
 		EtcdRepository:  r.EtcdRepository,
 		EtcdImages:      r.etcdImages(s),
 		PlatformUserIDs: r.PlatformUserIDs,
+		ShutdownDelay:   r.ShutdownDelay,
 		Proxy:           r.Proxy,
 		VolumeUID:       s.volumeUID(),
 		Grant:           grant,

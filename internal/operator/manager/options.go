@@ -89,6 +89,8 @@ func (o *Options) AddFlags(fs *pflag.FlagSet, getenv func(string) string) {
 		"namespaces to manage, separated by commas; empty means all (WATCH_NAMESPACE)")
 	fs.IntVar(&o.Workers, "max-concurrent-reconciles", o.Workers, "number of clusters, and of members, to reconcile at the same time")
 
+	fs.DurationVar(&o.ShutdownDelay, "member-shutdown-delay", o.ShutdownDelay,
+		"how long a member keeps serving before it stops, so that all nodes stop routing to it; applies to new Pods; 0 means the default")
 	fs.DurationVar(&o.ConsistencyInterval, "consistency-check-interval", o.ConsistencyInterval,
 		"interval between data consistency checks of a cluster; 24 times as long for databases above 64 MiB; "+
 			"0 disables periodic checks")
@@ -153,9 +155,19 @@ func (o *Options) Validate() error {
 		errs = append(errs, fmt.Errorf("--etcd-images: %w", err))
 	}
 	o.EtcdImages = images
+	errs = append(errs, validateShutdownDelay(o.ShutdownDelay))
 	_, errJoin := joinRules(o.JoinAllow)
 	_, errPeer := operatorPeer(o.NetworkPolicyOperator)
 	return errors.Join(append(errs, errJoin, errPeer, o.Shard.validate(o.LeaderElect), validateLimits(o.Limits))...)
+}
+
+func validateShutdownDelay(delay time.Duration) error {
+	isInRange := delay >= resource.DefaultShutdownDelay && delay <= resource.MaxShutdownDelay
+	if delay != 0 && !isInRange {
+		return fmt.Errorf("--member-shutdown-delay must be from %s to %s, not %s",
+			resource.DefaultShutdownDelay, resource.MaxShutdownDelay, delay)
+	}
+	return nil
 }
 
 func splitList(list string) []string {

@@ -77,6 +77,8 @@ func TestInvalidOptionsAreReportedByName(t *testing.T) {
 		{"platform-user-ids", "yes", "must be true, false or auto"},
 		{"max-concurrent-reconciles", "0", "at least 1"},
 		{"consistency-check-interval", "1s", "at least 10s"},
+		{"member-shutdown-delay", "2s", "from 3s to 15s"},
+		{"member-shutdown-delay", "16s", "from 3s to 15s"},
 		{"watch-namespace", "no_namespace", `"no_namespace" is not a valid namespace`},
 		{"watch-namespace", "a,,b", `"" is not a valid namespace`},
 	} {
