@@ -1122,8 +1122,7 @@ spec:
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
-                                  in the cloud is used. Default: the default ServiceAccount
-                                  of the namespace.'
+                                  in the cloud is used. Default: that of the cluster.'
                                 type: string
                             required:
                             - bucket
@@ -1310,12 +1309,12 @@ spec:
                     type: integer
                   trafficDistribution:
                     description: TrafficDistribution sends clients to members nearby.
-                      PreferClose needs Kubernetes 1.31; PreferSameZone and PreferSameNode
-                      need 1.34.
+                      PreferSameZone and PreferSameNode need Kubernetes 1.34. From
+                      1.31 to 1.33, use PreferClose.
                     enum:
-                    - PreferClose
                     - PreferSameZone
                     - PreferSameNode
+                    - PreferClose
                     type: string
                   type:
                     default: ClusterIP
@@ -2404,8 +2403,7 @@ spec:
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
-                              in the cloud is used. Default: the default ServiceAccount
-                              of the namespace.'
+                              in the cloud is used. Default: that of the cluster.'
                             type: string
                         required:
                         - bucket
@@ -2585,6 +2583,16 @@ spec:
                   optionalOldSelf: true
                   rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
                     && self == oldSelf.value()
+              serviceAccountName:
+                description: ServiceAccountName is the ServiceAccount of all Pods,
+                  unless a store names its own. No API token is mounted.
+                maxLength: 253
+                type: string
+                x-kubernetes-validations:
+                - message: serviceAccountName must be the name of a ServiceAccount
+                  optionalOldSelf: true
+                  rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) || oldSelf.hasValue()
+                    && self == oldSelf.value()
               standby:
                 description: Standby makes a new cluster follow the archive in bootstrap.restore
                   instead of serving. False promotes it, which is final. It has no
@@ -2664,6 +2672,16 @@ spec:
                     description: StorageClassName is the StorageClass of the PersistentVolumeClaims.
                       Unset means the default class.
                     type: string
+                  volumeAttributesClassName:
+                    description: VolumeAttributesClassName is set on each bound PersistentVolumeClaim.
+                      Unset leaves them unchanged.
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be the name of a VolumeAttributesClass
+                      optionalOldSelf: true
+                      rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) ||
+                        oldSelf.hasValue() && self == oldSelf.value()
                 type: object
                 x-kubernetes-validations:
                 - message: storage.size must be greater than zero, for example 1Gi;
@@ -3278,6 +3296,30 @@ spec:
                 description: UpdateStrategy defines how members get new settings that
                   need a restart. A change takes effect immediately.
                 properties:
+                  patches:
+                    description: Patches updates a cluster to the newest patch of
+                      its minor version on a schedule. spec.version is then the oldest
+                      allowed patch. EtcdMembers ignore it.
+                    properties:
+                      schedule:
+                        description: Schedule has the same form as in an EtcdSnapshotSchedule,
+                          for example "0 3 * * 2".
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: name the time zone in timeZone, not in schedule
+                          optionalOldSelf: true
+                          rule: (!self.contains('TZ=')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      timeZone:
+                        description: 'TimeZone is a name of the IANA database. Default:
+                          UTC.'
+                        maxLength: 64
+                        type: string
+                    required:
+                    - schedule
+                    type: object
                   type:
                     default: RollingUpdate
                     description: |-
@@ -4048,8 +4090,7 @@ spec:
                               serviceAccountName:
                                 description: 'ServiceAccountName is the ServiceAccount
                                   of the Pods that access the store. Only its identity
-                                  in the cloud is used. Default: the default ServiceAccount
-                                  of the namespace.'
+                                  in the cloud is used. Default: that of the cluster.'
                                 type: string
                             required:
                             - bucket
@@ -4153,6 +4194,10 @@ spec:
                   above it, so that clients never mistake old data for new.
                 format: int64
                 type: integer
+              image:
+                description: Image is the last known good etcd image, if the operator's
+                  etcdImages lists the version.
+                type: string
               initialMembers:
                 description: InitialMembers are the names of the members that bootstrap
                   the cluster. They are recorded before the first of them is created.
@@ -4446,6 +4491,47 @@ spec:
                   of that version, which some newer versions of etcd cannot read.
                 maxLength: 32
                 type: string
+              patches:
+                description: Patches is the state of updateStrategy.patches.
+                properties:
+                  deferredUntil:
+                    description: DeferredUntil is set after a rollback in another
+                      cluster.
+                    format: date-time
+                    type: string
+                  failed:
+                    description: Failed is the last patch that failed.
+                    type: string
+                  message:
+                    description: Message describes the last run.
+                    type: string
+                  nextRun:
+                    description: NextRun is in the past while a run waits.
+                    format: date-time
+                    type: string
+                  overdue:
+                    description: Overdue is true if a run expired although the cluster
+                      was ready for it.
+                    type: boolean
+                  rolledBackAt:
+                    description: RolledBackAt is set if it failed on a member.
+                    format: date-time
+                    type: string
+                  specVersion:
+                    description: SpecVersion is the last spec.version with patches
+                      on.
+                    type: string
+                  startedAt:
+                    description: StartedAt is when a run chose the target.
+                    format: date-time
+                    type: string
+                  target:
+                    description: Target is the patch being rolled out.
+                    type: string
+                  version:
+                    description: Version overrides an older patch in spec.version.
+                    type: string
+                type: object
               promotion:
                 description: Promotion is set once a standby is promoted.
                 properties:
@@ -5389,6 +5475,9 @@ spec:
                       etcd is started once with the new settings, in a Pod of its
                       own and without data, before any member is restarted.'
                     properties:
+                      image:
+                        description: Image is the checked entry of etcdImages.
+                        type: string
                       message:
                         description: Message describes why the check failed.
                         type: string
@@ -5680,6 +5769,54 @@ spec:
                   0.5 of the operator created, and what its members ran with. It is
                   unset for all other clusters.
                 properties:
+                  customization:
+                    description: Customization is the custom image and flags that
+                      members ran with. They keep them without allowCustomization.
+                    properties:
+                      env:
+                        description: Env are further environment variables of etcd,
+                          such as GOMEMLIMIT. They need allowCustomization.
+                        items:
+                          description: EnvVar is an environment variable of etcd.
+                            It cannot refer to another object, whose change would
+                            reach members without a check.
+                          properties:
+                            name:
+                              description: Name of the variable.
+                              maxLength: 128
+                              pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                              type: string
+                            value:
+                              description: Value of the variable. $(NAME) is not expanded.
+                              maxLength: 4096
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      extraArgs:
+                        additionalProperties:
+                          type: string
+                        description: ExtraArgs are further flags of etcd, by their
+                          names without leading dashes. They need allowCustomization.
+                        maxProperties: 64
+                        type: object
+                      imageRepository:
+                        description: 'ImageRepository is the image of etcd without
+                          its tag. Default: that of the operator. It needs allowCustomization
+                          in the operator''s chart.'
+                        maxLength: 255
+                        type: string
+                      imageTagSuffix:
+                        description: ImageTagSuffix follows the version in the image's
+                          tag, as -fips does in v3.6.16-fips. It needs allowCustomization.
+                        maxLength: 64
+                        type: string
+                    type: object
                   options:
                     description: Options are settings that members ran with under
                       version 0.5, but that spec.options does not set. Members keep
@@ -6611,6 +6748,8 @@ spec:
                     type: string
                   schedulerName:
                     type: string
+                  serviceAccountName:
+                    type: string
                   signedTokens:
                     properties:
                       keyVersion:
@@ -6919,7 +7058,7 @@ spec:
               wantedVersion:
                 description: WantedVersion is spec.version. If the spec has no version,
                   it is the last one that the spec had, or the one that the operator
-                  chose.
+                  chose. A scheduled patch overrides it.
                 maxLength: 32
                 type: string
             type: object
@@ -8812,7 +8951,8 @@ spec:
                       type: string
                     type: array
                   nodes:
-                    description: Nodes by name.
+                    description: Nodes by name. With strict, an empty list means each
+                      node that has a member.
                     items:
                       type: string
                     type: array
@@ -9786,8 +9926,7 @@ spec:
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
-                              in the cloud is used. Default: the default ServiceAccount
-                              of the namespace.'
+                              in the cloud is used. Default: that of the cluster.'
                             type: string
                         required:
                         - bucket
@@ -9846,6 +9985,9 @@ spec:
                 type: object
               schedulerName:
                 description: SchedulerName of the member's Pod.
+                type: string
+              serviceAccountName:
+                description: ServiceAccountName of the member's Pod.
                 type: string
               signedTokens:
                 description: SignedTokens is set if the member issues JWTs.
@@ -9964,6 +10106,16 @@ spec:
                     description: StorageClassName is the StorageClass of the PersistentVolumeClaims.
                       Unset means the default class.
                     type: string
+                  volumeAttributesClassName:
+                    description: VolumeAttributesClassName is set on each bound PersistentVolumeClaim.
+                      Unset leaves them unchanged.
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be the name of a VolumeAttributesClass
+                      optionalOldSelf: true
+                      rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) ||
+                        oldSelf.hasValue() && self == oldSelf.value()
                 type: object
                 x-kubernetes-validations:
                 - message: storage.size must be greater than zero, for example 1Gi;
@@ -10232,6 +10384,30 @@ spec:
                 description: UpdateStrategy defines whether the operator replaces
                   an outdated Pod, or (with OnDelete) waits until a user deletes it.
                 properties:
+                  patches:
+                    description: Patches updates a cluster to the newest patch of
+                      its minor version on a schedule. spec.version is then the oldest
+                      allowed patch. EtcdMembers ignore it.
+                    properties:
+                      schedule:
+                        description: Schedule has the same form as in an EtcdSnapshotSchedule,
+                          for example "0 3 * * 2".
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: name the time zone in timeZone, not in schedule
+                          optionalOldSelf: true
+                          rule: (!self.contains('TZ=')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      timeZone:
+                        description: 'TimeZone is a name of the IANA database. Default:
+                          UTC.'
+                        maxLength: 64
+                        type: string
+                    required:
+                    - schedule
+                    type: object
                   type:
                     default: RollingUpdate
                     description: |-
@@ -10974,8 +11150,7 @@ spec:
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
-                          cloud is used. Default: the default ServiceAccount of the
-                          namespace.'
+                          cloud is used. Default: that of the cluster.'
                         type: string
                     required:
                     - bucket
@@ -11302,6 +11477,10 @@ spec:
                 - bytes
                 - step
                 type: object
+              serviceAccountName:
+                description: ServiceAccountName is that of the EtcdCluster. It is
+                  used to verify or delete the snapshot once the cluster is gone.
+                type: string
               startedAt:
                 description: StartedAt is when the first attempt began.
                 format: date-time
@@ -11801,8 +11980,7 @@ spec:
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
-                          cloud is used. Default: the default ServiceAccount of the
-                          namespace.'
+                          cloud is used. Default: that of the cluster.'
                         type: string
                     required:
                     - bucket

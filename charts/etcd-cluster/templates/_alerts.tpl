@@ -246,14 +246,14 @@
         summary: "A member of {{ $cluster }} failed to start with the new configuration"
         description: >-
           All members were rolled back to the previous configuration, and the cluster is available. status.rollout.failed of the
-          EtcdCluster has the member and the reason.
+          EtcdCluster has the member and the reason. For a scheduled patch, see status.patches.message.
       runbook:
-        when: A member failed to start with a new configuration.
+        when: A member failed to start with a new configuration, or a scheduled patch failed.
         impact: The change is not applied. The operator rolls all members back, unless the cluster version has already risen.
-        confirm: kubectl get etcdcluster CLUSTER -n NAMESPACE -o jsonpath='{.status.rollout.failed}'
+        confirm: kubectl get etcdcluster CLUSTER -n NAMESPACE -o jsonpath='{.status.rollout.failed}{.status.patches.message}'
         fix: |-
           [Correct the spec](../operations/upgrading.md#when-a-rollout-fails). If you have fixed a cause outside the spec, retry with
-          `kubectl etcd restart CLUSTER -n NAMESPACE`.
+          `kubectl etcd restart CLUSTER -n NAMESPACE`. [Retry or skip](rollouts.md#scheduled-patches) a scheduled patch.
     - alert: EtcdRolloutStuck
       expr: |-
         max by (namespace, etcd_cluster) (etcd_operator_cluster_members{state="updated"})

@@ -1103,7 +1103,8 @@ spec:
                       type: string
                     type: array
                   nodes:
-                    description: Nodes by name.
+                    description: Nodes by name. With strict, an empty list means each
+                      node that has a member.
                     items:
                       type: string
                     type: array
@@ -2077,8 +2078,7 @@ spec:
                           serviceAccountName:
                             description: 'ServiceAccountName is the ServiceAccount
                               of the Pods that access the store. Only its identity
-                              in the cloud is used. Default: the default ServiceAccount
-                              of the namespace.'
+                              in the cloud is used. Default: that of the cluster.'
                             type: string
                         required:
                         - bucket
@@ -2137,6 +2137,9 @@ spec:
                 type: object
               schedulerName:
                 description: SchedulerName of the member's Pod.
+                type: string
+              serviceAccountName:
+                description: ServiceAccountName of the member's Pod.
                 type: string
               signedTokens:
                 description: SignedTokens is set if the member issues JWTs.
@@ -2255,6 +2258,16 @@ spec:
                     description: StorageClassName is the StorageClass of the PersistentVolumeClaims.
                       Unset means the default class.
                     type: string
+                  volumeAttributesClassName:
+                    description: VolumeAttributesClassName is set on each bound PersistentVolumeClaim.
+                      Unset leaves them unchanged.
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be the name of a VolumeAttributesClass
+                      optionalOldSelf: true
+                      rule: (self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')) ||
+                        oldSelf.hasValue() && self == oldSelf.value()
                 type: object
                 x-kubernetes-validations:
                 - message: storage.size must be greater than zero, for example 1Gi;
@@ -2523,6 +2536,30 @@ spec:
                 description: UpdateStrategy defines whether the operator replaces
                   an outdated Pod, or (with OnDelete) waits until a user deletes it.
                 properties:
+                  patches:
+                    description: Patches updates a cluster to the newest patch of
+                      its minor version on a schedule. spec.version is then the oldest
+                      allowed patch. EtcdMembers ignore it.
+                    properties:
+                      schedule:
+                        description: Schedule has the same form as in an EtcdSnapshotSchedule,
+                          for example "0 3 * * 2".
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: name the time zone in timeZone, not in schedule
+                          optionalOldSelf: true
+                          rule: (!self.contains('TZ=')) || oldSelf.hasValue() && self
+                            == oldSelf.value()
+                      timeZone:
+                        description: 'TimeZone is a name of the IANA database. Default:
+                          UTC.'
+                        maxLength: 64
+                        type: string
+                    required:
+                    - schedule
+                    type: object
                   type:
                     default: RollingUpdate
                     description: |-

@@ -408,8 +408,7 @@ spec:
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
-                          cloud is used. Default: the default ServiceAccount of the
-                          namespace.'
+                          cloud is used. Default: that of the cluster.'
                         type: string
                     required:
                     - bucket
@@ -736,6 +735,10 @@ spec:
                 - bytes
                 - step
                 type: object
+              serviceAccountName:
+                description: ServiceAccountName is that of the EtcdCluster. It is
+                  used to verify or delete the snapshot once the cluster is gone.
+                type: string
               startedAt:
                 description: StartedAt is when the first attempt began.
                 format: date-time

@@ -433,8 +433,7 @@ spec:
                       serviceAccountName:
                         description: 'ServiceAccountName is the ServiceAccount of
                           the Pods that access the store. Only its identity in the
-                          cloud is used. Default: the default ServiceAccount of the
-                          namespace.'
+                          cloud is used. Default: that of the cluster.'
                         type: string
                     required:
                     - bucket
