@@ -206,6 +206,9 @@ spec:
     runAsGroup: 65532
     runAsNonRoot: true
     runAsUser: 65532
+    seLinuxChangePolicy: Recursive
+    seLinuxOptions:
+      level: s0:c195,c620,c686
     seccompProfile:
       type: RuntimeDefault
   subdomain: db

@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,state
+    cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,state,scratch
     etcd-operator.cozystack.io/store-access: s3=12,s3-ca=13
     etcd-operator.cozystack.io/template: 373223a2e428
     kubectl.kubernetes.io/default-container: etcd
@@ -278,6 +278,9 @@ spec:
     runAsGroup: 65532
     runAsNonRoot: true
     runAsUser: 65532
+    seLinuxChangePolicy: Recursive
+    seLinuxOptions:
+      level: s0:c195,c620,c686
     seccompProfile:
       type: RuntimeDefault
   serviceAccountName: reader

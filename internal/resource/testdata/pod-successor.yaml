@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,state
+    cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,state,scratch
     contact: storage@example.org
     etcd-operator.cozystack.io/added-annotations: contact
     etcd-operator.cozystack.io/added-labels: team
@@ -558,6 +558,9 @@ spec:
     runAsGroup: 65532
     runAsNonRoot: true
     runAsUser: 65532
+    seLinuxChangePolicy: Recursive
+    seLinuxOptions:
+      level: s0:c195,c620,c686
     seccompProfile:
       type: RuntimeDefault
   subdomain: db

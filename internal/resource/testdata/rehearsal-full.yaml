@@ -55,6 +55,8 @@ spec:
     env:
     - name: GOTRACEBACK
       value: none
+    - name: PATH
+      value: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     image: registry.example/etcd:v3.5.35
     imagePullPolicy: IfNotPresent
     name: rehearsal

@@ -40,6 +40,8 @@ spec:
     env:
     - name: GOTRACEBACK
       value: none
+    - name: PATH
+      value: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
     image: registry.example/etcd:v3.6.16
     imagePullPolicy: IfNotPresent
     name: rehearsal
