@@ -299,6 +299,9 @@ func (c Cluster) canDoWithout(step Step) bool {
 	if IsOptionalCompaction(step) { // compacting a large database may outlast the request timeout
 		return true
 	}
+	if _, isCleanup := step.(SweepData); isCleanup { // a restart may be the remedy: the cleanup Pod has its member's SELinux level
+		return true
+	}
 	// If the Service cannot be updated to exclude a member, the member is defragmented without being drained. After that, the Service is
 	// correct as it is.
 	isDrained := func(m Member) bool { return m.WithheldReason == forDefragmentation }

@@ -159,5 +159,5 @@ func awaitStuckTermination(c Cluster) (Decision, bool) {
 		return waitFor(reasons.CleaningUp, fmt.Sprintf("the PVCs of removed members are still Terminating: %s; "+
 			"kubectl describe pvc shows which Pods still use them", memberNames(volumes)), progress.RepairDelay)
 	}
-	return noDecision()
+	return reportRefusedCleanup(c)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cozystack/etcd-operator/internal/plan/progress"
 	"github.com/cozystack/etcd-operator/internal/reasons"
 )
 
@@ -129,6 +130,16 @@ func deleteUnusedData(c Cluster, u UnusedData) (Decision, bool) {
 		return takeStep(ForgetData{u.Volume, u.Directory}, reasons.CleaningUp, "recording that "+where+" is deleted")
 	case c.needsCleanup(u) && !u.LacksSELinuxLevel:
 		return takeStep(SweepData{u.Volume, u.Directory}, reasons.CleaningUp, "deleting "+where)
+	}
+	return noDecision()
+}
+
+// reportRefusedCleanup reports a cleanup Pod that Kubernetes has rejected.
+func reportRefusedCleanup(c Cluster) (Decision, bool) {
+	for _, refused := range c.RefusedSteps {
+		if _, isCleanup := refused.Step.(SweepData); isCleanup {
+			return waitFor(reasons.ObjectRefused, "Kubernetes rejected a request: "+refused.Why, progress.RepairDelay)
+		}
 	}
 	return noDecision()
 }

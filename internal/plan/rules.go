@@ -274,7 +274,7 @@ var reportRules = []rule{
 	{name: "await-pause", decide: awaitPause,
 		doc: "If pausing would lose data, that is reported, and the cluster keeps its previous size."},
 	{name: "await-end", decide: awaitStuckTermination,
-		doc: "Stuck terminating: if the Pod or PVC of a removed member remains, that is reported. Nothing waits for it."},
+		doc: "Stuck terminating: a removed member's remaining Pod or PVC is reported, as is a rejected cleanup Pod. Nothing waits for them."},
 	{name: "await-certificates", decide: awaitCertificates,
 		doc: "Certificates have to match the spec. Problems that have to be repaired by hand are reported."},
 	{name: "await-auth", decide: awaitAuthentication,

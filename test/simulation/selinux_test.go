@@ -160,6 +160,8 @@ func TestCleanupPodNeverOmitsTheSELinuxLevelOfItsMember(t *testing.T) {
 	if a.isCleanedUp() || !strings.Contains(a.message(), "denied by a policy") {
 		t.Fatalf("the cleanup does not wait for the policy: %s", a.message())
 	}
+	inOrder(kubectlEtcd("restart demo"), (*admin).wait)(a)
+	a.expectWithin(time.Minute, "a restart ends the wait", func() bool { return a.ready() && a.isCleanedUp() })
 }
 
 func TestMembersRestartUnderAPolicyAgainstSELinuxLevels(t *testing.T) {
