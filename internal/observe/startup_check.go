@@ -62,6 +62,7 @@ func (ro *RolloutObserver) buildStartupCheck(now time.Time) plan.StartupCheck {
 		Obstacle: ro.templateObstacle(),
 		Ignored:  ro.ignored,
 	}
+	r.OnlyForImage = r.Required && !ro.needsStartupCheck()
 	if record := ro.startupCheckRecord(); record != nil {
 		r.Result = startupResults[record.Result]
 		r.Message = record.Message

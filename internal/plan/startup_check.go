@@ -28,6 +28,8 @@ type StartupCheck struct {
 	Required bool   // members get the template only after a check, and there is no other obstacle
 	Version  string // version of etcd in the template
 
+	OnlyForImage bool // the members have the template, but the list of images has a new reference for it
+
 	Result  StartupResult // recorded result for this template
 	Message string        // details of the result
 	Ago     time.Duration // time since the result was recorded
